@@ -17,8 +17,6 @@ export interface HistoryEntry {
   readonly expectedExitCode: number;
   /** Seconds since 1970; 0 if not recorded. */
   readonly lastChange: number;
-  /** A recurring operation whose failure expired: it is to be scheduled again. */
-  readonly mustReschedule: boolean;
 }
 
 /** All of a resource's entries on one node, oldest first. */

@@ -45,11 +45,11 @@ export function readResourceHistory(
   instance.role = 'Unknown';
   const context: EntryContext = { instance, node, onFail: 'ignore' };
   const entries = entriesOf(history);
-  const read = entries.map((entry) => {
-    const outcome = readResult(reader, context, entry);
-    if (outcome !== 'reschedule') return entry;
+  const read = entries.filter((entry) => {
+    if (readResult(reader, context, entry) !== 'reschedule') return true;
+    if (wasCancelled(entry, entries)) return false;
     reader.rescheduled.add(entry.record);
-    return { ...entry, mustReschedule: true };
+    return true;
   });
   const onNode = { source: history, id: history.id, entries: read, ...activeRange(read) };
   if (!instance.history.has(node)) instance.history.set(node, onNode);
@@ -60,6 +60,13 @@ export function readResourceHistory(
   if (rank(before) > rank(instance.role)) instance.role = before;
   return instance;
 }
+
+/**
+ * The last failure outlives the record of its recurring operation. Taken for an operation that still recurs, it would be
+ * cancelled at each look (simulator, seed 501845).
+ */
+const wasCancelled = (failure: HistoryEntry, entries: readonly HistoryEntry[]): boolean =>
+  failure.record.id.endsWith('_last_failure_0') && !entries.some((one) => one !== failure && one.key === failure.key);
 
 /** A history as it stands, its entries in order; what reading makes of them is not in it. */
 export function parseHistory(source: ResourceHistory): ResourceHistoryOnNode {
@@ -81,7 +88,6 @@ const parseEntry = (record: OperationRecord): HistoryEntry => ({
   exitCode: record.exitCode,
   expectedExitCode: expectedExitCode(record),
   lastChange: record.lastChange ?? 0,
-  mustReschedule: false,
 });
 
 /** A shutdown lock: the resource waits for its node, unless the lock has expired. */
