@@ -17,6 +17,7 @@ import { chooseNode, putOn } from './choose-node.ts';
 import { linksAsDependent, linksAsPrimary } from './colocation-links.ts';
 import { addDependentScores } from './colocation-scores.ts';
 import { showScores } from './score-rows.ts';
+import { holdWithoutQuorum } from './without-quorum.ts';
 
 export function assignPrimitive(state: PlacementState, slot: Slot, prefer: number, isFinal: boolean): number {
   const { parent } = slot;
@@ -49,6 +50,7 @@ export function assignPrimitive(state: PlacementState, slot: Slot, prefer: numbe
   } else if (options.stopsAll) {
     putOn(state, slot, NOWHERE, true, isFinal);
   } else {
+    holdWithoutQuorum(state, slot);
     chooseNode(state, slot, prefer, isFinal);
   }
   slot.isAssigning = false;

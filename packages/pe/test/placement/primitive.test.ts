@@ -97,12 +97,23 @@ describe('a resource that', () => {
 });
 
 describe('without quorum and with the policy freeze', () => {
-  test('what is stopped is not started, what runs goes on', () => {
-    const cib = {
-      options: { 'no-quorum-policy': 'freeze' },
-      resources: dummy('web', meta('web', { 'target-role': 'Started' })),
-    };
-    expect(placed({ ...cib, running: ['web@b'] }).nodeOf('web')).toBe('b');
+  const cib = { hasQuorum: false, options: { 'no-quorum-policy': 'freeze' }, running: ['web@b'] };
+  const prefersC = '<rsc_location id="l" rsc="web" node="c" score="INFINITY"/>';
+
+  test('what runs stays on its node, whatever it prefers', () => {
+    const parts = { ...cib, resources: dummy('web'), constraints: prefersC };
+    expect(placed(parts).nodeOf('web')).toBe('b');
+    expect(placed({ ...parts, hasQuorum: true }).nodeOf('web')).toBe('c');
+  });
+
+  test('what may not stay goes nowhere', () => {
+    const constraints = '<rsc_location id="l" rsc="web" node="b" score="-INFINITY"/>';
+    expect(placed({ ...cib, resources: dummy('web'), constraints }).nodeOf('web')).toBeUndefined();
+  });
+
+  test('what requires nothing moves', () => {
+    const resources = dummy('web', meta('web', { requires: 'nothing' }));
+    expect(placed({ ...cib, resources, constraints: prefersC }).nodeOf('web')).toBe('c');
   });
 });
 

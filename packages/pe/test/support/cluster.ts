@@ -18,6 +18,7 @@ export interface ClusterParts {
   readonly running?: readonly string[];
   /** Transient attributes: `node name=value`. */
   readonly attributes?: readonly string[];
+  readonly hasQuorum?: boolean;
   readonly tickets?: string;
 }
 
@@ -77,7 +78,7 @@ function xmlOf(parts: ClusterParts): string {
   const plain = nodes.map((node) => (node.startsWith('<') ? (/uname="([^"]+)"/.exec(node)?.[1] ?? '') : node));
   const names = plain.map((node) => node.replace(/[!?]$/, ''));
   const pairs = Object.entries({ 'fencing-enabled': 'false', 'no-quorum-policy': 'ignore', ...options });
-  return `<cib validate-with="pacemaker-3.9" have-quorum="1"><configuration>
+  return `<cib validate-with="pacemaker-3.9" have-quorum="${parts.hasQuorum === false ? 0 : 1}"><configuration>
 <crm_config><cluster_property_set id="o">${pairs.map(([name, value]) => `<nvpair id="o-${name}" name="${name}" value="${value}"/>`).join('')}</cluster_property_set></crm_config>
 <nodes>${nodes.map((node, index) => nodeXml(node, names[index] ?? '', index)).join('')}</nodes>
 <resources>${parts.resources}</resources>
