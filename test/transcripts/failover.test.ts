@@ -23,6 +23,11 @@ test('a machine loses its power: it is fenced, then its service starts elsewhere
   expect(told.after('fencing.requested')).toBeLessThan(450);
 });
 
+test.for([1, 2, 3])('the loss of n%d is the cause of the next transition, also where it was the DC', (node) => {
+  const { lines } = story({ kind: 'power', node, forMs: 8000 });
+  expect(lines.find((line) => line.startsWith('transition.started'))).toContain(`because of n${node} is lost`);
+});
+
 test('a node is put to standby: its service stops there and starts elsewhere, and nobody is fenced', () => {
   const told = story({ kind: 'operator', command: { type: 'standby', node: 1 } });
   expect(told.violation).toBeUndefined();

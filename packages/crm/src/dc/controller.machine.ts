@@ -124,7 +124,7 @@ export const controllerMachine = setup({
             unfit: {
               actions: [
                 'setStale',
-                { type: 'abortTransition', params: { reason: 'the partition is not fit to be planned for' } },
+                { type: 'abortTransition', params: { reason: 'membership or quorum has changed' } },
               ],
             },
             transitionEnded: [{ guard: 'isDone', target: 'idle' }, { target: 'integrating' }],

@@ -62,7 +62,7 @@ export class DcLoop {
 
   /** The status is another now: what was planned may not be right any more. */
   news(reason: string): void {
-    this.#parts.dc.noteCause(reason);
+    if (this.state !== 'following') this.#parts.dc.noteCause(reason);
     if (this.#machine.matches('dc')) this.take({ type: 'news', reason }); // only the DC plans
   }
 
@@ -87,6 +87,7 @@ export class DcLoop {
     if (before !== after) {
       const text = `${before} → ${after} on ${event.type}`;
       context.emit(report('debug', 'controller.state', text, { from: before, to: after }));
+      if (after === 'following') dc.forgetCause();
     }
     for (const { type, params } of effects) {
       switch (type) {

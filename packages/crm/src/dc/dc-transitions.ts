@@ -143,6 +143,11 @@ export class DcTransitions {
     if (weakCauses.has(this.#cause)) this.#cause = reason;
   }
 
+  /** Another member is the DC, and plans for what has happened. */
+  forgetCause(): void {
+    this.#cause = '';
+  }
+
   schedule(): void {
     const { cib, quorum } = this.#context;
     const header = { ...cib().header, hasQuorum: quorum() === 'held', dcId: nodeId(cib(), this.#options.self) };
