@@ -2,30 +2,17 @@
  * Messaging in its thread, as the node in the main thread sees it: inputs leave at once and their effects come back as
  * an input of the node. Its status is its last word, at most half a second old.
  */
-import process from 'node:process';
 import { Worker } from 'node:worker_threads';
 import { type Instant, SystoleError } from '@systole/kernel';
 import type { EngineEffect, EngineInput, EngineStatus } from '@systole/messaging';
 import type { MessagingPort, MessagingSetup } from '../../node/index.ts';
-import { systemClock } from '../system/clock.ts';
 import type { QuorumDeviceOptions } from '../quorum-device/open-device.ts';
-import {
-  aliveWord,
-  type FromThread,
-  makeShared,
-  type MessagingCounters,
-  type MessagingThreadData,
-  quorumWord,
-  type Shared,
-  type ThreadInput,
-  type ToThread,
-} from './thread-protocol.ts';
+import { aliveWord, holdsQuorum, makeShared, type Shared } from './shared-state.ts';
+import type { FromThread, MessagingCounters, MessagingThreadData, ThreadInput, ToThread } from './thread-protocol.ts';
 import type { LinkSockets } from './udp.ts';
 
 /** Messaging needs a tenth of it; a leak should show before the machine suffers. */
 const heapMegabytesMax = 128;
-/** Messaging looks around with every heartbeat, 20 times a second. If it has not for so long, this process slept. */
-const staleMs = 200;
 const never = Number.MAX_SAFE_INTEGER as Instant;
 
 interface RemoteEvents {
@@ -150,10 +137,7 @@ export class MessagingClient implements MessagingPort {
   }
 
   isQuorumHeldNow(): boolean {
-    const { words, times } = this.#shared;
-    const sinceMs = Number(process.hrtime.bigint() - Atomics.load(times, 0)) / 1e6;
-    const sinceByWallMs = systemClock.wall() - Number(Atomics.load(times, 1));
-    return Atomics.load(words, quorumWord) === 1 && Math.max(sinceMs, sinceByWallMs) < staleMs;
+    return holdsQuorum(this.#shared);
   }
 
   /** Writes down what happened lately; answers with the file. @throws SystoleError if it cannot be written. */

@@ -10,7 +10,6 @@
  * sent meanwhile, looks whether the main thread lives, and tells it how things are.
  */
 import { join } from 'node:path';
-import process from 'node:process';
 import { parentPort, workerData } from 'node:worker_threads';
 import { type Instant, SystoleError } from '@systole/kernel';
 import type { Departure, EngineEffect, EngineInput, StateRecord } from '@systole/messaging';
@@ -19,16 +18,8 @@ import { Alarm, SleepWatch, systemClock } from '../system/clock.ts';
 import { strongRandom } from '../system/random.ts';
 import type { QuorumDeviceTransport } from '../quorum-device/device-transport.ts';
 import { openDevice } from '../quorum-device/open-device.ts';
-import {
-  aliveWord,
-  type FromThread,
-  type MessagingCounters,
-  type MessagingThreadData,
-  quorumWord,
-  type Shared,
-  type ThreadInput,
-  type ToThread,
-} from './thread-protocol.ts';
+import { aliveWord, noteLook, quorumWord, type Shared } from './shared-state.ts';
+import type { FromThread, MessagingCounters, MessagingThreadData, ThreadInput, ToThread } from './thread-protocol.ts';
 import { quickestSeal } from '../native/seal.ts';
 import { freeMemory } from '../system/free-memory.ts';
 import { nativeUdp } from '../native/udp.ts';
@@ -219,8 +210,6 @@ class MessagingLoop {
       if (effect.type === 'quorum')
         Atomics.store(this.#shared.words, quorumWord, effect.state.state === 'held' ? 1 : 0);
     }
-    Atomics.store(this.#shared.times, 0, process.hrtime.bigint());
-    Atomics.store(this.#shared.times, 1, BigInt(systemClock.wall()));
     this.#effects.push(...effects);
   }
 
@@ -270,6 +259,7 @@ class MessagingLoop {
 
   /** Carries out what waits, in its order, up to a membership record that is not on disk yet. */
   #carryOut(): void {
+    noteLook(this.#shared, Math.min(this.#engine.wakeAt() - systemClock.now(), statusEveryMs));
     let done = 0;
     while (done < this.#effects.length && !this.#isSaving) this.#do(this.#effects[done++] as EngineEffect);
     this.#effects = this.#effects.slice(done);

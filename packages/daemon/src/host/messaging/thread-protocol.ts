@@ -3,6 +3,7 @@ import type { EngineEffect, EngineInput, EngineStatus, SavedRecord } from '@syst
 import type { MessagingSetup } from '../../node/context/node-start.ts';
 import type { QuorumDeviceOptions } from '../quorum-device/open-device.ts';
 import type { CorosyncSettings } from '../corosync/corosync-link.ts';
+import type { Shared } from './shared-state.ts';
 import type { LinkSockets } from './udp.ts';
 
 export interface MessagingThreadData {
@@ -20,25 +21,6 @@ export interface MessagingThreadData {
   /** The vote of an arbiter or a witness, where one is configured. */
   readonly device?: QuorumDeviceOptions;
 }
-
-/** Memory that both threads see at once, without waiting for each other. */
-export interface Shared {
-  /** [aliveWord] is raised by the main thread while it lives; [quorumWord] is 1 while messaging holds quorum. */
-  readonly words: Int32Array;
-  /**
-   * When messaging's thread last looked around. [0]: in nanoseconds of the clock that both threads share; [1]: in
-   * milliseconds of the wall clock, which does not stand while the machine sleeps.
-   */
-  readonly times: BigInt64Array;
-}
-
-export const aliveWord = 0;
-export const quorumWord = 1;
-
-export const makeShared = (): Shared => ({
-  words: new Int32Array(new SharedArrayBuffer(8)),
-  times: new BigInt64Array(new SharedArrayBuffer(16)),
-});
 
 /** `view`: the number of the view that a submission is meant for; in any other it is rejected. */
 export interface ThreadInput {

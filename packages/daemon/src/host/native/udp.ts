@@ -119,6 +119,8 @@ function declareUdp(c: Library, koffi: Koffi): NativeUdp {
     const at = (index * noteBytes) / 8 + 2;
     return Number(notes[at]) * 1000 + Number(notes[at + 1]) / 1e6;
   };
+  /** So many headers have the lengths that the kernel wrote, and not those of their room. */
+  let filled = batchDatagrams;
   const arrivedBytes = byteSource(); // forgotten as soon as they are opened
   const known = new Map<number, Address>();
   const senderAt = (index: number): Address => {
@@ -212,11 +214,12 @@ function declareUdp(c: Library, koffi: Koffi): NativeUdp {
     },
     receive: (fd) => {
       // Nothing is lost with an error here: a socket without a peer of its own has none but that it is empty.
-      for (let index = 0; index < batchDatagrams; index++) {
+      for (let index = 0; index < filled; index++) {
         headerWords[16 * index + 2] = 16;
         headerWords[16 * index + 10] = noteBytes;
       }
       const count = receiveMany(fd, headers, batchDatagrams, doNotWait, null);
+      filled = count;
       const received: ReceivedDatagram[] = [];
       for (let index = 0; index < count; index++) {
         const at = index * datagramBytesMax;
