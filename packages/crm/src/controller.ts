@@ -540,7 +540,12 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   #follow({ from, message, position }: Delivered, hasChanged: boolean): void {
     switch (message.type) {
       case 'join':
-        this.#report('info', 'node.joined', `${from} is a member`, { node: from });
+        this.#report(
+          'info',
+          'node.joined',
+          `${from} is ${nodeState(this.cib, from)?.isRemote === true ? 'connected' : 'a member'}`,
+          { node: from },
+        );
         this.#noteSecondCopies(from);
         this.#dc.resetAttempts();
         if (from === this.#options.self) {

@@ -1,5 +1,8 @@
-/** What this program's controllers can do; raised when a message or its effect on the CIB changes. */
-export const featureSet = 6;
+/**
+ * What this program's controllers can do; raised when a message or its effect on the CIB changes. The member with the lowest
+ * leads: a DC of 7 starts bundles with a primitive inside, since all members can run them then.
+ */
+export const featureSet = 7;
 
 /**
  * From this one on a lost migration takes along what is known of its target (`status/open-migrations.ts`). All members must
@@ -24,3 +27,6 @@ export const connectsRemoteNodes = 6;
 
 /** From this one on members tell how soon their watchdogs would reset them. */
 export const tellsWatchdogs = 6;
+
+/** From this one on a remote node keeps its transient attributes when it is connected anew. */
+export const keepsRemoteAttributes = 7;

@@ -5,7 +5,7 @@
 import { afterStatusChange, applyChange, type Cib, type Conflict, isRemoteAgent } from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
 import type { Attributes, Cleaned, ControllerMessage, Perform, Position, Relayed } from '../context/messages.ts';
-import { featureSet, keepsMigrationsOpen, tellsWatchdogs } from '../context/feature-set.ts';
+import { featureSet, keepsMigrationsOpen, keepsRemoteAttributes, tellsWatchdogs } from '../context/feature-set.ts';
 import { mayRun } from '../status/may-run.ts';
 import { notesOn } from '../status/second-copies.ts';
 import {
@@ -33,6 +33,7 @@ import {
   lastHeard,
   remoteTerm,
   withHeard,
+  withKeptAttributes,
   withMaintenance,
   withNeverConnected,
   withObeyed,
@@ -77,7 +78,12 @@ export function applyMessage(
   features = featureSet,
   position: Position = { view: 0, sequence: 0 },
 ): Result<Applied, readonly Conflict[]> {
-  const how = { keepsOpen: features >= keepsMigrationsOpen, knowsWatchdogs: features >= tellsWatchdogs, position };
+  const how = {
+    keepsOpen: features >= keepsMigrationsOpen,
+    knowsWatchdogs: features >= tellsWatchdogs,
+    keepsAttributes: features >= keepsRemoteAttributes,
+    position,
+  };
   const result = effectOf(cib, from, message, how);
   if (!result.ok || features < keepsMigrationsOpen) return result;
   const { cib: after, arrivals } = withOpenMigrations(cib, result.value.cib);
@@ -87,6 +93,7 @@ export function applyMessage(
 interface How {
   readonly keepsOpen: boolean;
   readonly knowsWatchdogs: boolean;
+  readonly keepsAttributes: boolean;
   readonly position: Position;
 }
 
@@ -233,7 +240,8 @@ function relayed(cib: Cib, from: string, message: Relayed, how: How): Result<App
   const forgotten: Forgettable[] = [];
   let after = cib;
   for (const one of newsOf(cib, from, message)) {
-    const result = effectOf(after, node, one, how);
+    const told = one.type === 'join' && how.keepsAttributes ? withKeptAttributes(after, node, one) : one;
+    const result = effectOf(after, node, told, how);
     if (!result.ok) return result;
     const before = nodeState(after, node);
     after = one.type === 'join' ? withObeyed(result.value.cib, message, before) : result.value.cib;

@@ -16,7 +16,7 @@ import { type Cib, connectedNodes, isRemoteAgent, type NodeState, obeyedTerm } f
 import type { TransitionAction } from '@systole/pe';
 import type { Position, Relayed } from '../context/messages.ts';
 import { agentName, historyName } from '../context/transition-action.ts';
-import { editNodeState, fenced, nodeState } from './node-state.ts';
+import { editNodeState, fenced, isKnownRun, nodeState, transientAttributes } from './node-state.ts';
 
 const notes = {
   term: 'systole-term',
@@ -107,6 +107,20 @@ export const lastHeard = (cib: Cib, node: string): number => Number(nodeState(ci
 
 export const withHeard = (cib: Cib, node: string, number: number): Cib =>
   editNodeState(cib, node, (state) => ({ ...state, other: { ...state.other, [notes.heard]: String(number) } }));
+
+type Join = Extract<Relayed['message'], { type: 'join' }>;
+
+/**
+ * Promotion scores and fail counts are in the status alone, and last as long as the services do: until the machine boots, after
+ * which a new executor has no history.
+ */
+export function withKeptAttributes(cib: Cib, node: string, join: Join): Join {
+  if (join.history.length === 0 && !isKnownRun(cib, node, join.incarnation)) return join;
+  return {
+    ...join,
+    attributes: { ...Object.fromEntries(transientAttributes(nodeState(cib, node))), ...join.attributes },
+  };
+}
 
 /** After `joined`: what the status knows of remote nodes alone. */
 export const withObeyed = (cib: Cib, { node, term, number = 0 }: Relayed, before: NodeState | undefined): Cib =>
