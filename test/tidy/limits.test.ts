@@ -1,9 +1,10 @@
 /** The limits that operators are told are those of the code, and all of them. */
-import { INFINITY } from '@systole/cib';
+import { connectedNodesMax, INFINITY } from '@systole/cib';
 import { outputLimitBytes } from '@systole/lrm';
 import { messageBytesCeiling } from '@systole/messaging';
 import { historyLengthMax } from '@systole/stonith';
 import { expect, test } from 'vitest';
+import { probesMax } from '../../packages/answers/src/lint/probes.ts';
 import { earlierConfigurationsMax } from '../../packages/cib/src/changes/replica.ts';
 import { text } from '../../packages/cib/src/schema/values.ts';
 import { requestsMax } from '../../packages/crm/src/member/client-requests.ts';
@@ -11,8 +12,10 @@ import { ticketAttributesMax, ticketsMax, ticketValueMax } from '../../packages/
 import { streamsMax, streamsOfOneMax } from '../../packages/console/src/limits.ts';
 import { configurationSchema, siteVotersMax } from '../../packages/daemon/src/configuration/configuration.ts';
 import { inputBounds } from '../../packages/daemon/src/host/policy/policy-inputs.ts';
+import { frameBytesMax } from '../../packages/daemon/src/host/remote/remote-tls.ts';
 import { journalFileBytes } from '../../packages/daemon/src/host/storage/journal.ts';
 import { waitingMax } from '../../packages/daemon/src/node/alerts/recipient-queue.ts';
+import { untoldMax } from '../../packages/daemon/src/node/remote-node/remote-node.ts';
 import { levelIndexMax } from '../../packages/stonith/src/fencing/topology.ts';
 import { read } from '../support/repository.ts';
 
@@ -40,6 +43,10 @@ const limits: Readonly<Record<string, unknown>> = {
   'levels of fencing': levelIndexMax,
   'characters in the value of a parameter': (text as { readonly maxLength?: number }).maxLength,
   'a score': INFINITY,
+  'remote nodes, guest nodes and replicas with a primitive inside, together': connectedNodesMax,
+  'probes on remote and guest nodes: nodes times resources': probesMax,
+  'a message on the link to such a node': inUnit(frameBytesMax),
+  'results that such a node keeps while no member is connected': untoldMax,
   'sites and arbiters that lend tickets': siteVotersMax,
   tickets: ticketsMax,
   [`attributes of a ticket, of ${inUnit(ticketValueMax)} each`]: ticketAttributesMax,

@@ -178,6 +178,10 @@ export interface ResourceRow {
   readonly agent?: string;
   /** The group, clone or bundle that it belongs to. */
   readonly within?: string;
+  /** Of a bundle's replica: the resources on its host that have no rows, its container and its address. */
+  readonly parts?: readonly string[];
+  /** Of a bundle's replica: the primitive that runs in it, on the node that is called as the replica is. */
+  readonly inside?: string;
 }
 
 export interface TransitionReport {

@@ -19,14 +19,21 @@ export { cibDigest, md5 } from './changes/digest.ts';
 export { digestOf, digestWithout, operationDigest } from './changes/parameter-digest.ts';
 export { changesMissingIn, Replica, type ReplicaState } from './changes/replica.ts';
 export {
+  configuredRemotes,
   type ConnectedNode,
   connectedNodes,
+  connectedNodesMax,
   type ConnectionKind,
   guestAddress,
   isRemoteAgent,
+  isReplicaAddress,
+  nodesOutside,
   type RemoteAddress,
   remoteAddress,
   remotePort,
+  replicaAddress,
+  replicaMeta,
+  replicaNames,
   resourcesPreferring,
   writtenParameters,
 } from './configuration/connections.ts';
@@ -38,10 +45,12 @@ export {
   hasBeenObeyed,
   hasGuestNodes,
   obeyedTerm,
+  runsBundles,
   withClusterFacts,
   withFact,
   withoutFacts,
 } from './configuration/facts.ts';
+export { ticketTimeBounds } from './configuration/ticket-times.ts';
 export { readFenceDelays } from './configuration/fence-delays.ts';
 export { isFenceHost, readHostList, readHostMap } from './configuration/fence-hosts.ts';
 export { namedResources } from './configuration/named-resources.ts';

@@ -37,7 +37,7 @@ import { RecordStore } from './host/storage/record-store.ts';
 import { beginCib, readStoredState } from './host/storage/stored-state.ts';
 import { MemoryFolder } from './host/processes/memory-folder.ts';
 import { PreviousRun } from './host/processes/previous-run.ts';
-import { agentPlaces } from './host/agent-places.ts';
+import { agentPlaces, replicaPlaces } from './host/agent-places.ts';
 import { readSecrets } from './host/processes/secrets.ts';
 import { Identity } from './http/request/caller-identity.ts';
 import { readKeyRing, readKeys, writeKeyRing } from './configuration/key-file.ts';
@@ -68,7 +68,7 @@ import { createClusterMetrics } from './http/cluster-metrics.ts';
 import { createConsoleApp } from './http/console-app.ts';
 import { SignIn } from './http/passes/sign-in.ts';
 import { ownMetrics } from './http/metrics.ts';
-import { allNames, createNode, messagingSetup, NodeIds, remoteNodesCibFormat, restored } from './node/index.ts';
+import { allNames, createNode, messagingSetup, NodeIds, restored } from './node/index.ts';
 import { SiteService } from './host/sites/site-service.ts';
 import { quorumDeviceOptions } from './host/quorum-device/quorum-settings.ts';
 
@@ -176,12 +176,13 @@ async function run(configuration: DaemonConfiguration, path: string): Promise<nu
   memory?.rememberBoot();
   await beginCib({ folder: configuration.state, store }, known);
   const { cib, hasLostCib = false, fencing } = known;
-  const places = await agentPlaces(configuration, packages, log);
+  const replicas = replicaPlaces(configuration, packages);
+  const places = { ...(await agentPlaces(configuration, packages, log)), replicas };
   const timeZone = localTimeZone(readlinkSync, process.env['TZ']);
   const { sockets, links } = preparedLinks(configuration);
   const nodeConfiguration = nodeConfigurationOf(configuration, { keys, rotation, links, places });
   const names = allNames(nodeConfiguration, restored(cib)?.state.cib ?? emptyCib);
-  const setup = messagingSetup(nodeConfiguration, names, cib?.format === remoteNodesCibFormat);
+  const setup = messagingSetup(nodeConfiguration, names, cib?.format);
   if (!setup.ok) throw new SystoleError('invalid', setup.error);
   // Nothing is sent or received before `begin`.
   const messaging = await MessagingClient.start(
@@ -250,7 +251,7 @@ async function run(configuration: DaemonConfiguration, path: string): Promise<nu
   if (whyByFork !== undefined) {
     log.info({ event: 'daemon.launching' }, `agents are started by copies of the daemon: ${whyByFork}`);
   }
-  const dialer = new RemoteDialer(configuration.wireName, keys, (input) => later.daemon?.give(input));
+  const dialer = new RemoteDialer(configuration.wireName, keys, replicas.sockets, (input) => later.daemon?.give(input));
   const daemon = new Daemon({
     node,
     clock: systemClock,

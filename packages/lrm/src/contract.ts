@@ -152,6 +152,8 @@ export interface Hint {
   readonly resource: string;
   /** As a sentence about the past: `process nginx (1234) ended`. */
   readonly what: string;
+  /** It does not wait because earlier ones were false. */
+  readonly isUrgent?: true;
 }
 
 /** Agents on disk may have changed: descriptions are read again when next needed. */
@@ -256,6 +258,8 @@ export interface AskConnection {
   readonly timeoutMs: number;
   /** Of a guest node: what it runs in, on this node. */
   readonly container?: string;
+  /** That is the container of a bundle's replica. */
+  readonly isReplica?: true;
 }
 
 /**

@@ -33,9 +33,13 @@ export class Hints {
     this.#runAgain = runAgain;
   }
 
-  take({ resource, what }: Hint): void {
+  take({ resource, what, isUrgent }: Hint): void {
     const state = this.#context.resources.get(resource);
     if (state === undefined) return;
+    if (isUrgent === true) {
+      state.hint = undefined;
+      state.hints = noteTrue(state.hints);
+    }
     state.hint ??= { what, at: this.#context.now };
     this.follow(state);
   }

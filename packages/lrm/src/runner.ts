@@ -3,10 +3,11 @@
  * and run, or the fencer asked where it is a fence device, and what comes back is understood. What the result means for
  * the resource is decided in `lrm.ts`.
  */
-import { isRemoteAgent } from '@systole/cib';
+import { isRemoteAgent, replicaMeta } from '@systole/cib';
 import type { AgentResult, ProcessEnded } from '@systole/kernel';
 import {
   agentCommand,
+  type AgentPlaces,
   executionStatus,
   exitCode,
   formatAgentName,
@@ -29,6 +30,12 @@ const killAfterMs = 1000;
 
 /** What is kept of each stream of an agent, at its beginning and at its end. */
 export const outputLimitBytes = 16 * 1024;
+
+/** What is put before the agent that starts a replica's container. Parameters stay as they are, and so do their digests. */
+function starterOf(run: Execute, { replicas }: AgentPlaces): readonly string[] {
+  const node = run.operation === 'start' ? metaOf(run, replicaMeta) : undefined;
+  return node === undefined || replicas === undefined ? [] : [...replicas.starter, node];
+}
 
 export class Runner {
   readonly #context: LrmContext;
@@ -145,7 +152,7 @@ export class Runner {
       state.agent = agent;
     }
     if (leavesTrace(run)) this.#context.save(state);
-    const argv = [...shell, ...command.argv];
+    const argv = [...starterOf(run, places), ...shell, ...command.argv];
     this.#context.emit({
       type: 'startProcess',
       id: processId,
@@ -203,6 +210,7 @@ export class Runner {
       parameters,
       timeoutMs,
       ...(container === undefined ? {} : { container }),
+      ...(metaOf(run, replicaMeta) === undefined ? {} : { isReplica: true }),
     });
   }
 

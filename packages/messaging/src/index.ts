@@ -5,6 +5,7 @@
 export {
   type Configuration,
   type LinkConfiguration,
+  bundlesProtocol,
   protocolRange,
   remoteNodesProtocol,
   type Timing,

@@ -31,8 +31,10 @@ const path = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 /** For every agent of every class. */
 export function baseEnvironment(places: AgentPlaces): Readonly<Record<string, string>> {
+  const { PATH: inheritedPath, ...inherited } = places.inherited ?? {};
   return {
-    PATH: `${places.helpers}:${path}`,
+    ...inherited,
+    PATH: [places.helpers, inheritedPath ?? [], path].flat().join(':'),
     LC_ALL: 'C',
     OCF_OUTPUT_FORMAT: 'text',
     // Agents that call Pacemaker's programs find ours.

@@ -34,6 +34,18 @@ export interface AgentPlaces {
   readonly alertSender?: string;
   /** A program that runs JavaScript, for the helper programs where nothing quicker can talk to the socket. */
   readonly node?: string;
+  /** In a container: its environment, which agents get as well. */
+  readonly inherited?: Readonly<Record<string, string>>;
+  /** Absent on a machine that is no member. */
+  readonly replicas?: ReplicaPlaces;
+}
+
+/** What a member has for replicas of bundles that run a primitive inside. */
+export interface ReplicaPlaces {
+  /** A command that gives a container its executor. The replica's node and the command of the container's agent follow it. */
+  readonly starter: readonly string[];
+  /** The folder below which each replica has its socket. */
+  readonly sockets: string;
 }
 
 /** The places of a Debian or Red Hat system. `ours` are the folders of this package and of `stonith`, as installed. */

@@ -80,9 +80,10 @@ function subjectOf(draft: Draft, id: string): Item {
   return item;
 }
 
-/** A promotable clone moves its promoted instance. */
+/** A promotable clone or bundle moves its promoted instance. */
 const roleOf = (item: Item): { readonly role?: 'Promoted' } =>
-  item.kind === 'clone' && /^(?:true|yes|on|y|1)$/i.test(readValue(item, 'meta', 'promotable') ?? '')
+  (item.kind === 'bundle' && Number(item.value.container['promoted-max'] ?? item.value.container['masters']) > 0) ||
+  (item.kind === 'clone' && /^(?:true|yes|on|y|1)$/i.test(readValue(item, 'meta', 'promotable') ?? ''))
     ? { role: 'Promoted' }
     : {};
 

@@ -1,4 +1,4 @@
-/** Nodes that are no members: what this release does not do for them, and addresses that lead nowhere. */
+/** Nodes that are no members: what the cluster is told not to do for them, and addresses that lead nowhere. */
 import {
   allPrimitives,
   type Configuration,
@@ -8,8 +8,10 @@ import {
   hasGuestNodes,
   isRemoteAgent,
   remoteAddress,
+  runsBundles,
   writtenParameters,
 } from '@systole/cib';
+import { bundleFindings } from './bundles.ts';
 import type { Finding } from './finding.ts';
 import { guestFindings } from './guests.ts';
 
@@ -19,6 +21,7 @@ export const connections = (configuration: Configuration): readonly Finding[] =>
   return connectedNodes(configuration).flatMap((node): readonly Finding[] => {
     if (reaches && node.kind === 'remote') return addresses(configuration, node.name);
     if (reachesGuests && node.kind === 'guest') return guestFindings(configuration, node, foreignPort);
+    if (node.kind === 'bundle' && runsBundles(configuration)) return bundleFindings(configuration, node.name);
     return [{ level: 'warning', id: node.resource, ...findingOf(node) }];
   });
 };
@@ -83,8 +86,8 @@ function findingOf({ kind, name, resource }: ConnectedNode): Pick<Finding, 'text
       };
     case 'bundle':
       return {
-        text: `${name}: this cluster cannot run a primitive inside a bundle yet. It will not start ${name}`,
-        advice: 'leave the primitive out, and let the image start its service itself',
+        text: `${name}: the option systole-bundles forbids bundles with a primitive inside. The cluster will not start ${name}`,
+        advice: 'allow them: configure property systole-bundles=true',
       };
   }
 }

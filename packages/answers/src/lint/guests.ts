@@ -68,5 +68,5 @@ const otherName = (resource: string): string =>
   `give it a name of its own: systole resource meta ${resource} set remote-node NAME`;
 
 /** Fence devices, and connections to remote nodes. */
-const runsOnMembers = (agent: Parameters<typeof isRemoteAgent>[0] | undefined): boolean =>
+export const runsOnMembers = (agent: Parameters<typeof isRemoteAgent>[0] | undefined): boolean =>
   agent !== undefined && (agent.class === 'stonith' || isRemoteAgent(agent));

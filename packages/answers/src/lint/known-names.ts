@@ -74,7 +74,8 @@ function shapeOf({ name, fallback }: { readonly name: string; readonly fallback:
   const words = enumerations[name];
   if (words !== undefined) return words;
   if (fallback === 'true' || fallback === 'false') return 'boolean';
-  if (/(?:timeout|delay|interval)$/.test(name) || name === 'shutdown-lock-limit') return 'time';
+  if (name === 'ticket-auto') return 'text';
+  if (/(?:timeout|delay|interval|lease|after)$/.test(name) || name === 'shutdown-lock-limit') return 'time';
   return name.startsWith('node-health') ? 'score' : 'integer';
 }
 
@@ -108,6 +109,9 @@ const otherOptions: Readonly<Record<string, Shape>> = {
   'shutdown-escalation': 'time',
   'stonith-max-attempts': 'integer',
   'stonith-watchdog-timeout': 'text',
+  'systole-bundles': 'boolean',
+  'systole-guest-nodes': ['true', 'false'],
+  'systole-remote-nodes': 'boolean',
   'transition-delay': 'time',
 };
 

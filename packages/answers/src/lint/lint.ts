@@ -11,6 +11,7 @@ import { constraints } from './constraints.ts';
 import { addedFindings, type Finding, isYes, values } from './finding.ts';
 import { dates } from './dates.ts';
 import { names } from './names.ts';
+import { probes } from './probes.ts';
 import { fencing, migrations, monitors, promotable, quorum } from './resources.ts';
 import { type QuorumFacts, split } from './split.ts';
 import { tickets } from './tickets.ts';
@@ -44,6 +45,7 @@ function traps(configuration: Configuration, now: number, facts: LintFacts): rea
     ...promotable(configuration.resources),
     ...constraints(configuration, now, facts.timeZone ?? 'UTC'),
     ...connections(configuration),
+    ...probes(configuration),
     ...tickets(configuration, items),
     ...words(items),
     ...permissions(configuration),

@@ -1,4 +1,5 @@
-/** Many resources of which the same is to be said. */
+/** Names of resources: which rows of the status they mean, and many of which the same is to be said. */
+import type { ResourceRow } from '@systole/api';
 
 /** So many names are told in one line. */
 const NAMES_TOLD = 8;
@@ -17,3 +18,7 @@ export const told = (names: readonly string[]): readonly (readonly string[])[] =
 
 /** An instance's name without its number. */
 export const baseOf = (id: string): string => id.replace(/:\d+$/, '');
+
+/** The rows that are meant by a name: of that resource, of what is in that group, clone or bundle, or of replicas that have it. */
+export const rowsNamed = (rows: readonly ResourceRow[], name: string): readonly ResourceRow[] =>
+  rows.filter(({ id, within, inside, parts = [] }) => [id, baseOf(id), within, inside, ...parts].includes(name));

@@ -11,7 +11,8 @@ export function nodeTroubles(node: NodeRow, report: StatusReport, facts: Trouble
   const about = { node: name };
   const absence = absenceTroubles(node, report, facts);
   if (absence.length > 0) return absence;
-  if (node.kind === 'guest') {
+  // A replica of a bundle has a row among the resources.
+  if (node.kind === 'guest' && !report.resources.some(({ id }) => id === name)) {
     const unreached = guestTroubles(node, report);
     if (unreached.length > 0) return unreached;
   }

@@ -14,8 +14,11 @@ export function resourceTroubles(report: StatusReport, facts: TroubleFacts): rea
   const seen = new Set<string>();
   return [
     ...report.resources.flatMap((resource) => {
-      const { id } = resource;
-      const own = [...new Set([id, baseOf(id)])].flatMap((name) => failures.get(name) ?? []);
+      const { id, parts = [], inside = '' } = resource;
+      const own = [
+        ...[...new Set([id, baseOf(id), ...parts])].flatMap((name) => failures.get(name) ?? []),
+        ...(failures.get(inside) ?? []).filter(({ node }) => node === id),
+      ];
       // Instances that cannot be told apart share their failures, which name their nodes.
       const found = troublesOfOne(resource, own, instances.get(baseOf(id)) ?? []).filter(({ text }) => !seen.has(text));
       for (const { text } of found) seen.add(text);
@@ -50,7 +53,11 @@ function troublesOfOne(
     ...(latest?.reason === undefined ? {} : { cause: `${latest.operation} failed: ${latest.reason}` }),
     ...sinceOf(latest),
     about: { resource: name, ...(node === undefined ? {} : { node }) },
-    cures: [cleanUp(id, nodes.length === 1 ? nodes[0] : undefined)],
+    cures: [
+      resource.parts === undefined || latest === undefined
+        ? cleanUp(id, nodes.length === 1 ? nodes[0] : undefined)
+        : cleanUp(latest.resource, latest.node),
+    ],
   };
   if (flags.includes('blocked')) {
     const text = `${id} is blocked${at}, since the cluster cannot go on with it without risk`;
@@ -73,19 +80,27 @@ function whereToLook({ id, agent = '' }: ResourceRow, node: string | undefined):
     : `first mend the cause${there}: journalctl -u ${unit}`;
 }
 
+/** For a replica of a bundle that could not be connected. */
+const executorAdvice =
+  'its container must run /usr/sbin/pacemaker-remoted, also where it has a run-command (docs/bundles.md)';
+
 /** Rows of copies that cannot be told apart have several nodes by right. */
 const isCopy = (resource: ResourceRow, instances: readonly ResourceRow[]): boolean =>
   resource.within !== undefined && instances.filter(({ id }) => id === resource.id).length <= resource.nodes.length;
 
 function failureTrouble(resource: ResourceRow, failure: FailureRow, instances: readonly ResourceRow[]): Trouble {
-  const { id } = resource;
+  // Of a replica, the part that has failed.
+  const id = resource.parts === undefined ? resource.id : failure.resource;
   const { node, operation, count, reason } = failure;
   const isOver = count >= failCountInfinity;
   const times = isOver ? 'and will not be tried there again' : count === 1 ? 'once' : `${count} times`;
   // By `crm_resource --fail`: no operation has failed.
   const what = operation === 'asyncmon' ? `${id} was marked as failed` : `${operation} of ${id} failed`;
   const others = instances.flatMap(({ nodes }) => nodes);
-  const now = others.length === 0 || others.includes(node) ? '' : `it runs on ${[...new Set(others)].join(', ')} now`;
+  const now =
+    others.length === 0 || others.includes(node) || id === resource.inside
+      ? ''
+      : `it runs on ${[...new Set(others)].join(', ')} now`;
   const cause = [reason, now].filter((part) => part !== undefined && part !== '').join('; ');
   return {
     code: 'resource.failures',
@@ -93,8 +108,11 @@ function failureTrouble(resource: ResourceRow, failure: FailureRow, instances: r
     text: `${what} on ${node} ${times}`,
     ...(cause === '' ? {} : { cause }),
     ...sinceOf(failure),
-    advice: whereToLook(resource, node),
-    about: { resource: baseOf(id), node },
+    advice:
+      resource.inside !== undefined && id === resource.id && operation === 'start'
+        ? executorAdvice
+        : whereToLook({ ...resource, id }, node),
+    about: { resource: baseOf(resource.id), node },
     cures: [cleanUp(id, node)],
   };
 }
@@ -102,7 +120,9 @@ function failureTrouble(resource: ResourceRow, failure: FailureRow, instances: r
 /** What ought to run and does not, while the cluster has nothing left to do. */
 function nowhereTroubles(report: StatusReport, { endings, leftovers }: TroubleFacts): readonly Trouble[] {
   if (report.transition.state !== 'idle' || !report.quorate || report.modes?.includes('stop-all') === true) return [];
-  const running = new Set(report.resources.filter(({ nodes }) => nodes.length > 0).map((row) => row.id));
+  const running = new Set(
+    report.resources.filter(({ nodes, inside }) => nodes.length > 0 && inside === undefined).map((row) => row.id),
+  );
   const idle = report.resources.filter(
     ({ id, role, flags, failed }) =>
       role === 'Stopped' && !failed && !running.has(id) && !flags.includes('disabled') && !flags.includes('blocked'),
@@ -113,22 +133,29 @@ function nowhereTroubles(report: StatusReport, { endings, leftovers }: TroubleFa
     const isAlone = names.length === 1;
     const ban = leftovers.find(({ resource, isBan }) => isBan && resource === name);
     const since = isAlone ? endings.get(name) : undefined;
+    const { inside, nodes = [] } = rows.get(name) ?? {};
+    // A replica whose container runs, and nothing in it.
+    const isEmpty = isAlone && inside !== undefined && nodes.length > 0;
     const isUnmanaged = rows.get(name)?.flags.includes('unmanaged') === true;
     return {
       code: 'resource.nowhere',
       level: 'warning',
-      text: `${listed(names)} ${isAlone ? 'runs' : 'run'} nowhere`,
+      text: isEmpty ? `${inside} does not run in ${name}` : `${listed(names)} ${isAlone ? 'runs' : 'run'} nowhere`,
       ...(isAlone && ban !== undefined ? { cause: `${ban.id} keeps it from ${ban.node ?? 'a node'}` } : {}),
       ...(since === undefined ? {} : { since }),
-      advice: `why: systole explain ${name}`,
+      advice: `why: systole explain ${configured(report, name)}`,
       about: isAlone ? { resource: name } : {},
       cures: [
         ...(isAlone && ban !== undefined ? [takeBack('ban', name)] : []),
-        ...(isAlone && isUnmanaged ? [manage(name)] : []),
+        ...(isAlone && isUnmanaged ? [manage(configured(report, name))] : []),
       ],
     };
   });
 }
+
+/** What commands call it: of a replica, its bundle. */
+const configured = ({ resources }: StatusReport, name = ''): string =>
+  resources.find(({ id, parts }) => id === name && parts !== undefined)?.within ?? name;
 
 function unmanagedNotes(report: StatusReport, facts: TroubleFacts): readonly Trouble[] {
   if (report.modes?.includes('maintenance') === true) return [];
@@ -154,11 +181,15 @@ function unmanagedNotes(report: StatusReport, facts: TroubleFacts): readonly Tro
   return [
     ...told(namesWith('unmanaged')).map((names) => {
       const text = `${are(names)} unmanaged: monitored, but neither started, stopped nor recovered`;
-      return note(names, { code: 'resource.unmanaged', text, cures: [manage(names[0] ?? '')] }, 'is-managed');
+      return note(
+        names,
+        { code: 'resource.unmanaged', text, cures: [manage(configured(report, names[0]))] },
+        'is-managed',
+      );
     }),
     ...told(namesWith('maintenance')).map((names) => {
       const text = `${are(names)} in maintenance: left alone entirely`;
-      const cures = [endResourceMaintenance(names[0] ?? '')];
+      const cures = [endResourceMaintenance(configured(report, names[0]))];
       return note(names, { code: 'resource.maintenance', text, cures }, 'maintenance');
     }),
   ];

@@ -1,5 +1,9 @@
+import { emptyCib } from '@systole/cib';
+import { checkChangedCib } from '@systole/cib/schema';
 import { expect, test } from 'vitest';
 import { connections } from '../../src/lint/connections.ts';
+import { lint } from '../../src/lint/lint.ts';
+import { probes } from '../../src/lint/probes.ts';
 import { configured } from '../support.ts';
 
 test('remote nodes that lead to one machine, to a member or to pacemaker-remoted are told, and that such nodes are forbidden', () => {
@@ -22,4 +26,48 @@ test('remote nodes that lead to one machine, to a member or to pacemaker-remoted
   expect(forbidden.map(({ text }) => text)).toEqual(
     ['n1', 'r1', 'r2', 'r3', 'r4'].map((name) => expect.stringContaining(`will not connect to ${name},`) as string),
   );
+});
+
+const remote = (name: string, server = name): string =>
+  `primitive ${name} ocf:pacemaker:remote params server=${server}\n`;
+const bundle = (replicas: number): string =>
+  `primitive www ocf:heartbeat:nginx\nbundle web podman image=x replicas=${replicas} primitive www\n`;
+
+test.for([
+  ['', []],
+  ['primitive web-1 ocf:heartbeat:Dummy', ['needs the name web-1']],
+  [`${remote('r1')}location there web 100: r1`, ['runs only on members']],
+  ['property systole-bundles=false', ['will not start web']],
+] as const)('of a bundle with a primitive inside is told what keeps it from running: %s', ([more, told]) => {
+  expect(connections(configured(bundle(2) + more)).map(({ text }) => text)).toEqual(
+    told.map((text) => expect.stringContaining(text) as string),
+  );
+});
+
+test('too many probes are told, until resources say where they can run', () => {
+  const lines = (line: (number: number) => string): string =>
+    Array.from({ length: 150 }, (_, number) => line(number)).join('');
+  const many = lines((number) => `${remote(`r${number}`)}primitive s${number} ocf:heartbeat:Dummy\n`);
+  const places = lines((number) => `location l${number} s${number} resource-discovery=exclusive 1: r${number}\n`);
+  expect(probes(configured(many))[0]?.text).toContain('22500 results');
+  expect(probes(configured(many + places))).toEqual([]);
+});
+
+test('the options of tickets are taken as the manual writes them', () => {
+  const found = lint(configured('property ticket-auto=T ticket-lease=60s ticket-acquire-after=2min'), 0);
+  expect(found.filter(({ text }) => text.startsWith('property'))).toEqual([]);
+});
+
+test.for([
+  [remote('r1') + remote('r2', 'r1'), 'r1 and r2 are both at r1 port 5417'],
+  [`node web-1\n${bundle(2)}`, 'makes a node web-1, and a member has that name'],
+  [bundle(1000) + remote('r1'), 'at most 1000'],
+  ['property ticket-lease=5s', 'ticket-lease=5s is no time from'],
+  ['property ticket-acquire-after=soon', 'ticket-acquire-after=soon is no time from'],
+])('a change is refused for what it brings, and not for what was there: %s', ([text = '', told = '']) => {
+  const cib = { ...emptyCib, configuration: configured(text) };
+  expect(checkChangedCib(emptyCib, cib)).toMatchObject({
+    error: [{ message: expect.stringContaining(told) as string }],
+  });
+  expect(checkChangedCib(cib, cib).ok).toBe(true);
 });

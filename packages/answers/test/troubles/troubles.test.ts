@@ -75,6 +75,21 @@ describe('the status', () => {
     expect(said({ nodes: [node('n1'), node('n2'), guest] })).toBe('');
   });
 
+  test('says which part of a replica has failed, and that its container runs for nothing', () => {
+    const names = { id: 'web-0', rsc: 'web-0', within: 'web', parts: ['web-podman-0'], inside: 'www' };
+    const resources = [{ ...names, role: 'Stopped', nodes: ['n1'], managed: true, failed: false, flags: [] }];
+    const failure = { operation: 'start', intervalMs: 0, count: 1, last: 0 };
+    const failures = [
+      { ...failure, resource: 'web-podman-0', node: 'n2' },
+      { ...failure, resource: 'www', node: 'web-0' },
+    ];
+    expect(said({ resources, failures }).split('\n')).toEqual([
+      expect.stringMatching(/start of web-podman-0 failed on n2.*resource cleanup web-podman-0 n2/),
+      expect.stringMatching(/start of www failed on web-0.*resource cleanup www web-0/),
+      expect.stringMatching(/www does not run in web-0.*explain web$/),
+    ]);
+  });
+
   test('says that copies of a DRBD device are behind', () => {
     const outdatedCopies = [{ resource: 'copies', current: ['n1'], constraint: 'drbd-fence-by-handler-db-copies' }];
     expect(said({ outdatedCopies })).toMatch(

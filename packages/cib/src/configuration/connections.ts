@@ -5,7 +5,7 @@
  */
 import type { AttributeSet } from '../model/attributes.ts';
 import type { Configuration } from '../model/configuration.ts';
-import type { AgentName, Primitive } from '../model/resources.ts';
+import type { AgentName, Bundle, Primitive } from '../model/resources.ts';
 import { namedResources } from './named-resources.ts';
 import { allPrimitives } from './primitives.ts';
 
@@ -32,6 +32,17 @@ export interface RemoteAddress {
 /** Where `systole-remote` listens unless its file says otherwise. */
 export const remotePort = 5417;
 
+/** The executor in a replica of a bundle has no address in the network: its host reaches it by a Unix socket. */
+export const replicaAddress: RemoteAddress = { server: 'replica', port: 0 };
+
+export const isReplicaAddress = ({ port }: RemoteAddress): boolean => port === replicaAddress.port;
+
+/** The meta attribute by which operations of a replica's container and connection name its node. */
+export const replicaMeta = 'systole_replica';
+
+/** Remote nodes, guest nodes and replicas together: each is a node in every decision, and a link of some member. */
+export const connectedNodesMax = 1000;
+
 /** Where a remote node's executor listens, by the parameters of its connection, which is called as the node is. */
 export function remoteAddress(node: string, parameters: Readonly<Record<string, string>>): RemoteAddress {
   const port = Number(parameters['port']);
@@ -47,6 +58,17 @@ const written = (sets: readonly AttributeSet[]): Readonly<Record<string, string>
 
 export const writtenParameters = ({ parameters }: Primitive): Readonly<Record<string, string>> => written(parameters);
 
+/** Remote nodes whose address the configuration says outright: without a template or a rule, which only a plan resolves. */
+export const configuredRemotes = ({ resources }: Configuration): ReadonlyMap<string, RemoteAddress> =>
+  new Map(
+    allPrimitives(resources).flatMap((primitive) => {
+      const { id, agent, template, parameters } = primitive;
+      if (agent === undefined || !isRemoteAgent(agent) || template !== undefined) return [];
+      if (parameters.some(({ rule, idRef }) => rule !== undefined || idRef !== undefined)) return [];
+      return [[id, remoteAddress(id, writtenParameters(primitive))] as const];
+    }),
+  );
+
 /** Where a guest node's executor listens, by the meta attributes of its machine; `node` is its name. */
 export function guestAddress(node: string, { meta }: Primitive): RemoteAddress {
   const { 'remote-addr': server, 'remote-port': port = '' } = written(meta);
@@ -61,6 +83,31 @@ export function connectedNodes({ resources }: Configuration): readonly Connected
   );
   return [...allPrimitives(resources).flatMap(connectedBy), ...bundles];
 }
+
+export interface ReplicaNames {
+  readonly node: string;
+  /** The resource that runs its container. */
+  readonly container: string;
+}
+
+/** The replicas of a bundle that are nodes; of too many, one more than a cluster may have. */
+export function replicaNames({ id, containerType, container, primitive }: Bundle): readonly ReplicaNames[] {
+  if (primitive === undefined) return [];
+  const { replicas, masters, 'promoted-max': promoted = masters } = container;
+  const count = Math.max(1, Number.parseInt(replicas ?? promoted ?? '', 10) || 1);
+  return Array.from({ length: Math.min(count, connectedNodesMax + 1) }, (_, number) => ({
+    node: `${id}-${number}`,
+    container: `${id}-${containerType}-${number}`,
+  }));
+}
+
+/** As `connectedNodes`, with each replica and its container in the place of a bundle. */
+export const nodesOutside = ({ resources }: Configuration): readonly ConnectedNode[] => [
+  ...allPrimitives(resources).flatMap(connectedBy),
+  ...resources
+    .flatMap((resource) => (resource.kind === 'bundle' ? replicaNames(resource) : []))
+    .map(({ node, container }) => ({ kind: 'bundle' as const, name: node, resource: container })),
+];
 
 function connectedBy({ id, agent, meta }: Primitive): readonly ConnectedNode[] {
   if (agent !== undefined && isRemoteAgent(agent)) return [{ kind: 'remote', name: id, resource: id }];

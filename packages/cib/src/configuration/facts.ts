@@ -7,8 +7,7 @@ import { parseDuration } from '@systole/kernel';
 import { parseBoolean } from '../model/boolean.ts';
 import type { Cib } from '../model/cib.ts';
 import type { Configuration } from '../model/configuration.ts';
-import type { NodeState } from '../model/status.ts';
-import { connectedNodes, type ConnectionKind } from './connections.ts';
+import { type ConnectionKind, nodesOutside } from './connections.ts';
 
 const factsId = 'systole-facts';
 
@@ -37,14 +36,23 @@ const remoteNodesOption = 'systole-remote-nodes';
 /** One that has guest nodes connected: virtual machines that the cluster runs, and whose services it runs as well. */
 const guestNodesOption = 'systole-guest-nodes';
 
+/** One that says whether bundles with a primitive inside run. They do, unless it says `false`. */
+const bundlesOption = 'systole-bundles';
+
 /** Noted of a remote node that has been connected by this cluster: its state has the term that it obeyed last. */
 export const obeyedTerm = 'systole-obeyed';
 
-/** Whether an operator lets remote nodes be connected. */
-export function connectsRemoteNodes({ options }: Configuration): boolean {
-  const said = options.flatMap(({ pairs }) => pairs.filter(({ name }) => name === remoteNodesOption));
+function isAllowed({ options }: Configuration, option: string): boolean {
+  const said = options.flatMap(({ pairs }) => pairs.filter(({ name }) => name === option));
   return said.length === 0 || said.some(({ value = '' }) => parseBoolean(value) !== false);
 }
+
+/** Whether an operator lets remote nodes be connected. */
+export const connectsRemoteNodes = (configuration: Configuration): boolean =>
+  isAllowed(configuration, remoteNodesOption);
+
+/** Whether an operator lets bundles with a primitive inside run. */
+export const runsBundles = (configuration: Configuration): boolean => isAllowed(configuration, bundlesOption);
 
 /** Whether a remote node has obeyed the cluster: services may run there. */
 export const hasBeenObeyed = ({ status }: Cib): boolean =>
@@ -73,13 +81,16 @@ export function withClusterFacts(cib: Cib, ownWatchdogMs = 0): Cib {
  * What runs on a node that was connected counts, also if its option forbids that by now: it would be started a second time.
  */
 function carriedOut({ configuration, status }: Cib): readonly ConnectionKind[] {
-  const guests = new Set(connectedNodes(configuration).flatMap(({ kind, name }) => (kind === 'guest' ? [name] : [])));
-  const tried = status.nodes.filter(({ other }) => other?.[obeyedTerm] !== undefined);
-  const isGuest = ({ id, name = id }: NodeState): boolean => guests.has(name);
-  return [
-    ...(connectsRemoteNodes(configuration) || !tried.every(isGuest) ? (['remote'] as const) : []),
-    ...(hasGuestNodes(configuration) || tried.some(isGuest) ? (['guest'] as const) : []),
-  ];
+  const outside = nodesOutside(configuration);
+  const kinds = new Map(outside.map(({ name, kind }) => [name, kind]));
+  const obeyed = status.nodes.filter(({ other }) => other?.[obeyedTerm] !== undefined);
+  const tried = new Set(obeyed.map(({ id, name = id }) => kinds.get(name) ?? 'remote'));
+  const isWanted = {
+    remote: connectsRemoteNodes(configuration),
+    guest: hasGuestNodes(configuration),
+    bundle: outside.some(({ kind }) => kind === 'bundle') && runsBundles(configuration),
+  };
+  return (['remote', 'guest', 'bundle'] as const).filter((kind) => isWanted[kind] || tried.has(kind));
 }
 
 /** Under this name Pacemaker's controller says it, too. */

@@ -3,6 +3,7 @@ import { clusterMembersMax, fail, ok, type Result } from '@systole/kernel';
 import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv';
 import type { Cib } from '../model/cib.ts';
 import type { Configuration } from '../model/configuration.ts';
+import { newProblemsOutside } from './outside.ts';
 import { checkReferences, type Problem } from './references.ts';
 import { named } from './values.ts';
 import { cib as cibSchema } from './cib.ts';
@@ -29,11 +30,14 @@ export function checkChangedCib(before: Cib, after: Cib): Result<Cib, readonly P
       { path, message: `a cluster has at most ${clusterMembersMax} nodes, and this makes ${members.length}` },
     ]);
   }
-  const checked = checkCib(after);
-  if (checked.ok) return checked;
+  const malformed = checkCib(after).ok ? [] : newProblems(before, after);
+  const problems = malformed.length > 0 ? malformed : newProblemsOutside(before.configuration, after.configuration);
+  return problems.length === 0 ? ok(after) : fail(problems.slice(0, problemsMax));
+}
+
+function newProblems(before: Cib, after: Cib): readonly Problem[] {
   const known = new Set(everyProblem(before).map(({ path, message }) => `${path}: ${message}`));
-  const fresh = everyProblem(after).filter(({ path, message }) => !known.has(`${path}: ${message}`));
-  return fresh.length === 0 ? ok(after) : fail(fresh.slice(0, problemsMax));
+  return everyProblem(after).filter(({ path, message }) => !known.has(`${path}: ${message}`));
 }
 
 const membersOf = ({ configuration }: Cib): Configuration['nodes'] =>

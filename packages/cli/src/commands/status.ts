@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StatusReport } from '@systole/api';
 import { parseDuration, SystoleError } from '@systole/kernel';
+import { rowsNamed } from '@systole/answers/troubles/names';
 import { didYouMean } from '@systole/answers/language/suggest';
 import { simpleStatus } from '@systole/answers/troubles/simple-status';
 import { renderStatus, type StatusView } from '../render/status.ts';
@@ -151,7 +152,7 @@ async function query(context: Context, args: readonly string[]): Promise<number>
     '  usage: status query RESOURCE is-state started|stopped|promoted|unpromoted|failed|managed|blocked | is-type KIND | get-nodes';
   if (id === undefined || question === undefined) throw new UsageError('status query lacks a question', usage);
   const { resources } = await context.client.status();
-  const rows = resources.filter((row) => row.id === id || row.id.replace(/:\d+$/, '') === id || row.within === id);
+  const rows = rowsNamed(resources, id);
   if (rows.length === 0)
     throw new SystoleError(
       'notFound',

@@ -1,5 +1,13 @@
 /** Commits, drops, compares, simulates and verifies what was edited. */
-import { allPrimitives, type Cib, type Configuration, emptyCib, type Primitive, withClusterFacts } from '@systole/cib';
+import {
+  allPrimitives,
+  isRemoteAgent,
+  type Cib,
+  type Configuration,
+  emptyCib,
+  type Primitive,
+  withClusterFacts,
+} from '@systole/cib';
 import { changedItems } from '@systole/answers/language/select';
 import type { Session } from '@systole/answers/language/session';
 import { type Finding, findingInWords } from '@systole/answers/lint/finding';
@@ -132,4 +140,6 @@ async function missingAgents(before: Configuration, after: Configuration): Promi
   });
 }
 
-const primitivesIn = (configuration: Configuration): readonly Primitive[] => allPrimitives(configuration.resources);
+/** What runs inside a bundle has its agent in the image, and a connection needs none. */
+const primitivesIn = ({ resources }: Configuration): readonly Primitive[] =>
+  allPrimitives(resources.filter(({ kind }) => kind !== 'bundle')).filter(({ agent }) => !isRemoteAgent(agent ?? {}));

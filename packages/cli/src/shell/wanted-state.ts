@@ -41,7 +41,7 @@ function isInClone(draft: Draft, id: string): boolean {
 const baseOf = (id: string): string => id.replace(/:\d+$/, '');
 
 const isOf = (row: ResourceRow, subject: Subject): boolean =>
-  subject.kind === 'bundle' ? row.within === subject.id : baseOf(row.id) === subject.id;
+  subject.kind === 'bundle' ? row.within === subject.id : [baseOf(row.id), row.inside].includes(subject.id);
 
 const isActive = ({ role, nodes }: ResourceRow): boolean => role !== 'Stopped' && nodes.length > 0;
 

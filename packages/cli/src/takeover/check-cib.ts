@@ -9,6 +9,7 @@ import type { TakeoverFinding } from './finding.ts';
 export const checkCib = (cib: Cib, now: number): readonly TakeoverFinding[] =>
   once([
     ...remoteNodes(cib),
+    ...bundles(cib, now),
     ...connections(cib.configuration).map(({ id, text, advice }): TakeoverFinding => ({
       head: 'lost',
       ...(id === undefined ? {} : { about: id }),
@@ -31,6 +32,21 @@ const remoteNodes = ({ configuration }: Cib): readonly TakeoverFinding[] =>
       about: resource,
       text: `${name} is a remote node: pacemaker-remoted does not understand this cluster, which cannot reach what runs there`,
       cure: `move its services to members, and take ${name} out; after the takeover: systole remote add ${name} (docs/remote-nodes.md)`,
+    }));
+
+/** A container gets its executor when it starts. */
+const bundles = (cib: Cib, now: number): readonly TakeoverFinding[] =>
+  readClusterState(cib, now)
+    .roots.filter(
+      (root) =>
+        root.kind === 'bundle' &&
+        root.replicas.some(({ node, container }) => node !== undefined && container.activeNodes.length > 0),
+    )
+    .map(({ id }) => ({
+      head: 'lost',
+      about: id,
+      text: `in the containers of ${id} pacemaker-remoted runs, which does not understand this cluster: they would be restarted`,
+      cure: `stop ${id} before the takeover, and start it afterwards; its image stays as it is (docs/bundles.md)`,
     }));
 
 /** Several rules may ask for the same, and instances of a clone fail alike. */

@@ -46,6 +46,17 @@ describe('what a CIB tells about a takeover', () => {
     expect(found.every(({ cure }) => cure !== '')).toBe(true);
   });
 
+  test('names a bundle whose containers run with the executor of Pacemaker, until it is stopped', () => {
+    const bundle = `<bundle id="site"><podman image="x"/><network control-port="3122"/>${web}</bundle>`;
+    const after = (operation: string) =>
+      checkCib(
+        cibOf(bundle, state('1', 'n1', record('site-podman-0', 'podman', operation, 0, 0)) + state('2', 'n2')),
+        now,
+      );
+    expect(after('start')).toMatchObject([{ head: 'lost', about: 'site' }]);
+    expect(after('stop')).toEqual([]);
+  });
+
   test('names what will be different, and what is good to know, once', () => {
     const attributes =
       '<nvpair id="a" name="pingd" value="100"/><nvpair id="b" name="fail-count-web#monitor_10000" value="2"/>';

@@ -6,7 +6,7 @@
  * are other nodes, and one agreed place is the simplest that is right. A change of them is no reason to decide anew: agents
  * write them while they are being promoted, and a transition that such a note ended would never come to its promotion.
  */
-import { type AttributeSet, type Configuration, connectedNodes, type Pair } from '@systole/cib';
+import { type AttributeSet, type Configuration, nodesOutside, type Pair } from '@systole/cib';
 import { clusterOption, nodeState, transientAttributes } from '@systole/crm';
 import { parseDuration } from '@systole/kernel';
 import { type Arguments, lastOf, type OptionTable, readArguments, textOf } from './call/arguments.ts';
@@ -59,6 +59,13 @@ export const attributeOptions: OptionTable = {
 /** The resource's name in attributes: all instances of a clone share it. */
 export const withoutInstance = (resource: string): string => resource.replace(/:\d+$/, '');
 
+/** Whose attributes an agent means where it names no node: with `container-attribute-target=host`, those of its container's host. */
+function ownNode({ instance }: AgentCall, { self, host, clusterState }: CommandContext): string {
+  if (host === undefined) return self;
+  const [asking] = clusterState().instancesByConfigId.get(withoutInstance(instance)) ?? [];
+  return asking?.meta.get('container-attribute-target')?.toLowerCase() === 'host' ? host : self;
+}
+
 export async function crmAttribute(call: AgentCall, context: CommandContext): Promise<CommandOutput> {
   const read = readArguments(attributeOptions, call.argv);
   if (!read.ok) return failure(exitCodes.usage, `${call.program}: ${read.error}`);
@@ -76,7 +83,7 @@ export async function crmAttribute(call: AgentCall, context: CommandContext): Pr
       exitCodes.usage,
       `${call.program}: there is no such section; --type is ${Object.keys(optionSections).join(', ')}, nodes or status, --lifetime reboot or forever`,
     );
-  const place = { scope, node: textOf(options, 'node') ?? context.self, name, set: textOf(options, 'set') };
+  const place = { scope, node: textOf(options, 'node') ?? ownNode(call, context), name, set: textOf(options, 'set') };
   const action = lastOf(read.value, ['value', 'delete', 'query']);
   if (action === 'value') return setValue(context, { ...place, value: textOf(options, 'value') ?? '' });
   if (action === 'delete') return setValue(context, { ...place, value: null });
@@ -165,7 +172,7 @@ async function setTransient(
 ): Promise<CommandOutput> {
   const answer = await context.request(request);
   const { configuration } = context.cib;
-  const isKnown = [...configuration.nodes, ...connectedNodes(configuration)].some(({ name }) => name === request.node);
+  const isKnown = [...configuration.nodes, ...nodesOutside(configuration)].some(({ name }) => name === request.node);
   return !answer.ok && answer.code === 'notFound' && isKnown ? success() : outputOf(answer);
 }
 
@@ -187,7 +194,7 @@ async function setValue(context: CommandContext, { value, ...place }: Setting): 
   function withNodeValue(configuration: Configuration): Configuration | CommandOutput {
     const kind = scope === 'utilization' ? 'utilization' : 'attributes';
     const isThere = configuration.nodes.some((one) => one.name === node);
-    const isRemote = connectedNodes(configuration).some((one) => one.kind === 'remote' && one.name === node);
+    const isRemote = nodesOutside(configuration).some((one) => one.name === node);
     if (!isThere && !isRemote) return failure(exitCodes.noSuch, `no node ${node} is configured`);
     const added = { id: node, name: node, type: 'remote', attributes: [], utilization: [] } as const;
     return {
@@ -262,7 +269,7 @@ export async function attrdUpdater(call: AgentCall, context: CommandContext): Pr
   // Values are never held back here, so there is nothing that a refresh would write again.
   if (options.has('refresh') || options.has('delayOnly')) return success();
   if (name === undefined) return failure(exitCodes.usage, 'which attribute? use --name');
-  const node = textOf(options, 'node') ?? context.self;
+  const node = textOf(options, 'node') ?? ownNode(call, context);
   const action = lastOf(read.value, ['both', 'value', 'delete', 'query']) ?? 'query';
   if (action === 'query')
     return queryAttribute(context, name, options.has('all') ? undefined : node, options.has('node'));

@@ -78,7 +78,11 @@ export function nodesOf(
   const resource = withoutInstance(asked);
   const rows = context
     .status()
-    .resources.filter(({ rsc, within }) => withoutInstance(rsc) === resource || within === resource);
+    // What is inside a bundle runs on the nodes that its replicas are.
+    .resources.map((row) =>
+      row.inside === resource && row.role !== 'Stopped' ? { ...row, rsc: resource, nodes: [row.id] } : row,
+    )
+    .filter(({ rsc, within }) => withoutInstance(rsc) === resource || within === resource);
   const promoted = new Set(rows.filter(({ role }) => role === 'Promoted').flatMap(({ nodes }) => nodes));
   return [...new Set(rows.flatMap(({ nodes }) => nodes))].map((node) => ({ node, isPromoted: promoted.has(node) }));
 }

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
-import { type AgentPlaces, searchedFirst, standardPlaces } from '@systole/ra';
+import { type AgentPlaces, type ReplicaPlaces, searchedFirst, standardPlaces } from '@systole/ra';
 import type { DaemonConfiguration } from '../configuration/configuration.ts';
 import { serveAnnouncements } from './announcer/announcement-folder.ts';
 import type { Logger } from './system/log.ts';
@@ -20,13 +20,26 @@ export async function agentPlaces(
     ...searchedFirst(agents, standard),
     socket,
     node: process.execPath,
-    // As built, or from the sources.
-    alertSender:
-      ['src', 'bin'].map((folder) => join(packages, 'daemon', folder, 'alert-sender.js')).find(existsSync) ?? '',
+    alertSender: ownProgram(packages, 'alert-sender'),
     agentState,
     ...((await serveAnnouncements(announcements, log)) ? { announcements } : {}),
   };
 }
+
+export function replicaPlaces(
+  { state, run }: Pick<DaemonConfiguration, 'state' | 'run'>,
+  packages: string,
+): ReplicaPlaces {
+  const sockets = join(run, 'bundles');
+  return {
+    sockets,
+    starter: [process.execPath, ownProgram(packages, 'start-replica'), join(state, 'container'), sockets],
+  };
+}
+
+/** As built, or from the sources. */
+const ownProgram = (packages: string, name: string): string =>
+  ['src', 'bin'].map((folder) => join(packages, 'daemon', folder, `${name}.js`)).find(existsSync) ?? '';
 
 /** Where agents keep what must not outlive a boot. They expect it to be there before any of them runs. */
 function agentStateFolder(): string {

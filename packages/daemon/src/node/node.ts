@@ -35,7 +35,7 @@ import { Fencer, type FencingEvent, historyLengthMax, targetOf } from '@systole/
 import { Alerts } from './alerts/alerts.ts';
 import type { AlertResult } from './alerts/context.ts';
 import type { NodeConfiguration, NodeStart, MessagingPort, SavedLocks } from './context/node-start.ts';
-import { type NodeEffect, type NodeInput, type ProcessOwner, remoteNodesCibFormat } from './context/contract.ts';
+import { cibFormat, type NodeEffect, type NodeInput, type ProcessOwner } from './context/contract.ts';
 import { CrmRouter } from './routing/crm-router.ts';
 import { LockManager } from './locks/lock-manager.ts';
 import { type LockspaceReport, LocksRouter } from './routing/locks-router.ts';
@@ -128,8 +128,8 @@ export class ClusterNode {
     const names = allNames(configuration, cib?.state.cib ?? emptyCib);
     const ids = NodeIds.of(names);
     invariant(ids.ok, ids.ok ? '' : ids.error);
-    const needsRemoteNodes = saved.cib?.format === remoteNodesCibFormat;
-    const setup = messagingSetup(configuration, names, needsRemoteNodes);
+    const format = saved.cib?.format ?? cibFormat;
+    const setup = messagingSetup(configuration, names, format);
     invariant(setup.ok, setup.ok ? '' : setup.error);
 
     this.#engine = ports.messaging ?? localMessaging(setup.value, ports, saved.membership, now);
@@ -197,7 +197,7 @@ export class ClusterNode {
     this.#quorumGrace = new QuorumGracePeriod(this.#context);
     this.#cleanDepartures = new CleanDepartures(self);
     this.#persistence = new Persistence(this.#crm, this.#context);
-    this.#persistence.requireRemoteNodes(needsRemoteNodes);
+    this.#persistence.requireFormat(format);
     const isTwoNode = configuration.quorum.twoNode === true;
     this.#fencerRouter = new FencerRouter(
       {
@@ -218,7 +218,7 @@ export class ClusterNode {
         keys: this.#keys,
         network: this.#network,
         persistence: this.#persistence,
-        needsRemoteNodes,
+        format,
         take: (effect) => this.#messagingRouter.take(effect),
         viewNumber: () => this.#messagingRouter.view?.tag.number,
       },
@@ -259,7 +259,7 @@ export class ClusterNode {
       this.#context,
     );
     const remoteNodes = new RemoteNodesRequirement(
-      { ...shared, view: () => this.#messagingRouter.view, isInForce: needsRemoteNodes },
+      { ...shared, view: () => this.#messagingRouter.view, format },
       this.#context,
     );
     this.#crmRouter = new CrmRouter(

@@ -62,13 +62,16 @@ export const timingProfiles = {
   corosync: { heartbeatMs: 500, suspectMs: 15_000, suspectMaxMs: 30_000 },
 } as const satisfies Record<string, Timing>;
 
-export const protocolRange = { min: 1, max: 2 } as const;
+export const protocolRange = { min: 1, max: 3 } as const;
 
 /**
  * The protocol from which on members know remote nodes. Nothing else is new in it. Members of a cluster that has some speak no
  * earlier one: an earlier release, which would start a second time what runs there, is not let in.
  */
 export const remoteNodesProtocol = 2;
+
+/** The same for bundles with a primitive inside, whose containers an earlier release would stop. */
+export const bundlesProtocol = 3;
 
 /** All other timers of the protocol, which follow from the operator's three; `docs/protocol.md` has them in a table. Milliseconds. */
 export interface DerivedTiming extends Timing {

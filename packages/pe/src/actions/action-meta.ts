@@ -2,11 +2,12 @@
  * The meta attributes of an action: those of its operation and resource, what is particular to this action, and of
  * actions inside guests the host. Agents get them as `OCF_RESKEY_CRM_meta_…`.
  */
+import { replicaMeta } from '@systole/cib';
 import { mergeSets } from '@systole/cib';
 import { findOperation } from '../config/operations.ts';
 import { hasSameParametersEverywhere } from '../cluster-state/parameters.ts';
 import { durationOf } from '../config/values.ts';
-import type { CloneInstance, Node } from '../cluster-state/nodes-and-instances.ts';
+import { type CloneInstance, type Node, replicaOf } from '../cluster-state/nodes-and-instances.ts';
 import { plainOperation } from '../graph/collective.ts';
 import type { Draft, Subject } from '../graph/plan-elements.ts';
 import type { Plan } from '../graph/plan.ts';
@@ -54,6 +55,9 @@ export function actionMeta(plan: Plan): (draft: Draft) => Described {
       const add = adder(all);
       for (const [name, value] of operationMetaOf(plan, draft, subject)) add(name, value);
       for (let at: Subject | undefined = subject; at !== undefined; at = at.parent) addResourceMeta(at, subject, add);
+      // The host gives a replica's container an executor, and connects to that.
+      const replica = plan.clusterState.options.isLive ? replicaOf(subject.of)?.node : undefined;
+      if (replica !== undefined) add(replicaMeta, replica.name);
       found = { all, ...split(all) };
       ofSubject.set(key, found);
     }

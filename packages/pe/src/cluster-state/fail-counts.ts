@@ -51,7 +51,7 @@ export interface FailCount {
 export interface FailCountOptions {
   /** Failures that have expired do not count. */
   readonly isEffective: boolean;
-  /** Failures of what runs inside it count too (but not in bundles). */
+  /** Failures of what runs inside it count too (in a bundle only those of a connection that cannot be elsewhere). */
   readonly withLaunched?: boolean;
   /** The history entry that is being judged: only its own configured operation can block. */
   readonly record?: OperationRecord;
@@ -84,8 +84,9 @@ export function failCount(
     const timeout = effectiveTimeoutMs(source, instance, node, options.record);
     if (timeout > 0 && source.now > lastFailure + secondsOf(timeout)) count = 0;
   }
-  if (options.withLaunched === true && instance.launched.length > 0 && !isBundled(instance)) {
+  if (options.withLaunched === true) {
     for (const launched of instance.launched) {
+      if (isBundled(instance) && (!launched.isConnection || launched.allowsNestedRemote)) continue;
       const inner = failCount(source, launched, node, options);
       count += inner.count;
       lastFailure = Math.max(lastFailure, inner.lastFailure);

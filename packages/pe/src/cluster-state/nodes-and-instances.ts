@@ -278,3 +278,9 @@ export function topOf(instance: Instance, includeBundle: boolean): Instance {
 
 /** Part of a bundle, or the bundle itself. */
 export const isBundled = (instance: Instance): boolean => topOf(instance, true).kind === 'bundle';
+
+/** The replica whose container or connection it is. */
+export const replicaOf = (instance: Instance): Replica | undefined =>
+  instance.parent?.kind === 'bundle'
+    ? instance.parent.replicas.find(({ container, remote }) => container === instance || remote === instance)
+    : undefined;

@@ -4,7 +4,7 @@
  * instances each belong to one replica.
  *
  * The texts of parameters are Pacemaker's to the byte: their digests decide whether a running container is restarted.
- * Semantics: Pacemaker's lib/pengine/bundle.c.
+ * Semantics: Pacemaker's lib/pengine/bundle.c; but a primitive inside needs neither addresses nor a control port.
  */
 import { type Bundle, type Clone, INFINITY, type Primitive } from '@systole/cib';
 import { booleanOf, integerOf } from '../config/values.ts';
@@ -54,12 +54,6 @@ export function buildBundle(reader: Reader, bundle: Bundle): DraftBundle | undef
   const wanted =
     container['replicas'] === undefined && promotedMax > 0 ? promotedMax : integerOf(container['replicas'] ?? '1', 1);
   const max = boundedInstances(reader, bundle.id, wanted);
-  const isReachable = network['ip-range-start'] !== undefined || network['control-port'] !== undefined;
-  if (bundle.primitive !== undefined && !isReachable) {
-    const text = `${bundle.id} is ignored: to run ${bundle.primitive.id} inside it needs ip-range-start or control-port`;
-    reader.messages.push({ level: 'error', text });
-    return undefined;
-  }
   const writtenPerHost = integerOf(container['replicas-per-host'] ?? '1', 1);
   const needsOwnPort = network['ip-range-start'] === undefined && network['control-port'] !== undefined;
   const perHost = needsOwnPort && bundle.primitive !== undefined ? 1 : writtenPerHost;
@@ -326,7 +320,8 @@ function addConnection(reader: Reader, bundle: DraftBundle, layout: Layout, repl
     if (at.kind !== 'member') remote.allowed.set(at, { score: -INFINITY, discovery });
   }
   remote.launcher = replica.container;
-  remote.allowsNestedRemote = true;
+  // In a live cluster only a replica's own host can connect to it.
+  remote.allowsNestedRemote = !reader.options.isLive;
   node.connection = remote;
   node.kind = 'guest';
   node.attributes.set('#kind', 'container');

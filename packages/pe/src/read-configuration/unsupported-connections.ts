@@ -11,6 +11,7 @@ import {
   isRemoteAgent,
   type ResourceHistory,
   resourcesPreferring,
+  runsBundles,
 } from '@systole/cib';
 import { addReadScore } from './allowed-nodes.ts';
 import { type DraftInstance, findNode, type Reader } from './reader.ts';
@@ -20,7 +21,7 @@ import type { Options } from '../config/options.ts';
 const reasons: Readonly<Record<ConnectionKind, string>> = {
   remote: 'systole-remote-nodes forbids connections to remote nodes',
   guest: 'guest nodes are connected only with systole-guest-nodes=true',
-  bundle: 'bundles with a primitive inside are not carried out yet',
+  bundle: 'systole-bundles forbids bundles with a primitive inside',
 };
 
 type Connection = Pick<PrimitiveInstance, 'isConnection'> & {
@@ -40,16 +41,20 @@ export function whyUnsupported({ connections }: Options, connection: Connection)
 export function mayReadHistory({ options, instanceById }: Reader, { id, agent }: ResourceHistory): boolean {
   if (!isRemoteAgent(agent)) return true;
   const known = instanceById.get(id);
-  return known?.kind === 'primitive' && known.isConnection
+  return known?.kind === 'primitive' && known.isConnection && !known.isRemoved
     ? whyUnsupported(options, known) === undefined
     : options.connections.size > 0;
 }
 
+const mayRunBundles = ({ cib, options }: Pick<Reader, 'cib' | 'options'>): boolean =>
+  options.connections.has('bundle') && runsBundles(cib.configuration);
+
 /** After `linkConnection`: they may run nowhere, and of their nodes nothing is read. */
 export function keepOutUnsupported(reader: Reader, root: DraftInstance): void {
   if (root.kind === 'bundle') {
-    if (root.child === undefined || reader.options.connections.has('bundle')) return;
+    if (root.child === undefined || mayRunBundles(reader)) return;
     addReadScore(reader, root, undefined, -INFINITY, reasons.bundle);
+    if (reader.options.connections.has('bundle')) return; // replicas that were connected are stopped in order
     for (const { node } of root.replicas) if (node !== undefined) node.isRead = true;
   } else if (root.kind !== 'primitive') {
     for (const child of root.children) keepOutUnsupported(reader, child);
@@ -66,12 +71,9 @@ export function keepOutUnsupported(reader: Reader, root: DraftInstance): void {
 export function reportUnsupported({ cib, options, messages }: Reader): void {
   const { connections, isSymmetric } = options;
   for (const { kind, name, resource } of connectedNodes(cib.configuration)) {
-    if (connections.has(kind)) continue;
+    if (kind === 'bundle' ? mayRunBundles({ cib, options }) : connections.has(kind)) continue;
     if (kind === 'bundle') {
-      messages.push({
-        level: 'error',
-        text: `${name} does not run: bundles with a primitive inside are not supported yet`,
-      });
+      messages.push({ level: 'error', text: `${name} does not run: ${reasons.bundle}` });
       continue;
     }
     const wanting = resourcesPreferring(cib.configuration, name).filter((id) => id !== resource);

@@ -68,8 +68,10 @@ function anonymousWithNumber(reader: Reader, name: string): DraftPrimitive | und
 
 function instanceOnNode(reader: Reader, node: DraftNode, clone: DraftClone, name: string): DraftPrimitive | undefined {
   const bundle = clone.parent?.kind === 'bundle' ? clone.parent : undefined;
-  if (bundle !== undefined) return bundle.replicas.find((replica) => replica.node === node)?.child;
-  return anonymousOnNode(reader, node, clone, withoutNumber(name));
+  if (bundle === undefined) return anonymousOnNode(reader, node, clone, withoutNumber(name));
+  const child = bundle.replicas.find((replica) => replica.node === node)?.child;
+  // In a replica too many it is still an instance: it is demoted before another is promoted.
+  return child ?? (reader.options.isLive ? removedInstance(reader, clone, withoutNumber(name)) : undefined);
 }
 
 /** A node where any member of the instance is known to be, or is about to be: there is only one for a clone's. */

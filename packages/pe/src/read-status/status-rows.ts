@@ -1,5 +1,6 @@
 /** Resources of a status as programs are told of them: with their agents, and what is unusual as yes or no. */
 import type { ClusterState } from '../cluster-state/cluster-state.ts';
+import { type Replica, replicaOf } from '../cluster-state/nodes-and-instances.ts';
 import { reportStatus, type ResourceReport } from './status-report.ts';
 
 export interface ResourceStatusRow extends ResourceReport {
@@ -7,6 +8,8 @@ export interface ResourceStatusRow extends ResourceReport {
   readonly managed: boolean;
   readonly failed: boolean;
   readonly agent?: string;
+  readonly parts?: readonly string[];
+  readonly inside?: string;
 }
 
 const unmanaged: readonly string[] = ['unmanaged', 'maintenance', 'blocked'];
@@ -14,7 +17,8 @@ const unmanaged: readonly string[] = ['unmanaged', 'maintenance', 'blocked'];
 export const resourceRows = (clusterState: ClusterState): readonly ResourceStatusRow[] =>
   reportStatus(clusterState).resources.map((row) => {
     const [instance] = clusterState.instancesByConfigId.get(row.rsc) ?? [clusterState.instanceById.get(row.rsc)];
-    const agent = instance?.kind === 'primitive' ? instance.agent : undefined;
+    const replica = instance && replicaOf(instance);
+    const agent = instance?.kind === 'primitive' ? (replica?.child ?? instance).agent : undefined;
     const parts =
       agent && [agent.class, agent.provider, agent.type].filter((part) => part !== undefined && part !== '');
     return {
@@ -23,5 +27,11 @@ export const resourceRows = (clusterState: ClusterState): readonly ResourceStatu
       managed: !row.flags.some((flag) => unmanaged.includes(flag)),
       failed: row.flags.includes('failed'),
       ...(parts === undefined ? {} : { agent: parts.join(':') }),
+      ...(replica === undefined ? {} : partsOf(replica, row.rsc)),
     };
   });
+
+const partsOf = ({ container, ip, child }: Replica, own: string): Pick<ResourceStatusRow, 'parts' | 'inside'> => ({
+  parts: [container, ip].flatMap((part) => (part === undefined || part.id === own ? [] : [part.id])),
+  ...(child === undefined ? {} : { inside: child.configId }),
+});

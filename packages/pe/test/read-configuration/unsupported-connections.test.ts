@@ -27,9 +27,11 @@ const record = (resource: string, operation: string, exit: number, expected: num
 /** As the placeholder agent ends whatever it is asked. */
 const failedProbe = `<lrm_resource id="r1" class="ocf" provider="pacemaker" type="remote">${record('r1', 'monitor', 1, 7)}</lrm_resource>`;
 
-/** Remote nodes are connected unless the configuration forbids it. */
+/** Remote nodes and bundles are connected unless the configuration forbids it. */
 const forbidding = (cib: Cib): Cib => {
-  const options = [{ id: 'o', pairs: [{ id: 'o1', name: 'systole-remote-nodes', value: 'false' }] }];
+  const options = [
+    { id: 'o', pairs: ['systole-remote-nodes', 'systole-bundles'].map((name) => ({ id: name, name, value: 'false' })) },
+  ];
   return { ...cib, configuration: { ...cib.configuration, options } };
 };
 
@@ -142,6 +144,27 @@ describe('a bundle with a primitive inside, where that is not carried out,', () 
   test('and one without runs as ever', () => {
     const plain = '<bundle id="cache"><podman image="x" replicas="1"/></bundle>';
     expect(actionsOf(cluster(plain))).toContain('cache-podman-0_start_0 b');
+  });
+});
+
+describe('a bundle with a primitive inside, in a live cluster,', () => {
+  const starts = (cib: Cib) =>
+    schedule(cib, { now: noon }).transition.actions.filter(({ key }) => /^cache-(?:podman-)?0_start/.test(key));
+
+  test('has the parameters that Pacemaker gives it, and its host is told which replica it starts', () => {
+    const [live, ofFile] = [starts(withClusterFacts(cluster(bundle))), starts(cluster(bundle))];
+    expect(live.map(({ parameters }) => parameters)).toEqual(ofFile.map(({ parameters }) => parameters));
+    expect(live.map(({ meta }) => meta['systole_replica'])).toEqual(['cache-0', 'cache-0']);
+  });
+
+  test('needs no network, and keeps its container and its connection on one member', () => {
+    const constraints = '<rsc_location id="l" rsc="cache" node="r1" score="100"/>';
+    const cib = cluster(remote + bundle.replace(/<network.*?>/, ''), { constraints });
+    expect(
+      starts(withClusterFacts(cib))
+        .map(({ node }) => node)
+        .join(),
+    ).toMatch(/^(?:a,a|b,b)$/);
   });
 });
 

@@ -130,7 +130,8 @@ export async function fence(context: Context, args: readonly string[]): Promise<
       target,
       nodes.map((node) => node.name),
     );
-  const machine = nodes.find((node) => node.name === target)?.machine;
+  const bundle = resources.find(({ id, inside }) => id === target && inside !== undefined)?.within;
+  const machine = bundle ?? nodes.find((node) => node.name === target)?.machine;
   if (machine !== undefined)
     throw new SystoleError(
       'refused',

@@ -3,17 +3,19 @@ import type { GatheredPart } from '@systole/api';
 import {
   allPrimitives,
   type Configuration,
-  connectedNodes,
   guestAddress,
   isRemoteAgent,
+  nodesOutside,
   type RemoteAddress,
   remoteAddress,
   remotePort,
+  replicaAddress,
   writtenParameters,
 } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { parseDefinition } from '@systole/answers/language/parse';
 import { readText } from '@systole/answers/language/words';
+import { rowsNamed } from '@systole/answers/troubles/names';
 import { table } from '../../render/table.ts';
 import { changeConfiguration } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
@@ -31,16 +33,19 @@ export async function remoteKey(context: Context, [node = '']: readonly string[]
 }
 
 function configured(configuration: Configuration): readonly Address[] {
-  const guests = new Map(
-    connectedNodes(configuration).flatMap(({ kind, name, resource }) => (kind === 'guest' ? [[resource, name]] : [])),
+  const outside = nodesOutside(configuration);
+  const replicas = outside.flatMap(({ kind, name, resource }) =>
+    kind === 'bundle' ? [{ node: name, machine: resource, ...replicaAddress }] : [],
   );
-  return allPrimitives(configuration.resources).flatMap((primitive): readonly Address[] => {
+  const guests = new Map(outside.flatMap(({ kind, name, resource }) => (kind === 'guest' ? [[resource, name]] : [])));
+  const machines = allPrimitives(configuration.resources).flatMap((primitive): readonly Address[] => {
     const { id, agent } = primitive;
     const guest = guests.get(id);
     if (guest !== undefined) return [{ node: guest, machine: id, ...guestAddress(guest, primitive) }];
     if (agent === undefined || !isRemoteAgent(agent)) return [];
     return [{ node: id, ...remoteAddress(id, writtenParameters(primitive)) }];
   });
+  return [...machines, ...replicas];
 }
 
 /** `HOST`, `HOST:PORT`, `[IPV6]:PORT` or an IPv6 address. */
@@ -74,7 +79,7 @@ async function look(context: Context, { node, server, port }: Address): Promise<
 /** From its host; a row of its own says that it does not run. */
 async function lookInside(context: Context, address: Address, machine: string): Promise<readonly Row[]> {
   const { resources } = await context.client.status();
-  const hosts = new Set(resources.flatMap(({ id, nodes }) => (id === machine ? nodes : [])));
+  const hosts = new Set(rowsNamed(resources, machine).flatMap(({ nodes }) => nodes));
   if (hosts.size === 0)
     return [{ node: address.node, member: '-', isReached: false, text: `NOT REACHED: ${machine} does not run` }];
   return (await look(context, address)).filter(({ member }) => hosts.has(member));

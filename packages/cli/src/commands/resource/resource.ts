@@ -6,6 +6,7 @@ import { Draft } from '@systole/answers/language/draft';
 import { fromConfiguration } from '@systole/answers/language/items';
 import { printItems } from '@systole/answers/language/print';
 import { didYouMean } from '@systole/answers/language/suggest';
+import { rowsNamed } from '@systole/answers/troubles/names';
 import { table } from '../../render/table.ts';
 import { formatSpan, formatTime } from '@systole/answers/text/time';
 import { type ResourceRole, setResourceMeta, setRole } from '@systole/answers/drafts/edits';
@@ -49,11 +50,7 @@ export async function status(context: Context, args: readonly string[]): Promise
   return exitStatus.done;
 }
 
-/** The instances that are meant by a name: of that resource, or of the group or clone. */
-const rowsNamed = (resources: StatusReport['resources'], id: string): readonly ResourceRow[] =>
-  resources.filter((row) => row.id === id || row.id.replace(/:\d+$/, '') === id || row.within === id);
-
-/** The same, of which there must be some. */
+/** The rows that are meant by a name, of which there must be some. */
 function rowsOf(resources: StatusReport['resources'], id: string): readonly ResourceRow[] {
   const rows = rowsNamed(resources, id);
   if (rows.length > 0) return rows;
@@ -269,6 +266,8 @@ async function forget(context: Context, args: readonly string[], isWhole: boolea
       ...(where === undefined ? {} : { node: where }),
     });
   }
+  if (resource !== undefined)
+    for (const part of partsOfReplicas(rows, where)) await context.client.cleanUp({ isWhole, ...part });
   for (const { name } of nodes.filter(({ state }) => state === 'offline')) {
     const kept = rows.filter((row) => row.nodes.includes(name) && (where ?? name) === name).map((row) => row.id);
     if (kept.length === 0) continue;
@@ -282,6 +281,16 @@ async function forget(context: Context, args: readonly string[], isWhole: boolea
   if (context.options.waitMs !== undefined) await waitIfAsked(context, withoutFailures(subjects, where));
   context.answer({ resources: ids, node: where ?? null }, '');
 }
+
+/** What else belongs to replicas of a bundle, on the host or in the replica that is named. */
+const partsOfReplicas = (
+  rows: readonly ResourceRow[],
+  node: string | undefined,
+): readonly { readonly resource: string; readonly node?: string }[] =>
+  rows.flatMap(({ id, nodes, parts = [], inside }) => [
+    ...parts.map((resource) => ({ resource, ...(node === undefined ? {} : { node }) })),
+    ...(inside !== undefined && [id, ...nodes].includes(node ?? id) ? [{ resource: inside, node: id }] : []),
+  ]);
 
 export async function failCount(context: Context, args: readonly string[]): Promise<void> {
   const [id = '', action = '', node, value] = args;

@@ -38,8 +38,9 @@ export const checkMachine = (cib: Cib): readonly TakeoverFinding[] => [
 ];
 
 function agents({ configuration }: Cib): readonly TakeoverFinding[] {
+  // What runs inside a bundle has its agent in the image.
   const names = new Map(
-    allPrimitives(configuration.resources).flatMap(({ id, agent }) =>
+    allPrimitives(configuration.resources.filter(({ kind }) => kind !== 'bundle')).flatMap(({ id, agent }) =>
       agent === undefined ? [] : [[formatAgentName(agent), { id, agent }]],
     ),
   );

@@ -8,7 +8,12 @@ const report = {
     { name: 'n1', state: 'online' },
     { name: 'g1', state: 'offline' },
   ],
-  resources: [row('vm'), row('web:0', 'webs'), row('web:1', 'webs')],
+  resources: [
+    row('vm'),
+    row('web:0', 'webs'),
+    row('web:1', 'webs'),
+    { ...row('site-0', 'site'), parts: ['site-podman-0'], inside: 'www' },
+  ],
   // Failures of all instances have the name of the resource.
   failures: [
     { resource: 'web', node: 'n1' },
@@ -35,4 +40,12 @@ test('failures are forgotten of each instance of a clone, and of the connection 
   expect(await cleaned('web')).toMatchObject([{ resource: 'web:0' }, { resource: 'web:1' }]);
   expect(await cleaned('g1')).toEqual([{ isWhole: false, resource: 'g1' }]);
   expect(await cleaned('n1')).toEqual([{ isWhole: false, node: 'n1' }]);
+});
+
+test('failures of a bundle are forgotten of its connections, its containers and what is in them', async () => {
+  expect(await cleaned('site', 'n1')).toMatchObject([
+    { resource: 'site-0', node: 'n1' },
+    { resource: 'site-podman-0', node: 'n1' },
+    { resource: 'www', node: 'site-0' },
+  ]);
 });

@@ -9,6 +9,8 @@ import type { Membership } from '../../status/membership.ts';
 export interface CommandContext {
   /** The node that is asked. */
   readonly self: string;
+  /** Where that is a guest node or a replica: the member that it runs on. */
+  readonly host?: string;
   /** As it is at the moment of reading. */
   readonly cib: Cib;
   readonly isQuorate: boolean;

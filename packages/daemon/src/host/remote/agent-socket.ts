@@ -4,6 +4,7 @@
  */
 import { chmodSync, existsSync, mkdirSync, unlinkSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
+import type { Server as Listener } from 'node:net';
 import { dirname } from 'node:path';
 import { routes } from '@systole/api';
 
@@ -13,8 +14,6 @@ const tooLarge = 'e a call of more than 1 MiB is made on a member of the cluster
 
 /** `ask`: the body of a call → the text of its answer, or undefined where nobody can be asked. */
 export async function serveAgents(path: string, ask: (body: string) => Promise<string | undefined>): Promise<Server> {
-  mkdirSync(dirname(path), { recursive: true });
-  if (existsSync(path)) unlinkSync(path); // left by the run before
   const server = createServer((request, response) => {
     if (request.method !== 'POST' || request.url !== routes.agentCommand) {
       response
@@ -39,10 +38,17 @@ export async function serveAgents(path: string, ask: (body: string) => Promise<s
       });
     });
   });
+  await listenOnPath(server, path);
+  return server;
+}
+
+/** On a Unix socket for this user alone. */
+export async function listenOnPath(server: Listener, path: string): Promise<void> {
+  mkdirSync(dirname(path), { recursive: true });
+  if (existsSync(path)) unlinkSync(path); // left by the run before
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
     server.listen(path, resolve);
   });
   chmodSync(path, 0o600);
-  return server;
 }

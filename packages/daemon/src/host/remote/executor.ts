@@ -1,21 +1,15 @@
 /** Runs the executor of a remote node: gives it what happens on this machine and its links, and does what it wants. */
-import type { Server, TLSSocket } from 'node:tls';
-import { createServer } from 'node:tls';
+import type { Socket } from 'node:net';
 import { type Instant, unreachable } from '@systole/kernel';
-import type { ClusterKey } from '@systole/messaging';
-import { keyLines } from '../../configuration/key-file.ts';
 import type { RemoteEffect, RemoteInput, RemoteNode, RemoteRecord } from '../../node/index.ts';
 import { AgentHost, type AgentHostParts, changesResource } from '../resources/agent-host.ts';
 import { Alarm, type HostClock } from '../system/clock.ts';
-import { identityOf, readFrames, sendFrame, tlsOptions } from './remote-tls.ts';
+import { readFrames, sendFrame } from './remote-tls.ts';
 
 interface ExecutorParts extends AgentHostParts {
   readonly remote: RemoteNode;
-  readonly cluster: string;
-  readonly node: string;
   readonly clock: HostClock;
   readonly save: (record: RemoteRecord) => Promise<void>;
-  readonly saveKeys: (keys: readonly ClusterKey[]) => Promise<void>;
   readonly resetSelf: (reason: string) => void;
 }
 
@@ -23,17 +17,15 @@ export class Executor {
   readonly #parts: ExecutorParts;
   readonly #alarm: Alarm;
   readonly #agents: AgentHost;
-  readonly #links = new Map<number, TLSSocket>();
+  readonly #links = new Map<number, Socket>();
   readonly #asked = new Map<string, (answer: unknown) => void>();
-  #keys: readonly ClusterKey[];
   #inbox: RemoteInput[] = [];
   #isScheduled = false;
   #count = 0;
   #failed: ((error: unknown) => void) | undefined;
 
-  constructor(parts: ExecutorParts, keys: readonly ClusterKey[]) {
+  constructor(parts: ExecutorParts) {
     this.#parts = parts;
-    this.#keys = keys;
     this.#alarm = new Alarm(() => this.#schedule());
     this.#agents = new AgentHost(parts, (input) => this.give(input));
   }
@@ -46,32 +38,6 @@ export class Executor {
     for (const effect of this.#parts.remote.begin(this.#now())) this.#do(effect);
     this.#schedule();
     return failed;
-  }
-
-  /** Members are heard here from now on. @throws where the port is taken. */
-  async listen(address: string, port: number): Promise<Server> {
-    const { cluster, node, log } = this.#parts;
-    const server = createServer(
-      {
-        ...tlsOptions,
-        handshakeTimeout: 3000,
-        pskCallback: (_socket: TLSSocket, identity: string): Uint8Array | null =>
-          this.#keys.find(({ id }) => identityOf(cluster, node, id) === identity)?.key ?? null,
-      },
-      (socket) => this.#accept(socket),
-    );
-    server.on('tlsClientError', (error: NodeJS.ErrnoException, socket) => {
-      log.warn(
-        { event: 'link.refused', from: socket.remoteAddress, code: error.code },
-        'a handshake failed: other key?',
-      );
-    });
-    server.maxConnections = 256;
-    await new Promise<void>((resolve, reject) => {
-      server.once('error', reject);
-      server.listen(port, address, resolve);
-    });
-    return server;
   }
 
   /** On behalf of an agent; undefined: no member can be asked now. */
@@ -99,7 +65,8 @@ export class Executor {
     return this.#parts.clock.now();
   }
 
-  #accept(socket: TLSSocket): void {
+  /** A member has connected. `intercept`: takes a message that is not for the node, and says whether it has. */
+  accept(socket: Socket, intercept?: (message: unknown) => boolean): void {
     this.#count += 1;
     const link = this.#count;
     this.#links.set(link, socket);
@@ -113,30 +80,13 @@ export class Executor {
     readFrames(
       socket,
       (message) => {
-        if (isKeys(message)) void this.#takeKeys(message.keys);
-        else this.give({ type: 'received', link, message });
+        if (intercept?.(message) !== true) this.give({ type: 'received', link, message });
       },
       over,
     );
     socket.on('error', (error) => over(error.message));
     socket.on('close', () => over('it was closed'));
     this.give({ type: 'connected', link });
-  }
-
-  /** The cluster has changed its key, and this node's with it. Both count until a link with the new one has stood. */
-  async #takeKeys(told: Keys['keys']): Promise<void> {
-    const keys = told.map(({ id, primary, key }): ClusterKey => ({ id, primary, key: Buffer.from(key, 'hex') }));
-    if (keys.length === 0 || keyLines(keys).join() === keyLines(this.#keys).join()) return;
-    try {
-      await this.#parts.saveKeys(keys);
-      this.#keys = keys;
-      this.#parts.log.info({ event: 'key.changed' }, 'this node has the new key of the cluster');
-    } catch (error) {
-      this.#parts.log.error(
-        { event: 'key.failed', err: error },
-        'the new key could not be written: copy the file by hand',
-      );
-    }
   }
 
   #schedule(): void {
@@ -211,21 +161,3 @@ export class Executor {
     }
   }
 }
-
-interface Keys {
-  readonly type: 'keys';
-  readonly keys: readonly { readonly id: number; readonly primary: boolean; readonly key: string }[];
-}
-
-/** Told by a member's host, and not by its node, which knows no keys of others. */
-const isKeys = (message: unknown): message is Keys =>
-  typeof message === 'object' &&
-  message !== null &&
-  'type' in message &&
-  message.type === 'keys' &&
-  'keys' in message &&
-  Array.isArray(message.keys) &&
-  message.keys.every(
-    (one: { id?: unknown; key?: unknown }) =>
-      Number.isInteger(one.id) && typeof one.key === 'string' && /^[0-9a-f]{64}$/.test(one.key),
-  );

@@ -1,31 +1,40 @@
 /** A member's links to remote nodes, as its node asks for them. */
-import { connect, type TLSSocket } from 'node:tls';
+import type { Socket } from 'node:net';
+import { connect } from 'node:tls';
 import type { RemoteReach } from '@systole/api';
+import { isReplicaAddress } from '@systole/cib';
 import { type ClusterKey, remoteKey } from '@systole/messaging';
 import { type RemoteLinkEffect, type RemoteLinkInput, remoteProtocol } from '../../node/index.ts';
 import { keyLines, primaryFirst } from '../../configuration/key-file.ts';
+import { connectToReplica, replicaProblem } from '../replica/replica-socket.ts';
 import { handshakeProblem, identityOf, readFrames, sendFrame, tlsOptions } from './remote-tls.ts';
 
 /** Who has not answered by then is no remote node, or is not there. */
 const dialMs = 3000;
 
 interface Link {
-  readonly socket: TLSSocket;
+  readonly socket: Socket;
   readonly node: string;
-  isOpen: boolean;
+  /** It has shown its key, and is told new ones. A replica has none. */
+  hasKey: boolean;
 }
+
+type Dial = Extract<RemoteLinkEffect, { type: 'dialRemote' }>;
+type Give = (input: RemoteLinkInput) => void;
 
 export class RemoteDialer {
   readonly #cluster: string;
-  readonly #give: (input: RemoteLinkInput) => void;
+  readonly #replicaSockets: string;
+  readonly #give: Give;
   readonly #links = new Map<number, Link>();
   #keys: readonly ClusterKey[];
   #looks = 0;
   /** Which of the keys each node was reached with last: one that was away knows only an older one. */
   readonly #keyOf = new Map<string, number>();
 
-  /** `cluster`: the name by which it is known on the wire. */
-  constructor(cluster: string, keys: readonly ClusterKey[], give: (input: RemoteLinkInput) => void) {
+  /** `cluster`: the name by which it is known on the wire. `replicaSockets`: the folder below which replicas listen. */
+  constructor(cluster: string, keys: readonly ClusterKey[], replicaSockets: string, give: Give) {
+    this.#replicaSockets = replicaSockets;
     this.#cluster = cluster;
     this.#keys = keys;
     this.#give = give;
@@ -34,7 +43,7 @@ export class RemoteDialer {
   /** The cluster has other keys now. Nodes that are connected learn theirs at once. */
   useKeys(keys: readonly ClusterKey[]): void {
     this.#keys = keys;
-    for (const { socket, node, isOpen } of this.#links.values()) if (isOpen) this.#tellKeys(socket, node);
+    for (const { socket, node, hasKey } of this.#links.values()) if (hasKey) this.#tellKeys(socket, node);
   }
 
   do(effect: Exclude<RemoteLinkEffect, { type: 'remoteAsks' }>): void {
@@ -81,10 +90,35 @@ export class RemoteDialer {
     this.#links.clear();
   }
 
-  #dial(
-    { link, node, server, port }: Extract<RemoteLinkEffect, { type: 'dialRemote' }>,
-    give: (input: RemoteLinkInput) => void = this.#give,
-  ): void {
+  #dial(dial: Dial, give = this.#give): void {
+    if (isReplicaAddress(dial)) this.#dialReplica(dial, give);
+    else this.#dialMachine(dial, give);
+  }
+
+  #dialReplica({ link, node }: Dial, give: Give): void {
+    const socket = connectToReplica(this.#replicaSockets, node);
+    const over = this.#follow(link, { socket, node, hasKey: false }, `the executor in ${node}`, give);
+    socket.on('connect', () => give({ type: 'remoteOpened', link }));
+    socket.on('error', (error) => over(replicaProblem(error)));
+  }
+
+  /** Tells what arrives on a link, and its end. @returns what ends it. */
+  #follow(link: number, held: Link, where: string, give: Give): (reason: string, isRefused?: boolean) => void {
+    const { socket } = held;
+    this.#links.set(link, held);
+    const over = (reason: string, isRefused = false): void => {
+      clearTimeout(patience);
+      socket.destroy();
+      if (this.#links.delete(link)) give({ type: 'remoteClosed', link, reason, isRefused });
+    };
+    const patience = setTimeout(() => over(`${where} does not answer`), dialMs);
+    socket.once('data', () => clearTimeout(patience));
+    readFrames(socket, (message) => give({ type: 'remoteReceived', link, message }), over);
+    socket.on('close', () => over('the link was closed'));
+    return over;
+  }
+
+  #dialMachine({ link, node, server, port }: Dial, give: Give): void {
     const where = `${server}:${port}`;
     const ordered = primaryFirst(this.#keys);
     const key = ordered.find(({ id }) => id === this.#keyOf.get(node)) ?? ordered[0];
@@ -97,24 +131,15 @@ export class RemoteDialer {
       checkServerIdentity: () => undefined, // whoever has the key is the node
       pskCallback: () => ({ psk: secret, identity: identityOf(this.#cluster, node, id) }),
     });
-    const held: Link = { socket, node, isOpen: false };
-    this.#links.set(link, held);
-    const over = (reason: string, isRefused = false): void => {
-      clearTimeout(patience);
-      socket.destroy();
-      if (!this.#links.delete(link)) return;
-      give({ type: 'remoteClosed', link, reason, isRefused });
-    };
-    const patience = setTimeout(() => over(`${where} does not answer`), dialMs);
+    const held: Link = { socket, node, hasKey: false };
+    const over = this.#follow(link, held, where, give);
     socket.setNoDelay(true);
     socket.on('secureConnect', () => {
-      clearTimeout(patience);
-      held.isOpen = true;
+      held.hasKey = true;
       this.#keyOf.set(node, id);
       this.#tellKeys(socket, node);
       give({ type: 'remoteOpened', link });
     });
-    readFrames(socket, (message) => give({ type: 'remoteReceived', link, message }), over);
     socket.on('error', (error: NodeJS.ErrnoException) => {
       const isUnknown = /HANDSHAKE_FAILURE|DECRYPT_ERROR/.test(error.code ?? '');
       // Another of the cluster's keys may be the one that the node has.
@@ -122,7 +147,6 @@ export class RemoteDialer {
       if (isUnknown && next !== undefined) this.#keyOf.set(node, next.id);
       over(handshakeProblem(error, node, where, id), error.code === 'ECONNREFUSED');
     });
-    socket.on('close', () => over('the link was closed'));
   }
 
   /** The lines of the node's key file. */
@@ -130,7 +154,7 @@ export class RemoteDialer {
     return keyLines(this.#keys.map((key) => remoteKey(key, this.#cluster, node)));
   }
 
-  #tellKeys(socket: TLSSocket, node: string): void {
+  #tellKeys(socket: Socket, node: string): void {
     const keys = this.#keys.map((one) => {
       const { id, key, primary } = remoteKey(one, this.#cluster, node);
       return { id, primary, key: Buffer.from(key).toString('hex') };

@@ -3,7 +3,6 @@
  * then JSON. The exchange is ephemeral, so that what was recorded stays secret when a key is lost.
  */
 import type { Socket } from 'node:net';
-import type { TLSSocket } from 'node:tls';
 
 /** Such keys are bound to SHA-256: with TLS_AES_256_GCM_SHA384 alone there is no handshake. */
 export const tlsOptions = {
@@ -15,7 +14,7 @@ export const tlsOptions = {
 export const identityOf = (cluster: string, node: string, key: number): string => `${cluster}/${node}/${key}`;
 
 /** A node that runs a thousand resources tells of all of them in one frame. */
-const frameBytesMax = 16 * 1024 * 1024;
+export const frameBytesMax = 16 * 1024 * 1024;
 
 export function sendFrame(socket: Pick<Socket, 'write'>, message: object): void {
   const body = Buffer.from(JSON.stringify(message));
@@ -25,11 +24,7 @@ export function sendFrame(socket: Pick<Socket, 'write'>, message: object): void 
 }
 
 /** Cuts what arrives into messages. `failed`: what comes is no frame, and the link is of no use any more. */
-export function readFrames(
-  socket: TLSSocket,
-  read: (message: unknown) => void,
-  failed: (reason: string) => void,
-): void {
+export function readFrames(socket: Socket, read: (message: unknown) => void, failed: (reason: string) => void): void {
   let parts: Buffer[] = [];
   let size = 0;
   let wanted = 4;

@@ -1,9 +1,10 @@
 /** The programs of Pacemaker that agents call (`agent-commands/`), here and on the remote nodes that this member holds. */
 import { routes } from '@systole/api';
-import { withClusterFacts, withQuorum } from '@systole/cib';
+import { nodesOutside, withClusterFacts, withQuorum } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import { readClusterState, schedule, summarize } from '@systole/pe';
 import { encodeOutput, readCall, runAgentCommand } from '../../agent-commands/run.ts';
+import { mayWriteFromOutside } from '../../agent-commands/writes-from-outside.ts';
 import type { NodeRequest } from '../../node/index.ts';
 import { membershipOf } from '../../status/membership.ts';
 import type { Backend } from '../request/backend.ts';
@@ -15,6 +16,7 @@ interface Asking {
   readonly access: Pick<CallerAccess, 'cib' | 'status' | 'isBound' | 'request'>;
   /** The node whose agent asks. */
   readonly self: string;
+  readonly host?: string;
   readonly signal: AbortSignal;
 }
 
@@ -30,7 +32,7 @@ export function agentRoutes(app: App, backend: Backend): void {
 async function answered(
   backend: Backend,
   body: Uint8Array,
-  { access, self, signal }: Asking,
+  { access, signal, ...place }: Asking,
 ): Promise<{ readonly ok: true; readonly value: string } | { readonly ok: false; readonly error: string }> {
   const { node, wall, timeZone } = backend;
   const call = readCall(body);
@@ -38,7 +40,7 @@ async function answered(
   const isQuorate = node.controller.state.quorum === 'held';
   const options = { now: wall(), timeZone };
   const output = await runAgentCommand(call.value, {
-    self,
+    ...place,
     get cib() {
       return access.cib();
     },
@@ -57,25 +59,11 @@ async function answered(
   return { ok: true, value: encodeOutput(output) };
 }
 
-/**
- * What agents need to write: attributes, and clean-ups. More would make root on one remote node root on every member, since
- * whoever configures resources decides what is run there.
- */
-const mayWrite = (request: NodeRequest): boolean =>
-  request.type === 'setAttributes' ||
-  request.type === 'cleanUp' ||
-  (request.type === 'change' &&
-    request.change.edits.every((edit) => {
-      const [part, section, ...more] = edit.path;
-      const isNewRemote = edit.type === 'insert' && (edit.value as { readonly type?: string }).type === 'remote';
-      return part === 'configuration' && section === 'nodes' && (more.length > 0 || isNewRemote);
-    }));
-
 /** The answer to an agent on a remote node; `body`: as its helper program sent it, a character a byte. */
 export async function answerRemote(backend: Backend, node: string, body: unknown): Promise<string> {
   const access = new CallerAccess(backend, { user: `root on ${node}`, groups: [], isPrivileged: true });
   const request = async (wanted: NodeRequest): Promise<Answer> =>
-    mayWrite(wanted)
+    mayWriteFromOutside(wanted, access.cib())
       ? access.request(wanted)
       : {
           ok: false,
@@ -84,6 +72,8 @@ export async function answerRemote(backend: Backend, node: string, body: unknown
         };
   const limited: Asking['access'] = { cib: () => access.cib(), status: () => access.status(), isBound: false, request };
   const signal = AbortSignal.timeout(60_000);
-  const answer = await answered(backend, Buffer.from(String(body), 'latin1'), { access: limited, self: node, signal });
+  const isGuest = nodesOutside(access.cib().configuration).some(({ kind, name }) => name === node && kind !== 'remote');
+  const asking = { access: limited, self: node, signal, ...(isGuest ? { host: backend.node.self } : {}) };
+  const answer = await answered(backend, Buffer.from(String(body), 'latin1'), asking);
   return answer.ok ? answer.value : `e ${answer.error}\nx 64\n`;
 }

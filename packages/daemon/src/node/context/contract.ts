@@ -162,10 +162,15 @@ export const cibFormat = 'systole-cib/1';
  * runs there.
  */
 export const remoteNodesCibFormat = 'systole-cib/2';
+/** The same of a cluster with primitives inside bundles. */
+export const bundlesCibFormat = 'systole-cib/3';
+
+/** It says what members of the cluster must know. */
+export type CibFormat = typeof cibFormat | typeof remoteNodesCibFormat | typeof bundlesCibFormat;
 
 /** What is kept of the CIB: a state, and the durable entries stored on top of it whose delivery was not seen yet. */
 export interface CibRecord {
-  readonly format: typeof cibFormat | typeof remoteNodesCibFormat;
+  readonly format: CibFormat;
   /** Number of the last quorate view in which this state was the view's. */
   readonly lineage: number;
   /** A `ReplicaState` without what is void after a restart. */

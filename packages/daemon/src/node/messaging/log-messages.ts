@@ -65,7 +65,7 @@ export function describeMessagingEvent(event: string, fields: Fields, nameOf: (i
     case 'noCommonProtocol':
       return warn(
         fields['release'] === 'earlier'
-          ? `${node()} runs an earlier release, which would start a second time what runs on remote nodes: it is not let in. Install this release there`
+          ? `${node()} runs an earlier release, which does not know the remote nodes or bundles of this cluster: it is not let in. Install this release there`
           : `${node()} runs a later release, which this one does not understand: install that release here`,
       );
     case 'duplicateNode':

@@ -1,8 +1,9 @@
 /** What messaging must know of the cluster, made from the node's file and the configuration of the cluster. */
 import type { Cib } from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
-import { remoteNodesProtocol } from '@systole/messaging';
+import { bundlesProtocol, remoteNodesProtocol } from '@systole/messaging';
 import { quorumOptions } from '@systole/quorum';
+import { bundlesCibFormat, type CibFormat, cibFormat, remoteNodesCibFormat } from '../context/contract.ts';
 import type { MessagingSetup, NodeConfiguration } from '../context/node-start.ts';
 import { NodeIds } from './node-ids.ts';
 
@@ -14,14 +15,21 @@ export function allNames({ nodes, self }: Pick<NodeConfiguration, 'nodes' | 'sel
   return [...new Set([self, ...nodes, ...configured])].toSorted((a, b) => (a < b ? -1 : 1));
 }
 
+/** The protocol from which on a release reads each format. */
+const protocolOf: Readonly<Record<CibFormat, number>> = {
+  [cibFormat]: 1,
+  [remoteNodesCibFormat]: remoteNodesProtocol,
+  [bundlesCibFormat]: bundlesProtocol,
+};
+
 /**
- * Fails where two names cannot live in one cluster, or options of quorum do not go together. `needsRemoteNodes`: who does not
- * know remote nodes is not let in.
+ * Fails where two names cannot live in one cluster, or options of quorum do not go together. `format`: of the stored CIB; a
+ * release that does not know it is not let in.
  */
 export function messagingSetup(
   configuration: NodeConfiguration,
   names: readonly string[],
-  needsRemoteNodes: boolean,
+  format: CibFormat = cibFormat,
 ): Result<MessagingSetup, string> {
   const ids = NodeIds.of(names);
   if (!ids.ok) return ids;
@@ -32,7 +40,7 @@ export function messagingSetup(
   const checked = quorumOptions({ ...settings, voters });
   if (!checked.ok) return fail(checked.error.join('; '));
   const { protocol } = configuration.messaging;
-  const min = needsRemoteNodes ? Math.max(protocol.min, remoteNodesProtocol) : protocol.min;
+  const min = Math.max(protocol.min, protocolOf[format]);
   return ok({
     configuration: {
       ...configuration.messaging,

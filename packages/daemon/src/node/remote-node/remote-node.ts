@@ -85,7 +85,7 @@ export interface RemoteStart {
 }
 
 /** So much is kept for members that cannot be reached; then monitors' results go first. */
-const untoldMax = 10_000;
+export const untoldMax = 10_000;
 
 /** Who has connected must say who he is within this time. */
 const greetingMs = 3000;

@@ -115,6 +115,10 @@ export function checkFromMember(message: unknown): Result<FromMember, string> {
 }
 
 export function checkFromRemote(message: unknown): Result<FromRemote, string> {
+  // An executor answers in the highest protocol that both speak, or else in its own.
+  const { protocol } = (message ?? {}) as { readonly protocol?: unknown };
+  if (typeof protocol === 'number' && protocol > remoteProtocol)
+    return fail(`it speaks protocol ${protocol}, and this cluster ${remoteProtocol}: upgrade the members first`);
   const checked = check(message, fromRemote);
   if (!checked.ok) return checked;
   const told = checked.value as FromRemote;

@@ -9,9 +9,10 @@
  *
  * A guest node is a machine that runs here as a resource. No other member is a way to it, so its link is kept without quorum
  * too, and tried for longer: at its start until that times out, since the machine boots; later for 10 s. Then the connection
- * has failed, and the policy engine has the machine restarted, which is the fencing of a guest.
+ * has failed, and the policy engine has the machine restarted, which is the fencing of a guest. A replica of a bundle is a
+ * guest node whose machine is a container.
  */
-import { type Cib, type RemoteAddress, remoteAddress } from '@systole/cib';
+import { type Cib, configuredRemotes, type RemoteAddress, remoteAddress, replicaAddress } from '@systole/cib';
 import { type CrmInput, holderOf, type RemoteOrder, type RemoteTerm, transientAttributes } from '@systole/crm';
 import {
   type AgentResult,
@@ -24,7 +25,6 @@ import {
 } from '@systole/kernel';
 import type { AskConnection, LrmInput } from '@systole/lrm';
 import type { RemoteLinkEffect, RemoteLinkInput } from '../context/remote-link.ts';
-import { configuredRemotes } from './configured-remotes.ts';
 import {
   checkFromRemote,
   compareTerms,
@@ -83,6 +83,8 @@ interface Hold {
   /** Of a guest: when its start has failed. */
   readonly giveUpAt: Instant | undefined;
   address: RemoteAddress;
+  /** Of a replica: the resource that runs its container. */
+  readonly container: string | undefined;
   /** What the local resource manager waits for. */
   request: string | undefined;
   /** The connection comes from another member, by a migration. */
@@ -101,6 +103,8 @@ interface Hold {
   incarnation: number | undefined;
   /** Of a guest: its monitor has been brought forward. */
   isToldLost: boolean;
+  /** Of a guest: its monitor has failed, and the link is still down. */
+  hasFailed: boolean;
   /** Since when the cluster knows of another holder, or of none. */
   strangeSince: Instant | undefined;
   unsent: readonly RemoteOrder[];
@@ -199,10 +203,12 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
 
   // ---- the connection as a resource -----------------------------------------------------------------------------------
 
-  #asked({ requestId, connection, operation, intervalMs, parameters, timeoutMs, container }: AskConnection): void {
+  #asked(asked: AskConnection): void {
+    const { requestId, connection, operation, intervalMs, parameters, timeoutMs, container, isReplica = false } = asked;
     const answer = (result: AgentResult): void =>
       this.#context.emit({ type: 'toLrm', input: { type: 'connectionAnswered', requestId, result } });
     const hold = this.#holds.get(connection);
+    const address = isReplica ? replicaAddress : remoteAddress(connection, parameters);
     switch (operation) {
       case 'start':
       case 'migrate_from': {
@@ -224,7 +230,8 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
           node: connection,
           term,
           giveUpAt,
-          address: remoteAddress(connection, parameters),
+          address,
+          container: isReplica ? container : undefined,
           request: requestId,
           isArriving,
         });
@@ -236,14 +243,16 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
         break;
       case 'monitor':
         // A monitor that fails would have the node fenced. What was lost is told as a stop.
-        if (hold !== undefined && this.#isGuestLost(hold)) answer(failed(hold.problem));
-        else if (intervalMs > 0) {
+        if (hold !== undefined && this.#isGuestLost(hold)) {
+          answer(failed(hold.problem));
+          this.#giveUpOrders(hold);
+        } else if (intervalMs > 0) {
           answer(done);
           if (hold?.incarnation === undefined) this.#tellLost(connection);
         } else answer(hold?.incarnation === undefined ? notHere : done);
         break;
       case 'reload-agent':
-        if (hold !== undefined) hold.address = remoteAddress(connection, parameters);
+        if (hold !== undefined) hold.address = address;
         answer(done);
         break;
       default: // migrate_to: the target takes the node over
@@ -256,7 +265,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
     this.#context.emit({ type: 'toLrm', input: { type: 'connectionLost', resource } });
   }
 
-  #hold(asked: Pick<Hold, 'node' | 'term' | 'giveUpAt' | 'address' | 'request' | 'isArriving'>): void {
+  #hold(asked: Pick<Hold, 'node' | 'term' | 'giveUpAt' | 'address' | 'container' | 'request' | 'isArriving'>): void {
     const { now } = this.#context;
     const hold: Hold = {
       ...asked,
@@ -270,6 +279,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
       pingedAt: now,
       incarnation: undefined,
       isToldLost: false,
+      hasFailed: false,
       strangeSince: undefined,
       unsent: [],
       sent: new Map(),
@@ -319,7 +329,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
 
   #relay(node: string, term: string, order: RemoteOrder): void {
     const hold = this.#holds.get(node);
-    if (hold === undefined || hold.incarnation === undefined || hold.term.term !== term) {
+    if (hold === undefined || hold.incarnation === undefined || hold.hasFailed || hold.term.term !== term) {
       this.#refuseFor(node, term, [order], `${this.#parts.self} is not connected to ${node}`);
     } else if (hold.phase === 'held') this.#order(hold, order);
     else hold.unsent = [...hold.unsent, order];
@@ -328,6 +338,19 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
   #order(hold: Hold, order: RemoteOrder): void {
     if ('operationId' in order && order.operationId !== undefined) hold.sent.set(order.operationId, order.resource);
     this.#send(hold, { type: 'order', order });
+  }
+
+  /** A transition that waited for them would hold up the recovery of the guest until they time out. */
+  #giveUpOrders(hold: Hold): void {
+    if (hold.hasFailed) return;
+    hold.hasFailed = true;
+    const { node, term, problem: reason } = hold;
+    this.#refuse(hold, hold.unsent, reason);
+    for (const operationId of hold.sent.keys()) {
+      // Without its resource: it may have begun, and stays pending in the status.
+      const message = { type: 'refused', operationId, reason } as const;
+      this.#context.emit({ type: 'toCrm', input: { type: 'remoteTold', node, term: term.term, message } });
+    }
   }
 
   /** Nothing has come of them. */
@@ -444,6 +467,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
     const { term } = hold.term;
     const { incarnation, number, history, attributes, underWay, untold } = welcome;
     hold.phase = 'held';
+    hold.hasFailed = false;
     hold.failingSince = undefined;
     const tell = (told: Omit<Extract<CrmInput, { type: 'remoteTold' }>, 'type' | 'node' | 'term'>): void =>
       this.#context.emit({ type: 'toCrm', input: { type: 'remoteTold', node, term, ...told } });
@@ -512,6 +536,11 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
 
   #broken(hold: Hold, reason: string, isRefused = false): void {
     const { now } = this.#context;
+    if (hold.phase === 'held' && hold.container !== undefined) {
+      // The container may have ended, and its monitor runs only once a minute.
+      const what = `the link to ${hold.node} has ended`;
+      this.#context.emit({ type: 'toLrm', input: { type: 'hint', resource: hold.container, what, isUrgent: true } });
+    }
     hold.failingSince ??= now;
     hold.problem = reason;
     this.#wait(hold, dialAgainMs);

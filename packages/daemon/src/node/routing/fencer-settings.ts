@@ -3,7 +3,7 @@ import {
   allPrimitives,
   type AttributeSet,
   type Cib,
-  connectedNodes,
+  nodesOutside,
   references,
   type RuleContext,
   valuesOf,
@@ -101,7 +101,7 @@ export const wantsOwnWatchdogTime = (cib: Cib): boolean => watchdogTimeoutMs(cib
 export function fencerNodes(cib: Cib, { at, timeZone }: RuleTime): readonly FencerNode[] {
   const context = { now: Math.floor(at / 1000), timeZone, references: references(cib.configuration) };
   const { nodes } = cib.configuration;
-  const connected = new Set(connectedNodes(cib.configuration).map(({ name }) => name));
+  const connected = new Set(nodesOutside(cib.configuration).map(({ name }) => name));
   const further = [...connected].filter((name) => !nodes.some((node) => node.name === name));
   const all = [...nodes, ...further.map((name) => ({ id: name, name, type: 'remote', attributes: [] }))];
   return all.map(({ id, name, type, attributes }) => {

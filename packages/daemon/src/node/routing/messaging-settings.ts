@@ -6,6 +6,7 @@
 import type { Cib } from '@systole/cib';
 import { invariant, type Result, unreachable } from '@systole/kernel';
 import type { EngineEffect, KeyEffect, KeyRotation } from '@systole/messaging';
+import type { CibFormat } from '../context/contract.ts';
 import type { NodeConfiguration, MessagingPort, MessagingSetup } from '../context/node-start.ts';
 import { allNames, messagingSetup } from '../messaging/messaging-setup.ts';
 import type { Network, NetworkEffect } from '../network/network.ts';
@@ -24,7 +25,7 @@ interface MessagingSettingsParts {
   readonly network: Network;
   readonly persistence: Persistence;
   /** As it was when this node last ran. */
-  readonly needsRemoteNodes: boolean;
+  readonly format: CibFormat;
   /** What the engine wants at once when it is configured anew. */
   readonly take: (effect: EngineEffect) => void;
   /** The view that messages of the keys and the network are meant for. */
@@ -37,15 +38,15 @@ export class MessagingSettings {
   #ids: NodeIds;
   /** Whom the node's file expects. */
   #expected: readonly string[];
-  /** Who does not know remote nodes is not let in. */
-  #needsRemoteNodes: boolean;
+  /** Of the stored CIB: a release that does not know it is not let in. */
+  #format: CibFormat;
 
   constructor(parts: MessagingSettingsParts, context: NodeContext) {
     this.#parts = parts;
     this.#context = context;
     this.#ids = parts.ids;
     this.#expected = parts.configuration.nodes;
-    this.#needsRemoteNodes = parts.needsRemoteNodes;
+    this.#format = parts.format;
   }
 
   get ids(): NodeIds {
@@ -68,8 +69,8 @@ export class MessagingSettings {
     enqueue({ for: 'network', input: { type: 'nodes', nodes: names } });
   }
 
-  requireRemoteNodes(isRequired: boolean): void {
-    this.#needsRemoteNodes = isRequired;
+  requireFormat(format: CibFormat): void {
+    this.#format = format;
     this.#reconfigure();
   }
 
@@ -133,6 +134,6 @@ export class MessagingSettings {
   #setup(names: readonly string[]): Result<MessagingSetup, string> {
     const { configuration, keys, network } = this.#parts;
     const messaging = { ...configuration.messaging, ...network.settings, keys: keys.keys };
-    return messagingSetup({ ...configuration, messaging }, names, this.#needsRemoteNodes);
+    return messagingSetup({ ...configuration, messaging }, names, this.#format);
   }
 }

@@ -4,7 +4,7 @@
  */
 import type { Controller } from '@systole/crm';
 import type { EngineEffect, KeyRing, StateRecord } from '@systole/messaging';
-import type { NodeInput } from '../context/contract.ts';
+import type { CibFormat, NodeInput } from '../context/contract.ts';
 import { decoded, DurableCib } from '../storage/durable-cib.ts';
 import type { NodeContext } from './node-context.ts';
 
@@ -60,9 +60,9 @@ export class Persistence {
     this.#cib.store(entry, replica.state, lineage, decoded(entry));
   }
 
-  /** Whether only releases that know remote nodes may start on what is saved from now on. */
-  requireRemoteNodes(isRequired: boolean): void {
-    this.#cib.needsRemoteNodes = isRequired;
+  /** Only releases that know it may start on what is saved from now on. */
+  requireFormat(format: CibFormat): void {
+    this.#cib.format = format;
   }
 
   viewEnded(): void {

@@ -6,18 +6,23 @@
  *
  * This begins only in a view whose members all know them, and before the first connection is ordered there. So a cluster can be
  * upgraded node by node, and its remote nodes are connected when the last member has this release.
+ *
+ * The same holds, with a later protocol and format, for bundles with a primitive inside.
  */
 import {
   type Cib,
   type Configuration,
   connectedNodes,
+  type ConnectionKind,
   connectsRemoteNodes,
   hasBeenObeyed,
   hasGuestNodes,
   obeyedTerm,
+  runsBundles,
 } from '@systole/cib';
 import { clusterOption, type Controller, mayRun } from '@systole/crm';
-import { remoteNodesProtocol, type View } from '@systole/messaging';
+import { bundlesProtocol, remoteNodesProtocol, type View } from '@systole/messaging';
+import { bundlesCibFormat, type CibFormat, cibFormat, remoteNodesCibFormat } from '../context/contract.ts';
 import type { MessagingSettings } from './messaging-settings.ts';
 import type { NodeContext } from './node-context.ts';
 import type { Persistence } from './persistence.ts';
@@ -28,38 +33,40 @@ interface RemoteNodesRequirementParts {
   readonly persistence: Persistence;
   readonly view: () => View | undefined;
   /** As it was when this node last ran. */
-  readonly isInForce: boolean;
+  readonly format: CibFormat;
 }
+
+const news: Readonly<Record<CibFormat, string>> = {
+  [cibFormat]: 'the cluster has no remote nodes any more: earlier releases are let in again',
+  [remoteNodesCibFormat]: 'the cluster has remote nodes: a release that does not know them is not let in from now on',
+  [bundlesCibFormat]: 'the cluster runs primitives inside bundles: a release that cannot is not let in from now on',
+};
 
 export class RemoteNodesRequirement {
   readonly #parts: RemoteNodesRequirementParts;
   readonly #context: NodeContext;
-  #isInForce: boolean;
+  #format: CibFormat;
   /** The configuration that was looked at last: most changes of a CIB are none of it. */
-  #seen:
-    | { readonly configuration: Configuration; readonly hasRemotes: boolean; readonly hasGuests: boolean }
-    | undefined;
+  #seen: { readonly configuration: Configuration; readonly kinds: ReadonlySet<ConnectionKind> } | undefined;
 
   constructor(parts: RemoteNodesRequirementParts, context: NodeContext) {
     this.#parts = parts;
     this.#context = context;
-    this.#isInForce = parts.isInForce;
+    this.#format = parts.format;
   }
 
   /** The CIB has changed, or this member may act in another view. */
   look(): void {
     const { crm, settings, persistence } = this.#parts;
     if (!this.#isKnownToAll()) return;
-    const isInForce = this.#isUsed(crm.cib);
-    if (isInForce === this.#isInForce) return;
-    this.#isInForce = isInForce;
-    settings.requireRemoteNodes(isInForce);
-    persistence.requireRemoteNodes(isInForce);
+    const format = this.#formatFor(crm.cib);
+    if (format === this.#format) return;
+    this.#format = format;
+    settings.requireFormat(format);
+    persistence.requireFormat(format);
     persistence.save();
-    const text = isInForce
-      ? 'the cluster has remote nodes: a release that does not know them is not let in from now on'
-      : 'the cluster has no remote nodes any more: earlier releases are let in again';
-    this.#context.report('node', 'info', isInForce ? 'remotes.required' : 'remotes.notRequired', text, {});
+    const event = format === cibFormat ? 'remotes.notRequired' : 'remotes.required';
+    this.#context.report('node', 'info', event, news[format], {});
   }
 
   /** A member that is alone for a moment, while it starts, must still find to members of an earlier release. */
@@ -71,17 +78,20 @@ export class RemoteNodesRequirement {
     return isAgreed && mayAct && tag?.number === viewNumber && protocol >= remoteNodesProtocol;
   }
 
-  #isUsed(cib: Cib): boolean {
+  #formatFor(cib: Cib): CibFormat {
     const { configuration } = cib;
     if (this.#seen?.configuration !== configuration)
-      this.#seen = {
-        configuration,
-        hasRemotes: connectedNodes(configuration).some(({ kind }) => kind === 'remote'),
-        hasGuests: hasGuestNodes(configuration) && connectedNodes(configuration).some(({ kind }) => kind === 'guest'),
-      };
-    if (this.#seen.hasGuests) return true;
-    if (this.#seen.hasRemotes) return connectsRemoteNodes(configuration) || hasBeenObeyed(cib);
-    // A connection was deleted, and its node not emptied before.
-    return cib.status.nodes.some(({ other, history }) => other?.[obeyedTerm] !== undefined && history.some(mayRun));
+      this.#seen = { configuration, kinds: new Set(connectedNodes(configuration).map(({ kind }) => kind)) };
+    const { kinds } = this.#seen;
+    const { protocol = 0 } = this.#parts.view() ?? {};
+    if (kinds.has('bundle') && runsBundles(configuration) && protocol >= bundlesProtocol) return bundlesCibFormat;
+    return usesRemoteNodes(cib, kinds) ? remoteNodesCibFormat : cibFormat;
   }
+}
+
+function usesRemoteNodes(cib: Cib, kinds: ReadonlySet<ConnectionKind>): boolean {
+  if (kinds.has('guest') && hasGuestNodes(cib.configuration)) return true;
+  if (kinds.has('remote')) return connectsRemoteNodes(cib.configuration) || hasBeenObeyed(cib);
+  // A connection was deleted, and its node not emptied before.
+  return cib.status.nodes.some(({ other, history }) => other?.[obeyedTerm] !== undefined && history.some(mayRun));
 }

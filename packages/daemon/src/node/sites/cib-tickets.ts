@@ -1,5 +1,12 @@
 /** Tickets that voters lend, as the CIB keeps them: among a ticket's other attributes, beside those that booth uses. */
-import { type Cib, type Configuration, isBoothTicket, siteTicketNames as names, type TicketState } from '@systole/cib';
+import {
+  type Cib,
+  type Configuration,
+  isBoothTicket,
+  siteTicketNames as names,
+  type TicketState,
+  ticketTimeBounds,
+} from '@systole/cib';
 import { clusterOption } from '@systole/crm';
 import { parseDuration } from '@systole/kernel';
 import { type ClusterState, type Instance, readConstraints } from '@systole/pe';
@@ -7,21 +14,17 @@ import type { SiteTicket, TicketChange, TicketLoan, TicketOrder } from '@systole
 
 const lengthDefaultMs = 60_000;
 const afterDefaultMs = 60_000;
-const ticketLengthMinMs = 10_000;
-const ticketLengthMaxMs = 3_600_000;
-const ticketAfterMaxMs = 24 * 3_600_000;
-
-const within = (value: number, least: number, most: number): number => Math.min(most, Math.max(least, value));
 
 /** How long tickets are lent, and how long another site waits after that. */
 export function ticketTimes(cib: Cib): { readonly lengthMs: number; readonly afterMs: number } {
-  const duration = (name: string, fallback: number): number => {
+  const duration = (name: keyof typeof ticketTimeBounds, fallback: number): number => {
     const parsed = parseDuration(clusterOption(cib, name) ?? '');
-    return parsed.ok ? parsed.value : fallback;
+    const { leastMs, mostMs } = ticketTimeBounds[name];
+    return parsed.ok ? Math.min(mostMs, Math.max(leastMs, parsed.value)) : fallback;
   };
   return {
-    lengthMs: within(duration('ticket-lease', lengthDefaultMs), ticketLengthMinMs, ticketLengthMaxMs),
-    afterMs: within(duration('ticket-acquire-after', afterDefaultMs), 0, ticketAfterMaxMs),
+    lengthMs: duration('ticket-lease', lengthDefaultMs),
+    afterMs: duration('ticket-acquire-after', afterDefaultMs),
   };
 }
 

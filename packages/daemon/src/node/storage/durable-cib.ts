@@ -8,7 +8,7 @@
 import { type Cib, emptyCib, Replica, type ReplicaState } from '@systole/cib';
 import { checkMessage, keepGaveWay, nodesAtRest } from '@systole/crm';
 import type { EngineEffect, EngineInput } from '@systole/messaging';
-import { cibFormat, type CibRecord, type NodeEffect, remoteNodesCibFormat } from '../context/contract.ts';
+import { type CibFormat, cibFormat, type CibRecord, type NodeEffect } from '../context/contract.ts';
 
 type StoreDurable = Extract<EngineEffect, { type: 'storeDurable' }>;
 
@@ -27,8 +27,8 @@ export class DurableCib {
   readonly #asked = new Map<number, StoreDurable | undefined>();
   /** Entries whose record could not be written, by the token of the attempt. */
   readonly #unwritten = new Map<number, StoreDurable>();
-  /** Only releases that know remote nodes may read what is written. */
-  needsRemoteNodes = false;
+  /** Only releases that know it may read what is written. */
+  format: CibFormat = cibFormat;
 
   constructor(nextToken: () => number, want: (effect: NodeEffect) => void) {
     this.#nextToken = nextToken;
@@ -94,7 +94,7 @@ export class DurableCib {
     const token = this.#nextToken();
     this.#asked.set(token, entry);
     const record: CibRecord = {
-      format: this.needsRemoteNodes ? remoteNodesCibFormat : cibFormat,
+      format: this.format,
       lineage,
       replica: { cib: withoutVoid(replica.cib), records: replica.records },
       entries: this.#entries,

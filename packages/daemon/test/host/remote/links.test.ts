@@ -38,7 +38,7 @@ const remote = (node: string, key = remoteKey(cluster, 'web', node)): Promise<nu
 };
 
 const dialer = (): RemoteDialer => {
-  const one = new RemoteDialer('web', [cluster], () => undefined);
+  const one = new RemoteDialer('web', [cluster], '/nowhere', () => undefined);
   closing.push(() => one.close());
   return one;
 };

@@ -119,7 +119,7 @@ describe('a state folder', () => {
   });
 
   test.for([
-    ['the CIB', () => saveAll({ format: 'systole-cib/3' }), /systole-cib\/3, and this release knows systole-cib\/2/],
+    ['the CIB', () => saveAll({ format: 'systole-cib/4' }), /systole-cib\/4, and this release knows systole-cib\/3/],
     [
       'the membership record',
       () => saveAll({}, { format: 'systole-membership/3' }),

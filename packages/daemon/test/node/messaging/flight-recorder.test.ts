@@ -27,7 +27,6 @@ function setupOf(self: string): MessagingSetup {
       probesAtOnce: 4,
     },
     names,
-    false,
   );
   if (!setup.ok) throw new Error(setup.error);
   return setup.value;

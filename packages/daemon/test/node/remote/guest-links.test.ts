@@ -3,6 +3,7 @@ import { emptyCib } from '@systole/cib';
 import { instant } from '@systole/kernel';
 import type { AskConnection } from '@systole/lrm';
 import { expect, test } from 'vitest';
+import { checkFromRemote } from '../../../src/node/remote/protocol.ts';
 import { RemoteLinks } from '../../../src/node/remote/remote-links.ts';
 
 const start = (operation: string, intervalMs = 0): AskConnection => ({
@@ -34,15 +35,19 @@ function host(hasQuorum = true) {
   );
   let link = 0;
   const told: object[] = [];
+  const refused: object[] = [];
   const give = (input: Parameters<typeof links.step>[0]): void => {
     for (const effect of links.step(input, instant(now))) {
       if (effect.type === 'dialRemote') link = effect.link;
       if (effect.type === 'toLrm') told.push(effect.input);
+      if (effect.type === 'toCrm' && effect.input.type === 'remoteTold' && effect.input.message.type === 'refused')
+        refused.push(effect.input.message);
     }
   };
   return {
     links,
     give,
+    refused,
     /** What the local resource manager was told since it was asked last. */
     told: () => told.splice(0),
     connect: () => {
@@ -99,4 +104,39 @@ test('a host without quorum keeps its guests, since no other member is a way to 
   expect(links.held).toEqual(['g1']);
   give({ type: 'releaseRemotes', node: 'g1', reason: 'it was fenced' });
   expect(links.held).toEqual([]);
+});
+
+test('orders for a guest that has failed are not waited for; one that may have begun stays pending', () => {
+  const { give, connect, refuse, refused } = host();
+  const order = (operationId: string): void =>
+    give({ type: 'relay', node: 'g1', term: '1.5', order: { type: 'forget', operationId, resource: 'web' } });
+  give(start('start'));
+  connect();
+  order('sent');
+  refuse(10_500);
+  order('unsent');
+  expect(refused).toEqual([]);
+  give(start('monitor', 30_000));
+  order('late');
+  expect(refused).toMatchObject([
+    { operationId: 'unsent', resource: 'web' },
+    { operationId: 'sent' },
+    { operationId: 'late' },
+  ]);
+  expect(refused[1]).not.toHaveProperty('resource');
+});
+
+test('the container of a replica is monitored as soon as its link ends', () => {
+  const { give, connect, refuse, told } = host();
+  give({ ...start('start'), isReplica: true });
+  connect();
+  told();
+  refuse(1000);
+  expect(told()).toMatchObject([{ type: 'hint', resource: 'vm', isUrgent: true }]);
+});
+
+test('an executor that speaks only a later protocol is refused, with what to do', () => {
+  expect(checkFromRemote({ ...welcome, protocol: 3 })).toMatchObject({
+    error: 'it speaks protocol 3, and this cluster 1: upgrade the members first',
+  });
 });

@@ -76,3 +76,20 @@ describe('a member of a release that does not know remote nodes', () => {
     expect(nodes.machine('a').disk.cib?.format).toBe('systole-cib/1');
   });
 });
+
+test('a release that cannot run a primitive inside a bundle is kept out once it has left, until the bundle is gone', () => {
+  const nodes = new VirtualNodes(['a', 'b', 'c'], { c: { min: 1, max: 2 } });
+  const primitive = { ...connection, id: 'www', agent: { class: 'ocf', provider: 'heartbeat', type: 'nginx' } };
+  const container = { containerType: 'podman', container: { image: 'x' }, ports: [], storage: [] };
+  nodes.run(3000);
+  configure(nodes, [{ kind: 'bundle', id: 'web', meta: [], parameters: [], ...container, primitive }]);
+  expect(nodes.machine('a').disk.cib?.format).toBe('systole-cib/1');
+  nodes.crash('c');
+  nodes.run(2000);
+  nodes.start('c');
+  nodes.run(3000);
+  expect([membersOf(nodes, 'a'), nodes.machine('a').disk.cib?.format]).toEqual([['a', 'b'], 'systole-cib/3']);
+  configure(nodes, []);
+  nodes.run(3000);
+  expect(membersOf(nodes, 'a')).toEqual(['a', 'b', 'c']);
+});

@@ -1,0 +1,58 @@
+/** What no change may bring about for nodes that are no members, and for tickets. What is stored already is not held to it. */
+import { formatDuration, parseDuration } from '@systole/kernel';
+import { connectedNodesMax, nodesOutside, configuredRemotes } from '../configuration/connections.ts';
+import { ticketTimeBounds } from '../configuration/ticket-times.ts';
+import type { Configuration } from '../model/configuration.ts';
+import type { Problem } from './references.ts';
+
+export function newProblemsOutside(before: Configuration, after: Configuration): readonly Problem[] {
+  const count = nodesOutside(after).length;
+  if (count > connectedNodesMax && count > nodesOutside(before).length) {
+    const message = `a cluster has at most ${connectedNodesMax} remote nodes, guest nodes and replicas with a primitive inside`;
+    return [{ path: 'configuration.resources', message }];
+  }
+  const known = new Set(problemsOf(before).map(({ message }) => message));
+  return problemsOf(after).filter(({ message }) => !known.has(message));
+}
+
+const problemsOf = (configuration: Configuration): readonly Problem[] => [
+  ...namesOfMembers(configuration),
+  ...sharedAddresses(configuration),
+  ...ticketTimes(configuration),
+];
+
+function namesOfMembers(configuration: Configuration): readonly Problem[] {
+  const members = new Set(
+    configuration.nodes.flatMap(({ name, type = 'member' }) => (type === 'member' ? [name] : [])),
+  );
+  return nodesOutside(configuration)
+    .filter(({ name }) => members.has(name))
+    .map(({ name, resource }) => ({
+      path: `configuration.resources[${resource}]`,
+      message: `${resource} makes a node ${name}, and a member has that name: choose another`,
+    }));
+}
+
+function sharedAddresses(configuration: Configuration): readonly Problem[] {
+  const byAddress = Map.groupBy(configuredRemotes(configuration), ([, { server, port }]) => `${server} port ${port}`);
+  return [...byAddress].flatMap(([address, remotes]) => {
+    const [first, ...others] = remotes.map(([name]) => name).toSorted();
+    return others.map((name) => ({
+      path: `configuration.resources[${name}]`,
+      message: `${first} and ${name} are both at ${address}: give each the server of its own machine`,
+    }));
+  });
+}
+
+const ticketTimes = ({ options }: Configuration): readonly Problem[] =>
+  Object.entries(ticketTimeBounds).flatMap(([option, { leastMs, mostMs }]) =>
+    options
+      .flatMap(({ pairs }) => pairs)
+      .flatMap(({ name, value = '' }) => {
+        if (name !== option || value === '') return [];
+        const time = parseDuration(value);
+        if (time.ok && time.value >= leastMs && time.value <= mostMs) return [];
+        const message = `${option}=${value} is no time from ${formatDuration(leastMs)} to ${formatDuration(mostMs)}`;
+        return [{ path: 'configuration.options', message }];
+      }),
+  );

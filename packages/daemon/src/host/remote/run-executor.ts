@@ -1,0 +1,90 @@
+/** Puts together the executor of a remote node or a replica, from what its last run has left, and runs it. */
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import type { Server } from 'node:net';
+import process from 'node:process';
+import type { AgentPlaces } from '@systole/ra';
+import { RemoteNode, type RemoteRecord } from '../../node/index.ts';
+import { kernelEvents } from '../native/kernel-events.ts';
+import { nativeLaunch } from '../native/launch.ts';
+import { launchByFork } from '../processes/launch.ts';
+import { PreviousRun } from '../processes/previous-run.ts';
+import { readSecrets } from '../processes/secrets.ts';
+import { RecordStore } from '../storage/record-store.ts';
+import { hasRebooted, rememberBoot } from '../system/boot.ts';
+import { systemClock } from '../system/clock.ts';
+import type { Logger } from '../system/log.ts';
+import { resetMachine } from '../system/machine-reset.ts';
+import { serveAgents } from './agent-socket.ts';
+import { Executor } from './executor.ts';
+import type { RemoteSettings } from './remote-file.ts';
+
+interface ExecutorSetup {
+  readonly settings: Pick<RemoteSettings, 'node' | 'state' | 'run' | 'socket' | 'onLost' | 'lostAfterMs'>;
+  readonly places: AgentPlaces;
+  readonly log: Logger;
+  /** Lets members in. */
+  readonly listen: (executor: Executor) => Promise<Server>;
+}
+
+const recordName = 'remote';
+
+/** Fulfilled after SIGTERM or SIGINT; rejected when a rule that must hold does not. */
+export async function runExecutor({ settings, places, log, listen }: ExecutorSetup): Promise<void> {
+  const store = await RecordStore.open(settings.state, (text) => log.error({ event: 'record.damaged' }, text));
+  const saved = await store.load(recordName);
+  if (saved.type === 'damaged')
+    log.error({ event: 'record.damaged' }, `${saved.message}; whom this node obeyed is forgotten`);
+  const record = saved.type === 'present' ? (JSON.parse(saved.content) as RemoteRecord) : undefined;
+  const previousRun = new PreviousRun(settings.run);
+  const { resources, survivors, problems } = previousRun.read();
+  for (const problem of problems) log.warn({ event: 'record.damaged' }, problem);
+  const hasBooted = hasRebooted(settings.run);
+  rememberBoot(settings.run);
+  const { calls: launch = launchByFork } = await nativeLaunch();
+  const { calls: events } = await kernelEvents();
+
+  const remote = new RemoteNode({
+    node: settings.node,
+    lrm: {
+      places,
+      probesAtOnce: 8,
+      firstExisting: (paths) => paths.find((path) => existsSync(path)),
+      wallClock: systemClock.wall,
+    },
+    record,
+    resources,
+    survivors,
+    hasRebooted: hasBooted,
+    onLost: settings.onLost,
+    lostAfterMs: settings.lostAfterMs,
+    now: systemClock.now(),
+  });
+  const executor = new Executor({
+    remote,
+    clock: systemClock,
+    log,
+    previousRun,
+    readSecrets,
+    helpers: places.helpers,
+    launch,
+    kernelEvents: events,
+    save: (record) => store.save(recordName, JSON.stringify(record)),
+    resetSelf: (reason) => {
+      log.fatal({ event: 'node.reset' }, `resetting this machine: ${reason}`);
+      const problem = resetMachine('reset');
+      if (problem !== undefined) log.fatal({ event: 'node.reset' }, problem);
+    },
+  });
+  const failed = executor.run();
+  const agents = await serveAgents(settings.socket, async (body) => {
+    const answer = await executor.ask(body);
+    return typeof answer === 'string' ? answer : undefined;
+  });
+  const server = await listen(executor);
+  await Promise.race([once(process, 'SIGTERM'), once(process, 'SIGINT'), failed]);
+  server.close();
+  agents.close();
+  executor.close();
+  log.info({ event: 'remote.stopped' }, 'the executor has stopped; services of this machine go on');
+}

@@ -1,0 +1,42 @@
+/**
+ * `replica BOOT`: the executor in a replica of a bundle, as `packages/daemon/container/init` starts it. It is that of a remote node
+ * without a file and a key: its host connects by a Unix socket. `BOOT` tells this container from earlier ones of its name.
+ */
+import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import process from 'node:process';
+import { agentPlaces } from './host/agent-places.ts';
+import { listenOnPath } from './host/remote/agent-socket.ts';
+import { runExecutor } from './host/remote/run-executor.ts';
+import { linkSocket, nodeVariable, runtimeInside, sharedInside } from './host/replica/layout.ts';
+import { createLogger } from './host/system/log.ts';
+
+/** What the image and the bundle's options have set, before some of it was taken away for Node's sake. */
+function containerEnvironment(): Readonly<Record<string, string>> {
+  const settings = readFileSync(`/proc/${process.ppid}/environ`, 'utf8').matchAll(/([^=\0]+)=([^\0]*)/gu);
+  return Object.fromEntries([...settings].map(([, name = '', value = '']) => [name, value]));
+}
+
+const [boot = ''] = process.argv.slice(2);
+const boots = join(sharedInside, 'boots');
+const run = join(boots, boot);
+mkdirSync(run, { recursive: true, mode: 0o700 });
+for (const name of readdirSync(boots)) if (name !== boot) rmSync(join(boots, name), { recursive: true });
+
+const node = process.env[nodeVariable] ?? '';
+const log = createLogger('info', node, '');
+const socket = join(sharedInside, 'systole.sock');
+const places = await agentPlaces({ agents: [], socket }, join(runtimeInside, 'packages'), log);
+await runExecutor({
+  settings: { node, run, state: join(run, 'state'), socket, onLost: 'keep', lostAfterMs: 0 },
+  places: { ...places, node: join(runtimeInside, 'node'), inherited: containerEnvironment() },
+  log,
+  listen: async (executor) => {
+    const server = createServer((link) => executor.accept(link));
+    await listenOnPath(server, join(sharedInside, linkSocket));
+    log.info({ event: 'remote.ready', pid: process.pid }, `${node} waits for its host`);
+    return server;
+  },
+});
+process.exit();

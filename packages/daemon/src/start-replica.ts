@@ -1,0 +1,56 @@
+/**
+ * `start-replica RUNTIMES SOCKETS NODE AGENT start`: starts the container of a bundle's replica with an executor in it. The
+ * daemon runs this in the place of the container's agent, with that one's environment; exit codes are an agent's.
+ */
+import { spawnSync } from 'node:child_process';
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import process from 'node:process';
+import { sharedFolder } from './host/replica/layout.ts';
+import { runOptions } from './host/replica/run-options.ts';
+import { provideRuntime } from './host/replica/runtime.ts';
+import { errorText } from './host/system/error-text.ts';
+
+const [runtimes = '', sockets = '', node = '', agent = '', ...rest] = process.argv.slice(2);
+const {
+  OCF_RESOURCE_TYPE: engine = '',
+  OCF_RESOURCE_INSTANCE: container = '',
+  OCF_RESKEY_image: image = '',
+  OCF_RESKEY_run_opts: planned = '',
+} = process.env;
+
+const failed = 1;
+/** Of a container engine: the image does not have the command. */
+const noSuchCommand = 127;
+
+const tellReason = (text: string): void => void process.stderr.write(`ocf-exit-reason:${text}\n`);
+
+function start(): number {
+  const shared = sharedFolder(sockets, node);
+  mkdirSync(sockets, { recursive: true, mode: 0o700 });
+  mkdirSync(shared, { recursive: true });
+  const runtime = provideRuntime(runtimes, join(import.meta.dirname, '..', '..'));
+  const env = { ...process.env, OCF_RESKEY_run_opts: runOptions(planned, node, shared, runtime) };
+  const { status, error } = spawnSync(agent, rest, { env, stdio: 'inherit' });
+  if (error !== undefined) throw error;
+  if (status === failed) explain();
+  return status ?? failed;
+}
+
+/** The agent says no more than that the container has ended, and the stop that follows removes its log. */
+function explain(): void {
+  const log = spawnSync(engine, ['logs', '--tail=1', container], { encoding: 'utf8' });
+  if (log.status !== 0) return; // no container was made, and the agent has said why
+  const trial = ['run', '--rm', '--pull=never', '--network=none', '--entrypoint=/bin/sh', image, '-c', '/bin/true'];
+  const last = `${log.stdout} ${log.stderr}`.trim();
+  if (spawnSync(engine, trial).status === noSuchCommand)
+    tellReason(`the image ${image} cannot run the executor: it needs /bin/sh and /bin/true`);
+  else if (last !== '') tellReason(`the container has ended: ${last}`);
+}
+
+try {
+  process.exitCode = start();
+} catch (error) {
+  tellReason(`${node} cannot be given its executor: ${errorText(error)}`);
+  process.exitCode = failed;
+}

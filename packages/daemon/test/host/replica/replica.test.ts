@@ -1,0 +1,63 @@
+/** What a host gives the container of a replica, and how it reaches the executor there. */
+import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, utimesSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { listenOnPath } from '../../../src/host/remote/agent-socket.ts';
+import { connectToReplica } from '../../../src/host/replica/replica-socket.ts';
+import { runOptions } from '../../../src/host/replica/run-options.ts';
+import { provideRuntime } from '../../../src/host/replica/runtime.ts';
+
+function scratch(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'systole-replica-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  return folder;
+}
+
+test('our executor takes the place of pacemaker-remoted, its key and its port', () => {
+  const planned =
+    ' -e PCMK_remote_port=3121 -v /etc/pacemaker/authkey:/etc/pacemaker/authkey -p 3121:31210 -p 192.0.2.9:3121:3121 --user=root ';
+  const runtime = { folder: '/state/1', mounted: new Map<string, string>() };
+
+  expect(runOptions(planned, 'web-0', '/run/web-0', runtime).split(/ (?=-)/)).toEqual([
+    '-e PCMK_remote_port=3121',
+    '-p 3121:31210',
+    '--user=root',
+    '-e SYSTOLE_NODE_NAME=web-0',
+    '-v /state/1:/usr/lib/systole-container:ro,z',
+    '-v /state/1/init:/usr/sbin/pacemaker-remoted:ro',
+    '-v /state/1/init:/usr/sbin/pacemaker_remoted:ro',
+    '-v /run/web-0:/run/systole:z',
+  ]);
+  expect(() => runOptions(planned, 'web-0', '/my run', runtime)).toThrow('"/my run" cannot be mounted');
+});
+
+test('the runtime is made once, runs Node whatever the image sets, and replaces those that nothing uses', () => {
+  const runtimes = scratch();
+  const packages = join(import.meta.dirname, '..', '..', '..', '..');
+  mkdirSync(join(runtimes, 'of-an-earlier-release'));
+  utimesSync(join(runtimes, 'of-an-earlier-release'), 0, 0);
+
+  const { folder } = provideRuntime(runtimes, packages);
+
+  expect(provideRuntime(runtimes, packages).folder).toBe(folder);
+  expect(readdirSync(runtimes)).toEqual([basename(folder)]);
+  const env = { NODE_OPTIONS: '--require=/of/the/image.js' };
+  expect(execFileSync(join(folder, 'node'), ['-p', '6 * 7'], { env, encoding: 'utf8' })).toBe('42\n');
+});
+
+test('a replica is reached by its own socket, and by no link to another', async () => {
+  const sockets = scratch();
+  await using server = createServer((socket) => socket.end('hello'));
+  await listenOnPath(server, join(sockets, 'web-0', 'link.sock'));
+  mkdirSync(join(sockets, 'web-1'));
+  symlinkSync('../web-0/link.sock', join(sockets, 'web-1', 'link.sock'));
+  const heard = async (node: string): Promise<string> => String(await once(connectToReplica(sockets, node), 'data'));
+
+  expect(await heard('web-0')).toBe('hello');
+  await expect(heard('web-1')).rejects.toThrow('is no socket');
+  await expect(heard('web-2')).rejects.toThrow('ENOENT');
+});

@@ -1,0 +1,150 @@
+/** Services inside podman's containers, run by Debian's agents. The images have neither Node nor anything of Systole. */
+import { existsSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import type { Lab } from '../lab/cluster.ts';
+import { example } from '../lab/example.ts';
+import { type Image, Podman } from '../lab/podman.ts';
+import { address, notHere, openCluster } from './cluster.ts';
+
+const agents = '/usr/lib/ocf/resource.d/heartbeat';
+const programs = ['/usr/bin/podman', '/usr/sbin/runc', '/usr/sbin/iptables', '/bin/busybox', '/usr/sbin/nginx'];
+const missing = notHere ?? [...programs, `${agents}/podman`].find((path) => !existsSync(path));
+const isThorough = process.env['LAB_BUNDLES'] === '1';
+
+const web: Image = {
+  programs: ['/usr/sbin/nginx'],
+  copied: ['/usr/lib/ocf/lib/heartbeat', `${agents}/nginx`],
+  files: {
+    '/var/lib/nginx/.keep': '',
+    '/etc/nginx/nginx.conf': `user root;
+pid /run/nginx.pid;
+error_log /var/log/nginx/error.log;
+events {}
+http { server { listen 80; return 200 "$hostname $pid"; } }
+`,
+  },
+};
+
+const redis: Image = {
+  programs: ['/bin/bash', '/usr/bin/redis-server', '/usr/bin/redis-cli', '/usr/bin/perl', '/usr/bin/getent'],
+  copied: ['/usr/lib/ocf/lib/heartbeat', `${agents}/redis`],
+  files: {
+    '/etc/passwd': 'root:x:0:0::/:/bin/bash\n',
+    '/var/lib/redis/.keep': '',
+    '/etc/redis.conf': 'protected-mode no\ndir /var/lib/redis\nrepl-diskless-sync-delay 0\n',
+  },
+};
+
+const store = `
+primitive power stonith:fence_netns params socket=POWER op monitor interval=60s
+primitive redis ocf:heartbeat:redis params config=/etc/redis.conf user=root \\
+  meta notify=true container-attribute-target=host op monitor interval=5s op monitor interval=4s role=Promoted
+bundle store podman image=localhost/redis replicas=3 promoted-max=1 network=host \\
+  options="--add-host=n1:10.77.0.1 --add-host=n2:10.77.0.2 --add-host=n3:10.77.0.3" primitive redis
+primitive address ocf:systole:vip params ip=${address} cidr_netmask=24 nic=eth0 op monitor interval=10s
+colocation address-with-primary inf: address store:Promoted
+op_defaults timeout=60s
+property fencing-enabled=true fencing-action=off
+`;
+
+/** The replica and the process that answer, once that is another answer than `before`. */
+const page = (lab: Lab, at: string, before?: string): Promise<string> =>
+  lab.until(
+    `${at} answers`,
+    async () => {
+      const { code, stdout } = await lab.client.tryRun(['curl', '-sf', '--noproxy', '*', '-m', '1', `http://${at}/`]);
+      return code === 0 && stdout !== before ? stdout : undefined;
+    },
+    90_000,
+    200,
+  );
+
+/** Does something, and waits until the replica is connected again and the cluster is idle. */
+async function reconnected(lab: Lab, replica: string, act: () => Promise<unknown>): Promise<void> {
+  const since = lab.log.length;
+  await act();
+  const hasJoined = (): boolean =>
+    lab.log.slice(since).some(({ event, msg }) => event === 'node.joined' && msg.startsWith(replica));
+  await lab.until(`${replica} is connected again`, hasJoined, 90_000, 100);
+  await lab.settled(['n1', replica]);
+}
+
+const containers = (lab: Lab, host: string): Promise<string> => lab.machine(host).run('podman', 'ps', '--quiet');
+const otherThan = (node: string): string => (node === 'n1' ? 'n2' : 'n1');
+
+describe.skipIf(missing !== undefined)('a bundle', () => {
+  test('has its web server restarted inside, and its replica started elsewhere once the host is fenced', async () => {
+    await using podman = await Podman.with({ web });
+    await using cluster = await openCluster(await example('bundle/web.crm'), { prepare: podman.prepare });
+    const { lab } = cluster;
+    const [first, second] = [await page(lab, address), await page(lab, '10.77.0.101')];
+    expect([first, second]).toEqual([expect.stringMatching(/^web-0 /), expect.stringMatching(/^web-1 /)]);
+    const host = await cluster.runsOn('web-0');
+    expect(await lab.systole('n1', 'remote', 'check', 'web-0')).toMatch(new RegExp(`^web-0 +from ${host} +reached`));
+    const container = await containers(lab, host);
+
+    await lab.machine(host).run('podman', 'exec', 'web-podman-0', 'nginx', '-s', 'stop');
+    expect(await page(lab, address, first)).toMatch(/^web-0 /);
+    expect(await containers(lab, host)).toBe(container);
+
+    await lab.network.cut(host);
+    await cluster.runsOn('web-0', otherThan(host), host);
+    expect(lab.machine(host).isOn).toBe(false);
+    expect(await page(lab, address)).toMatch(/^web-0 /);
+    expect(await page(lab, '10.77.0.101')).toBe(second);
+  });
+
+  test.runIf(isThorough)('keeps its service while executor and daemon die, and goes in order', async () => {
+    await using podman = await Podman.with({ web, bare: { without: ['sh'] } });
+    const text = await example('bundle/web.crm', {
+      'replicas=2': 'replicas=1',
+      'socket=POWER': 'socket=POWER pcmk_delay_base=60s',
+    });
+    await using cluster = await openCluster(text, { prepare: podman.prepare });
+    const { lab } = cluster;
+    const first = await page(lab, address);
+    const host = await cluster.runsOn('web-0');
+    const machine = lab.machine(host);
+    const container = await containers(lab, host);
+
+    const [, executor = ''] =
+      /"remote.ready","pid":(\d+)/.exec(await machine.run('podman', 'logs', 'web-podman-0')) ?? [];
+    await reconnected(lab, 'web-0', () => machine.run('podman', 'exec', 'web-podman-0', 'kill', '-KILL', executor));
+    await reconnected(lab, 'web-0', async () => {
+      await lab.signalDaemon(host, 'KILL');
+      await lab.daemon(host).ended;
+      lab.restartDaemon(host);
+    });
+    expect([await page(lab, address), await containers(lab, host)]).toEqual([first, container]);
+
+    await reconnected(lab, 'web-0', () => machine.run('podman', 'kill', 'web-podman-0'));
+    expect(await page(lab, address)).toMatch(/^web-0 /);
+
+    await lab.systole('n1', '--wait', 'configure', 'property', 'systole-bundles=false');
+    expect(await containers(lab, host)).toBe('');
+
+    const bare =
+      'primitive idle ocf:systole:dummy\nbundle bare podman image=localhost/bare primitive idle\nproperty systole-bundles=true';
+    await lab.systole('n1', 'configure', 'load', 'update', await lab.file('bare.crm', bare));
+    await cluster.runsOn('web-0');
+    expect((await lab.trySystole('n1', ['status'])).stdout).toContain('it needs /bin/sh');
+  });
+
+  test.runIf(isThorough)('promotes another Redis when the host of the primary dies', async () => {
+    await using podman = await Podman.with({ redis });
+    await using cluster = await openCluster(store, { prepare: podman.prepare });
+    const { lab } = cluster;
+    const ask = (...words: readonly string[]): Promise<string> => lab.client.run('redis-cli', '-h', address, ...words);
+    const primary = await cluster.runsOn('address');
+    expect(await ask('set', 'colour', 'green')).toBe('OK\n');
+    for (const node of ['n1', 'n2', 'n3']) {
+      const hasIt = async (): Promise<boolean> =>
+        (await lab.machine(node).run('redis-cli', 'get', 'colour')) === 'green\n';
+      await lab.until(`${node} has the value`, hasIt, 60_000, 200);
+    }
+
+    await lab.powerOff(primary);
+    await cluster.runsOn('address', otherThan(primary), primary);
+    expect(await ask('getset', 'colour', 'blue')).toBe('green\n');
+  });
+});
