@@ -26,6 +26,7 @@ const usage = `npm run sim -- …: whole clusters in one process, under a seed
   --alerts             every cluster tells people of what happens
   --remotes            every cluster has remote nodes
   --guests             every cluster has guest nodes: machines that are services of members
+  --bundles            every cluster has a bundle with a primitive inside
   --locks              in every cluster kernels share the locks of a file system
   --corosync           every cluster's messages go through Corosync
   --copies             in every cluster a machine is copied, and the copy switched on
@@ -52,6 +53,7 @@ const { values } = parseArgs({
     alerts: { type: 'boolean', default: false },
     remotes: { type: 'boolean', default: false },
     guests: { type: 'boolean', default: false },
+    bundles: { type: 'boolean', default: false },
     locks: { type: 'boolean', default: false },
     corosync: { type: 'boolean', default: false },
     copies: { type: 'boolean', default: false },
@@ -73,6 +75,7 @@ const limits: PlanLimits = {
   hasAlerts: values.alerts,
   hasRemotes: values.remotes,
   hasGuests: values.guests,
+  hasBundles: values.bundles,
   hasLocks: values.locks,
   hasCorosync: values.corosync,
   hasCopies: values.copies,
@@ -212,6 +215,7 @@ function report(result: RunResult): void {
     ...(values.alerts ? [' --alerts'] : []),
     ...(values.remotes ? [' --remotes'] : []),
     ...(values.guests ? [' --guests'] : []),
+    ...(values.bundles ? [' --bundles'] : []),
     ...(values.locks ? [' --locks'] : []),
     ...(values.corosync ? [' --corosync'] : []),
     ...(values.copies ? [' --copies'] : []),

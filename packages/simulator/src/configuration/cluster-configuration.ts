@@ -1,7 +1,7 @@
 /** The settings of a run as the configuration in the CIB, which the operator loads when the cluster has formed. */
 import { type Alert, type Configuration, emptyConfiguration, type Primitive, type Resource } from '@systole/cib';
 import { remoteMachines } from '../plan/machine-numbers.ts';
-import { type ClusterSettings, type FenceDelay, guestMachines, type ResourceSettings } from '../plan/settings.ts';
+import { type ClusterSettings, type FenceDelay, type ResourceSettings } from '../plan/settings.ts';
 import { firstNameOf } from '../world/services/services.ts';
 import { machineName } from '../world/machines/machine-names.ts';
 import { WATCHDOG_MS } from '../world/machines/machine-control.ts';
@@ -49,7 +49,7 @@ const primitive = (
 });
 
 function resource(
-  { id, kind, members, stickiness, migrationThreshold, migrates, guest }: ResourceSettings,
+  { id, kind, members, stickiness, migrationThreshold, migrates, guest, replicas }: ResourceSettings,
   priority: number,
 ): Resource {
   const meta = {
@@ -59,6 +59,12 @@ function resource(
     'failure-timeout': '20s',
   };
   const common = { id, meta: attributeSets(`${id}-meta`, meta), parameters: [] };
+  if (replicas !== undefined) {
+    const isPromotable = kind === 'promotable';
+    const container = { image: addressOf(id, 0), replicas: String(replicas), 'promoted-max': isPromotable ? '1' : '0' };
+    const inside = primitive(`${id}-p`, {}, isPromotable);
+    return { ...common, kind: 'bundle', containerType: 'podman', container, ports: [], storage: [], primitive: inside };
+  }
   switch (kind) {
     case 'primitive':
       return primitive(
@@ -159,7 +165,7 @@ export function configurationFor(settings: ClusterSettings, before: Configuratio
     'cluster-recheck-interval': '15s',
     ...(fenceDelay === 'priority' ? { 'priority-fencing-delay': '5' } : {}),
     ...(remotes === 0 ? {} : { 'systole-remote-nodes': 'true' }),
-    ...(guestMachines(settings).length === 0 ? {} : { 'systole-guest-nodes': 'true' }),
+    ...(resources.every(({ guest }) => guest === undefined) ? {} : { 'systole-guest-nodes': 'true' }),
     ...(fencing && watchdog ? { 'stonith-watchdog-timeout': `${2 * WATCHDOG_MS}ms` } : {}),
   };
   return {

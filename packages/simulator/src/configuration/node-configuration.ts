@@ -26,6 +26,7 @@ export const places: AgentPlaces = {
 /** Every file the simulated machines have. */
 export const installed: ReadonlySet<string> = new Set([
   ...simulatedAgents.map((name) => `/sim/ocf/agents/${name.replace(':', '/')}`),
+  '/sim/ocf/agents/heartbeat/podman',
   '/sim/fence/fence_sim',
   '/sim/fence/fence_disk',
 ]);

@@ -1,6 +1,6 @@
 /** S1: what must be one is never two. */
 import type { WorldEvent } from '../reporting/world-event.ts';
-import type { ClusterSettings } from '../plan/settings.ts';
+import { type ClusterSettings, containersOf } from '../plan/settings.ts';
 import { firstNameOf, type Service, type ServiceEvent } from '../world/services/services.ts';
 import type { Law, TrueWorld } from './law.ts';
 
@@ -36,6 +36,7 @@ export function exclusive(settings: ClusterSettings): Law {
       kind === 'primitive' ? [id] : kind === 'group' ? members : [],
     ),
   );
+  const containers = new Set(settings.resources.flatMap(containersOf));
   const running: Places = new Map();
   const promoted: Places = new Map();
   const enter = (places: Places, resource: string, place: Place, isIn: boolean): readonly Place[] => {
@@ -57,7 +58,12 @@ export function exclusive(settings: ClusterSettings): Law {
       const place = { node: world.nameOf(machine), identity };
       const isPromoted = after === 'promoting' || after === 'promoted' || after === 'demoting';
       const places = enter(running, resource, place, after !== 'stopped');
-      if (single.has(resource) && places.length > 1 && after !== 'stopping' && after !== 'stopped')
+      if (
+        (single.has(resource) || containers.has(resource)) &&
+        places.length > 1 &&
+        after !== 'stopping' &&
+        after !== 'stopped'
+      )
         return `${resource} runs on ${named(places)} at once`;
       const promotedPlaces = enter(promoted, resource, place, isPromoted);
       if (promotedPlaces.length > 1 && isPromoted && after !== 'demoting')

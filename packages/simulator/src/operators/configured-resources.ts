@@ -7,6 +7,7 @@ import {
   type Configuration,
   namedResources,
   type Primitive,
+  replicaNames,
   type Resource,
 } from '@systole/cib';
 import { addressOf, configurationFor, operationsOf } from '../configuration/cluster-configuration.ts';
@@ -21,6 +22,10 @@ const agentNamed = (name: string): AgentName => {
 
 /** What the agent of an instance is to be told; undefined where it is not configured. */
 export function definitionOf({ configuration }: Cib, instance: string): Definition | undefined {
+  for (const one of configuration.resources) {
+    if (one.kind === 'bundle' && replicaNames(one).some(({ container }) => container === instance))
+      return { instance, agent: 'heartbeat:podman', parameters: { address: one.container['image'] ?? '' } };
+  }
   const primitive = allPrimitives(configuration.resources).find(({ id }) => id === resourceOf(instance));
   if (primitive?.agent === undefined) return undefined;
   const pairs = primitive.parameters.flatMap((set) => set.pairs);
@@ -69,6 +74,10 @@ export function withCommand(before: Configuration, asked: ResourceCommand, setti
         return Object.entries(pairs).reduce((all, [name, value]) => withPair(all, 'meta', name, value), changed);
       });
     }
+    case 'replicas':
+      return each((one) =>
+        one.kind === 'bundle' ? { ...one, container: { ...one.container, replicas: String(command.count) } } : one,
+      );
     case 'delete':
       return without(before, [command.resource]);
     case 'create': {
@@ -102,6 +111,8 @@ const withAddress = (resource: Resource, address: number | undefined): Resource 
 function withPrimitives(resource: Resource, change: (primitive: Primitive) => Primitive): Resource {
   if (resource.kind === 'primitive') return change(resource);
   if (resource.kind === 'group') return { ...resource, members: resource.members.map(change) };
+  if (resource.kind === 'bundle' && resource.primitive !== undefined)
+    return { ...resource, primitive: change(resource.primitive) };
   if (resource.kind !== 'clone' || resource.member.kind !== 'primitive') return resource;
   return { ...resource, member: change(resource.member) };
 }

@@ -57,6 +57,7 @@ export function applyCommand(cib: Cib, command: OperatorCommand, settings: Clust
     case 'agentType':
     case 'managed':
     case 'cloneKind':
+    case 'replicas':
     case 'delete':
     case 'rename':
     case 'create':

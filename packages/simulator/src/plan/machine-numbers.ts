@@ -4,7 +4,13 @@ export const firstRemote = 30;
 /** From this one on, up to the copies, they are guest nodes, which run as a service of a member: 36 is `g1`. */
 export const firstGuest = 35;
 
-/** What is beyond the copies are remote nodes, too: 1010 is `r10`. */
+/** Beyond the copies they are replicas of the bundle: 901 is `bundle-0`. */
+export const firstReplica = 900;
+
+/** A cluster has one at most. */
+export const bundleId = 'bundle';
+
+/** What is beyond those are remote nodes, too: 1010 is `r10`. */
 export const furtherRemotes = 1000;
 const beforeGuests = firstGuest - firstRemote;
 

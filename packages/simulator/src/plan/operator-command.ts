@@ -30,6 +30,8 @@ export type ResourceCommand =
   /** Unmanaged it is left alone. Ends with the faults. */
   | { readonly type: 'managed'; readonly resource: string; readonly isOn: boolean }
   | { readonly type: 'cloneKind'; readonly resource: string; readonly kind: CloneKind }
+  /** Of the bundle: at most as many as it had at the beginning. */
+  | { readonly type: 'replicas'; readonly resource: string; readonly count: number }
   /** Of a primitive, group or clone, or of a member of a group. */
   | { readonly type: 'delete'; readonly resource: string }
   /** What runs is to go on under another name, or under its first one again. */

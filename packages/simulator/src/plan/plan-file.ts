@@ -30,6 +30,8 @@ const quietMs = 10_000;
 const closed = { additionalProperties: false };
 const ms = Type.Number({ minimum: 0 });
 const node = Type.Integer({ minimum: 1, maximum: 63 });
+/** A machine that is no member (`machine-numbers.ts`). */
+const remote = Type.Integer({ minimum: 1, maximum: 1250 });
 const nodes = Type.Array(node);
 const disk = Type.Integer({ minimum: 1, maximum: 3 });
 const whole = Type.Integer({ minimum: 0 });
@@ -57,6 +59,7 @@ const commands: Readonly<Record<OperatorCommand['type'], TObject>> = {
   agentType: Type.Object({ resource: id, agent: oneOf(...simulatedAgents) }),
   managed: Type.Object({ resource: id, isOn: Type.Boolean() }),
   cloneKind: Type.Object({ resource: id, kind: oneOf(...cloneKinds) }),
+  replicas: Type.Object({ resource: id, count: Type.Integer({ minimum: 1 }) }),
   delete: Type.Object({ resource: id }),
   rename: Type.Object({ resource: id }),
   create: Type.Object({ resource: id, address: Type.Optional(Type.Number()) }),
@@ -124,10 +127,10 @@ const faults: Readonly<Record<FaultKind, TObject>> = {
     ),
     forMs: ms,
   }),
-  remoteCut: Type.Object({ remote: node, members: nodes, forMs: ms }),
-  remoteCrash: Type.Object({ remote: node, forMs: ms }),
-  remotePause: Type.Object({ remote: node, forMs: ms }),
-  remotePower: Type.Object({ remote: node, forMs: ms }),
+  remoteCut: Type.Object({ remote, members: nodes, forMs: ms }),
+  remoteCrash: Type.Object({ remote, forMs: ms }),
+  remotePause: Type.Object({ remote, forMs: ms }),
+  remotePower: Type.Object({ remote, forMs: ms }),
   operator: Type.Object({ command: Type.Object({ type: oneOf(...Object.keys(commands)) }) }), // and what its type asks for
 };
 
@@ -158,6 +161,7 @@ const settingsShape = Type.Object({
         with: Type.Optional(id),
         migrates: Type.Optional(Type.Boolean()),
         guest: Type.Optional(Type.Integer({ minimum: 36, maximum: 39 })),
+        replicas: Type.Optional(Type.Integer({ minimum: 1, maximum: 32 })),
       },
       closed,
     ),

@@ -4,12 +4,13 @@
  */
 import { byNumber } from '@systole/kernel';
 import { between, draw, pick, share } from '../determinism/random-choices.ts';
-import { firstGuest, firstRemote, remoteMachines } from './machine-numbers.ts';
+import { bundleId, firstGuest, firstRemote, remoteMachines } from './machine-numbers.ts';
 import { remoteFaultsFor } from './remote-faults.ts';
 import { rareFaultsFor } from './rare-faults.ts';
 import { type Plan, type PlanEntry } from './plan.ts';
 import {
   type ClusterSettings,
+  containersOf,
   fenceDelays,
   guestMachines,
   hasArbiter,
@@ -41,6 +42,8 @@ export interface PlanLimits {
   readonly hasCorosync?: boolean;
   /** Every cluster has machines that are services, and nodes as well. */
   readonly hasGuests?: boolean;
+  /** Every cluster has a bundle with a primitive inside. */
+  readonly hasBundles?: boolean;
   /** In every cluster kernels share locks. */
   readonly hasLocks?: boolean;
   /** In every cluster of several nodes a machine is copied, with its disk, and the copy switched on. */
@@ -141,6 +144,7 @@ function settingsFor(seed: number, limits: PlanLimits): ClusterSettings {
     ...(remotes === 0 ? {} : { remotes }),
     resources: [
       ...guests,
+      ...bundlesFor(seed, limits),
       ...[...resourcesFor(seed, nodes), ...virtualMachinesFor(seed, nodes, limits)].map((one, index) =>
         guests.length > 0 && share(seed, 'inGuest', index) < 0.6
           ? { ...one, prefers: firstGuest + between(1, guests.length, seed, 'inWhichGuest', index) }
@@ -202,6 +206,20 @@ function virtualMachinesFor(seed: number, nodes: number, { hasMigrations }: Plan
   return [{ id: 'vm', kind: 'primitive', members: [], stickiness, migrationThreshold: 0, migrates: true, ...prefers }];
 }
 
+function bundlesFor(seed: number, { hasBundles }: PlanLimits): readonly ResourceSettings[] {
+  if (hasBundles !== true) return [];
+  return [
+    {
+      id: bundleId,
+      kind: pick(['clone', 'promotable', 'promotable'] as const, seed, 'bundleKind'),
+      members: [],
+      stickiness: pick([0, 1, 100], seed, 'bundleStickiness'),
+      migrationThreshold: pick([0, 1, 3], seed, 'bundleThreshold'),
+      replicas: between(1, 3, seed, 'replicas'),
+    },
+  ];
+}
+
 function guestsFor(seed: number, nodes: number, { hasGuests }: PlanLimits): readonly ResourceSettings[] {
   if (hasGuests !== true) return [];
   return Array.from({ length: between(1, 2, seed, 'guests') }, (_, index) => ({
@@ -221,7 +239,8 @@ function guestsFor(seed: number, nodes: number, { hasGuests }: PlanLimits): read
 function faultFor(kind: FaultKind, seed: number, index: number, settings: ClusterSettings): Fault | undefined {
   const all = Array.from({ length: settings.nodes }, (_, each) => each + 1);
   const node = pick(all, seed, 'node', index);
-  const resource = pick(primitivesOf(settings.resources), seed, 'resource', index);
+  const services = [...primitivesOf(settings.resources), ...settings.resources.flatMap(containersOf)];
+  const resource = pick(services, seed, 'resource', index);
   const forMs = durationFor(seed, index);
   const several = settings.nodes > 1;
   const side = (): readonly number[] => {

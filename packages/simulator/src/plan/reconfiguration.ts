@@ -50,6 +50,12 @@ export function reconfiguration(
         case 'agentType':
           return operator({ type: step, resource, agent: pick(simulatedAgents, seed, 'changeAgent', ...names) });
         case 'cloneKind':
+          if (rest.replicas !== undefined)
+            return operator({
+              type: 'replicas',
+              resource: whole,
+              count: between(1, rest.replicas, seed, 'changeReplicas', ...names),
+            });
           return operator({ type: step, resource: whole, kind: pick(cloneKinds, seed, 'changeKind', ...names) });
         case 'rename':
           return operator({ type: step, resource });

@@ -1,4 +1,5 @@
 /** What the cluster of a run is like: its nodes, links, quorum, fencing and resources. */
+import { firstReplica } from './machine-numbers.ts';
 
 export interface ResourceSettings {
   readonly id: string;
@@ -15,6 +16,8 @@ export interface ResourceSettings {
   readonly migrates?: boolean;
   /** The machine that it is, whose services the cluster runs as well: numbered from 36 on. */
   readonly guest?: number;
+  /** Of the clone or promotable clone that is called `bundle`: its instances run in so many containers. */
+  readonly replicas?: number;
 }
 
 export interface ClusterSettings {
@@ -75,9 +78,23 @@ export const hasWatchdogs = ({ fencing, watchdog, fenceDisks }: ClusterSettings)
 export const hasDevice = ({ quorum }: ClusterSettings): boolean => quorum === 'arbiter' || quorum === 'arbiterLast';
 export const hasArbiter = (settings: ClusterSettings): boolean => hasDevice(settings) && settings.witness === undefined;
 
-/** Machines that are services of members, and nodes. */
-export const guestMachines = ({ resources }: Pick<ClusterSettings, 'resources'>): readonly number[] =>
-  resources.flatMap(({ guest }) => guest ?? []);
+/** The resources that run the containers of a bundle. */
+export const containersOf = ({ id, replicas = 0 }: ResourceSettings): readonly string[] =>
+  Array.from({ length: replicas }, (_, number) => `${id}-podman-${number}`);
+
+/** Machines that are services of members, and nodes, by the resource that each one is. */
+export const guestsByResource = ({ resources }: Pick<ClusterSettings, 'resources'>): ReadonlyMap<string, number> =>
+  new Map(
+    resources.flatMap((one) =>
+      one.guest === undefined
+        ? containersOf(one).map((container, number) => [container, firstReplica + 1 + number] as const)
+        : [[one.id, one.guest] as const],
+    ),
+  );
+
+export const guestMachines = (settings: Pick<ClusterSettings, 'resources'>): readonly number[] => [
+  ...guestsByResource(settings).values(),
+];
 
 /** Ids that agents see: of a group its members, of a clone its primitive. */
 export const primitivesOf = (resources: readonly ResourceSettings[]): readonly string[] =>

@@ -142,6 +142,7 @@ export class World {
         const running = daemons.of(machine);
         return running && { number: running.number, give: (input) => running.daemon.give(input) };
       },
+      guestsOn: (host) => guests.on(host),
       reset: (id, why) => machines.reset(id, why),
     });
     const machines = new MachineControl({

@@ -419,7 +419,7 @@ export class Daemons {
         this.#startProcess(machine, number, effect);
         break;
       case 'dialRemote':
-        this.#parts.remotes().dial(machine, number, effect.link, effect.node);
+        this.#parts.remotes().dial(machine, number, effect);
         break;
       case 'sendRemote':
         this.#parts.remotes().send(machine.id, number, effect.link, effect.message);

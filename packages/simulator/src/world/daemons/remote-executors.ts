@@ -1,8 +1,10 @@
 /** The executors of remote nodes on their machines, and the links that members have to them. */
+import { isReplicaAddress } from '@systole/cib';
 import {
   type NodeInput,
   type RemoteEffect,
   type RemoteInput,
+  type RemoteLinkEffect,
   RemoteNode,
   type RemoteRecord,
   type RemoteStart,
@@ -45,6 +47,7 @@ export interface ExecutorParts {
   readonly member: (
     machine: number,
   ) => { readonly number: number; readonly give: (input: NodeInput) => void } | undefined;
+  readonly guestsOn: (host: number) => readonly number[];
   readonly reset: (machine: number, why: string) => void;
 }
 
@@ -118,8 +121,9 @@ export class RemoteExecutors {
   // ---- links --------------------------------------------------------------------------------------------------------------
 
   /** A member's daemon dials. */
-  dial(from: Machine, daemon: number, link: number, node: string): void {
-    const { streams, member } = this.#parts;
+  dial(from: Machine, daemon: number, dial: Extract<RemoteLinkEffect, { type: 'dialRemote' }>): void {
+    const { link, node } = dial;
+    const { streams, member, guestsOn } = this.#parts;
     const key = `${from.id} ${daemon} ${link}`;
     const to = this.#machines.get(node);
     const give = (input: NodeInput): void =>
@@ -136,7 +140,8 @@ export class RemoteExecutors {
         give({ type: 'remoteClosed', link, reason, isRefused: reason === 'ECONNREFUSED' });
       },
     };
-    if (to === undefined) {
+    // A replica's socket is on its host alone.
+    if (to === undefined || (isReplicaAddress(dial) && !guestsOn(from.id).includes(to.id))) {
       caller.closed('ENOTFOUND');
       return;
     }

@@ -2,7 +2,7 @@
  * Machines that are services of members: each has power as long as its service runs, stands still with its host, and moves
  * with a live migration.
  */
-import type { ClusterSettings } from '../../plan/settings.ts';
+import { type ClusterSettings, guestsByResource } from '../../plan/settings.ts';
 import { firstNameOf, type ServiceEvent, type Services } from '../services/services.ts';
 import { migratedTo } from '../services/hypervisors.ts';
 import type { MachineControl } from './machine-control.ts';
@@ -13,8 +13,8 @@ export class Guests {
   readonly #hosts = new Map<number, number>();
   readonly #control: () => MachineControl;
 
-  constructor({ resources }: Pick<ClusterSettings, 'resources'>, control: () => MachineControl) {
-    this.#machines = new Map(resources.flatMap(({ id, guest }) => (guest === undefined ? [] : [[id, guest] as const])));
+  constructor(settings: Pick<ClusterSettings, 'resources'>, control: () => MachineControl) {
+    this.#machines = guestsByResource(settings);
     this.#control = control;
   }
 

@@ -214,10 +214,12 @@ export function definitionIn(environment: Readonly<Record<string, string>>): Def
     const value = environment[`OCF_RESKEY_${name}`];
     return value === undefined ? {} : { [name]: value };
   };
+  const image = environment['OCF_RESKEY_image'];
   return {
     instance: environment['OCF_RESOURCE_INSTANCE'] ?? '',
     agent: `${environment['OCF_RESOURCE_PROVIDER']}:${environment['OCF_RESOURCE_TYPE']}`,
-    parameters: { ...read('address'), ...read('value'), ...read('level') },
+    // What a container is, its image says.
+    parameters: image === undefined ? { ...read('address'), ...read('value'), ...read('level') } : { address: image },
   };
 }
 

@@ -1,0 +1,64 @@
+/** A promotable service in the two replicas of a bundle: what is done inside and with the containers, in which order. */
+import { type Fault, run, shipped } from '@systole/simulator';
+import { describe, expect, test } from 'vitest';
+import { plan } from './plan.ts';
+
+const bundle = {
+  id: 'bundle',
+  kind: 'promotable',
+  members: [],
+  stickiness: 100,
+  migrationThreshold: 0,
+  replicas: 2,
+} as const;
+const operator = (command: Extract<Fault, { kind: 'operator' }>['command']): Fault => ({ kind: 'operator', command });
+
+/** What agents begin to change within 30 s of the fault: inside a replica, or of a container. */
+function after(fault: Fault): readonly string[] {
+  const { violation, transcript } = run(
+    plan(
+      [
+        [20, fault],
+        [60, { kind: 'replay' }],
+      ],
+      { resources: [bundle], loadMs: 0 },
+    ),
+    shipped,
+  );
+  expect(violation).toBeUndefined();
+  return transcript.lines(20_000, 50_000).flatMap((line) => {
+    const [, machine, operation, resource] = /(\S+) +agent (start|stop|promote|demote) of (\S+)/.exec(line) ?? [];
+    if (resource === undefined) return [];
+    return [resource === 'bundle-p' ? `${machine} ${operation}` : `${operation} ${resource}`];
+  });
+}
+
+describe('a service in a bundle', () => {
+  test.for<readonly [string, Fault]>([
+    ['its host’s daemon', { kind: 'crash', node: 1, forMs: 300 }],
+    ['its executor', { kind: 'remoteCrash', remote: 901, forMs: 2000 }],
+  ])('goes on when %s dies', ([, fault]) => {
+    expect(after(fault)).toEqual([]);
+  });
+
+  test('is recovered with its container, and another is promoted', () => {
+    expect(after({ kind: 'remotePower', remote: 901, forMs: 0 })).toEqual([
+      'stop bundle-podman-0',
+      'start bundle-podman-0',
+      'bundle-0 start',
+      'bundle-1 promote',
+    ]);
+  });
+
+  test('is stopped before its container where there are to be fewer', () => {
+    expect(after(operator({ type: 'replicas', resource: 'bundle', count: 1 }))).toEqual([
+      'bundle-1 stop',
+      'stop bundle-podman-1',
+    ]);
+  });
+
+  test('is stopped before its container when the bundle is deleted', () => {
+    const ofFirst = after(operator({ type: 'delete', resource: 'bundle' })).filter((step) => step.includes('-0'));
+    expect(ofFirst.slice(-2)).toEqual(['bundle-0 stop', 'stop bundle-podman-0']);
+  });
+});
