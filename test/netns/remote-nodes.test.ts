@@ -1,13 +1,10 @@
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import type { Background } from '../lab/command.ts';
-import type { Lab } from '../lab/cluster.ts';
-import { Machine } from '../lab/namespaces.ts';
+import { RemoteMachine } from '../lab/remote-machine.ts';
 import { root } from '../support/repository.ts';
 import { notHere, openCluster } from './cluster.ts';
 
-const programs = (): string => process.env['LAB_PROGRAMS'] ?? join(root, 'node_modules', '.bin');
 const agents = join(root, 'test', 'netns', 'agents');
 
 const configuration = `
@@ -18,51 +15,6 @@ location power-anywhere power 0: n1
 property fencing-enabled=true
 `;
 
-/** A machine with the executor, as its init system would run it. */
-class Remote {
-  readonly machine = new Machine('r1');
-  #executor: Background | undefined;
-  readonly words: string[] = [];
-  readonly #lab: Lab;
-
-  constructor(lab: Lab) {
-    this.#lab = lab;
-  }
-
-  async boot(): Promise<void> {
-    await this.machine.boot();
-    await this.#lab.network.connect(this.machine, '10.77.0.201/24');
-  }
-
-  /** With the key that a member gives. */
-  async configure(): Promise<void> {
-    const folder = join(this.#lab.folder, 'r1');
-    await mkdir(folder, { recursive: true });
-    const key = await this.#lab.systole('n1', 'remote', 'key', 'r1');
-    await writeFile(join(folder, 'remote-key'), key, { mode: 0o600 });
-    const settings = {
-      cluster: 'lab',
-      node: 'r1',
-      state: join(folder, 'state'),
-      run: '/run/systole-remote',
-      agents: [agents],
-    };
-    await writeFile(join(folder, 'remote.yaml'), JSON.stringify(settings));
-  }
-
-  start(): void {
-    const file = join(this.#lab.folder, 'r1', 'remote.yaml');
-    const command = [join(programs(), 'systole-remote'), '--config', file];
-    this.#executor = this.machine.start(command, (line) => void this.words.push(line));
-  }
-
-  /** Its executor is killed, and nothing else. */
-  async kill(): Promise<void> {
-    await this.machine.run('pkill', '-KILL', '-f', 'packages/daemon/src/remote|systole-remote');
-    await this.#executor?.ended;
-  }
-}
-
 describe.skipIf(notHere !== undefined)('a remote node', () => {
   test('keeps its services while members, links and its executor are lost, and is recovered when it dies', async () => {
     await using cluster = await openCluster('', { agents: [agents] });
@@ -71,14 +23,9 @@ describe.skipIf(notHere !== undefined)('a remote node', () => {
     await mkdir(folder);
     const log = async (): Promise<readonly string[]> =>
       (await readFile(join(folder, 'count.log'), 'utf8').catch(() => '')).trim().split('\n');
-    const remote = new Remote(lab);
-    await remote.boot();
+    const remote = await RemoteMachine.add(lab, 'r1');
     try {
-      await remote.configure();
-      remote.start();
-      lab.machines.set('r1', remote.machine); // the power switch has it, too
-      await lab.until('r1 listens', () => remote.words.some((line) => line.includes('remote.ready')), 60_000, 50);
-      await lab.systole('n1', 'remote', 'add', 'r1', '10.77.0.201');
+      await lab.systole('n1', 'remote', 'add', 'r1', lab.address('r1'));
       const text = configuration.replaceAll('POWER', lab.power.socketPath).replaceAll('FOLDER', lab.folder);
       await lab.systole('n1', 'configure', 'load', 'update', await lab.file('remote.crm', text));
       expect(await cluster.runsOn('count')).toBe('r1');
@@ -111,7 +58,7 @@ describe.skipIf(notHere !== undefined)('a remote node', () => {
       // The executor dies, and is started again.
       await remote.kill();
       const lostAt = lab.log.length;
-      remote.start();
+      await remote.start();
       await lab.until(
         'the link is made anew',
         () => lab.log.slice(lostAt).some(({ event, msg }) => event === 'node.joined' && msg.startsWith('r1')),
@@ -135,18 +82,63 @@ describe.skipIf(notHere !== undefined)('a remote node', () => {
       expect(second).not.toBe(first);
 
       // The machine itself dies.
-      const diedAt = Date.now();
-      await remote.machine.powerOff();
+      await lab.powerOff('r1');
       const member = on();
       expect(await cluster.runsOn('count', member, 'r1')).toMatch(/^n\d$/);
-      process.stdout.write(`recovered ${Date.now() - diedAt} ms after the death of the remote node\n`);
       const all = await log();
       expect(all.filter((line) => line.startsWith('twice'))).toEqual([]);
       expect(all.filter((line) => line.startsWith('start'))).toHaveLength(2);
     } catch (error) {
       throw new Error(`${String(error)}\nr1 said:\n${remote.words.slice(-30).join('\n')}`, { cause: error });
-    } finally {
-      await remote.machine.powerOff();
     }
   });
+
+  test.runIf(process.env['LAB_REMOTES'] === '1')(
+    'is one of 30 whose services go on while each member dies in turn',
+    { timeout: 600_000 },
+    async () => {
+      await using cluster = await openCluster('', { agents: [agents] });
+      const { lab } = cluster;
+      const members = ['n1', 'n2', 'n3'];
+      const names = Array.from({ length: 30 }, (_, index) => `r${index + 1}`);
+      const lines = [
+        `primitive power stonith:fence_netns params socket=${lab.power.socketPath} op monitor interval=60s`,
+        'property fencing-enabled=true fencing-action=off',
+      ];
+      for (const name of names) {
+        const { connection } = await RemoteMachine.add(lab, name);
+        lines.push(
+          connection,
+          `primitive count-${name} ocf:trial:counter params folder=${lab.folder} op monitor interval=10s`,
+          `location count-on-${name} count-${name} 100: ${name}`,
+        );
+      }
+      await lab.systole('n1', '--wait', 'configure', 'load', 'update', await lab.file('remotes.crm', lines.join('\n')));
+      await lab.settled([...members, ...names]);
+
+      const deaths = [
+        (node: string) => lab.powerOff(node),
+        (node: string) => lab.signalDaemon(node, 'STOP'),
+        (node: string) => lab.network.cut(node),
+      ];
+      for (const [index, die] of deaths.entries()) {
+        const victim = members[index] ?? '';
+        const [asked = ''] = members.filter((node) => node !== victim);
+        const held = (await cluster.status(asked)).resources.filter(
+          ({ id = '', nodes }) => names.includes(id) && nodes.includes(victim),
+        );
+        expect(held).not.toEqual([]);
+        await die(victim);
+        for (const { id = '' } of held) await cluster.runsOn(id, asked, victim);
+        await lab.settled([asked, ...names]);
+        expect([...lab.machines].flatMap(([name, { isOn }]) => (isOn ? [] : [name]))).toEqual([victim]);
+        await lab.switchOn(victim);
+        lab.restartDaemon(victim);
+        await lab.settled([...members, ...names]);
+      }
+
+      const logs = await Promise.all(names.map((name) => readFile(join(lab.folder, `count-${name}.log`), 'utf8')));
+      expect(logs).toEqual(names.map((name) => `start ${name}\n`));
+    },
+  );
 });

@@ -25,7 +25,7 @@ const elsewhere: Readonly<Record<string, readonly [file: string, words: string]>
   'console enable': ['test/netns/metrics.test.ts', "'console', 'enable'"],
   'console disable': ['test/netns/metrics.test.ts', "'console', 'disable'"],
   'console link': ['test/netns/metrics.test.ts', "'console', 'link'"],
-  'remote key': ['test/netns/remote-nodes.test.ts', "'remote', 'key'"],
+  'remote key': ['test/netns/guest-nodes.test.ts', "'remote', 'key'"],
   'remote add': ['test/netns/remote-nodes.test.ts', "'remote', 'add'"],
   'remote check': ['test/netns/remote-nodes.test.ts', "'remote', 'check'"],
   'key rotate': ['test/netns/key-rotation.test.ts', "'key', 'rotate'"],

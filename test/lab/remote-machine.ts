@@ -1,0 +1,63 @@
+/** A remote node of a laboratory's cluster: a machine with the executor, as its init system would run it. */
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type RemoteKey, routes } from '@systole/api';
+import { root } from '../support/repository.ts';
+import type { Lab } from './cluster.ts';
+import type { Background } from './command.ts';
+
+/** The file of a remote node, beside the key that `n1` gives. @returns its path. */
+export async function writeRemoteFile(lab: Lab, node: string, settings: object): Promise<string> {
+  const folder = join(lab.folder, node);
+  await mkdir(folder, { recursive: true });
+  const { lines } = await lab.ask<RemoteKey>('n1', 'GET', `${routes.remoteKey}?node=${node}`);
+  await writeFile(join(folder, 'remote-key'), `${lines.join('\n')}\n`, { mode: 0o600 });
+  return lab.file(join(node, 'remote.yaml'), JSON.stringify({ cluster: 'lab', node, state: 'state', ...settings }));
+}
+
+export class RemoteMachine {
+  readonly name: string;
+  /** What its executors have said. */
+  readonly words: string[] = [];
+  readonly #lab: Lab;
+  readonly #command: readonly string[];
+  #executor: Background | undefined;
+
+  private constructor(lab: Lab, name: string, command: readonly string[]) {
+    this.name = name;
+    this.#lab = lab;
+    this.#command = command;
+  }
+
+  /** A new machine at the power switch, whose executor listens. Members are restarted with `restartDaemon` from then on. */
+  static async add(
+    lab: Lab,
+    name: string,
+    programs = process.env['LAB_PROGRAMS'] ?? join(root, 'node_modules', '.bin'),
+  ): Promise<RemoteMachine> {
+    await lab.addMachine(name);
+    const file = await writeRemoteFile(lab, name, { agents: [join(root, 'test', 'netns', 'agents')] });
+    const remote = new RemoteMachine(lab, name, [join(programs, 'systole-remote'), '--config', file]);
+    await remote.start();
+    return remote;
+  }
+
+  /** As the cluster's configuration has it. */
+  get connection(): string {
+    return `primitive ${this.name} ocf:pacemaker:remote params server=${this.#lab.address(this.name)} op monitor interval=10s`;
+  }
+
+  async start(): Promise<void> {
+    const since = this.words.length;
+    this.#executor = this.#lab.machine(this.name).start(this.#command, (line) => void this.words.push(line));
+    const isReady = (): boolean => this.words.slice(since).some((line) => line.includes('remote.ready'));
+    await this.#lab.until(`${this.name} listens`, isReady, 60_000, 20);
+  }
+
+  /** Its executor is killed, and nothing else. */
+  async kill(): Promise<void> {
+    const { pid } = JSON.parse(this.words.findLast((line) => line.includes('remote.ready')) ?? '') as { pid: number };
+    await this.#lab.machine(this.name).run('kill', '-KILL', String(pid));
+    await this.#executor?.ended;
+  }
+}
