@@ -1,8 +1,10 @@
 /** Two clusters and an arbiter that lend a ticket among themselves: it is moved in order, and taken over where its site is cut off. */
-import { writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { parse } from 'yaml';
 import { run, until } from '../lab/command.ts';
+import { example } from '../lab/example.ts';
 import { Machine } from '../lab/namespaces.ts';
 import { Network } from '../lab/network.ts';
 import { root } from '../support/repository.ts';
@@ -10,19 +12,26 @@ import { notHere, openCluster, type TestCluster } from './cluster.ts';
 
 const binaries = join(root, 'node_modules', '.bin');
 
-const service = `
-primitive db ocf:systole:dummy op monitor interval=10s
-rsc_ticket db-in-T T: db loss-policy=stop
-property fencing-enabled=false ticket-auto=T ticket-lease=10s ticket-acquire-after=5s
-`;
+/** A section of one of the example's files, with the key where this machine has it. */
+async function section(file: string, name: string, key: string): Promise<object> {
+  const written = parse(await readFile(join(root, 'examples', 'two-sites', `${file}.yaml`), 'utf8')) as Record<
+    string,
+    object
+  >;
+  return { [name]: { ...written[name], key } };
+}
 
 const addresses = { north: '10.79.0.1', south: '10.79.0.2', arbiter: '10.79.0.3' } as const;
 type Site = 'north' | 'south';
 const other = { north: 'south', south: 'north' } as const;
 
 async function openSite(name: Site, key: string): Promise<TestCluster> {
-  const voters = { [other[name]]: [addresses[other[name]]], arbiter: [addresses.arbiter] };
-  return openCluster(service, { nodes: [name], settings: { site: { name, key, voters } } });
+  const text = await example('two-sites/site.crm', {
+    'n1 n2 n3': name,
+    'lease=60s': 'lease=10s',
+    'after=90s': 'after=5s',
+  });
+  return openCluster(text, { nodes: [name], settings: await section(name, 'site', key) });
 }
 
 test.skipIf(notHere !== undefined)('sites lend a ticket among themselves, and what needs it runs at one', async () => {
@@ -52,7 +61,7 @@ test.skipIf(notHere !== undefined)('sites lend a ticket among themselves, and wh
     for (const site of ['north', 'south'] as const)
       await between.connect(clusters[site].lab.machine(site), `${addresses[site]}/24`);
     const file = join(north.lab.folder, 'arbiter.yaml');
-    await writeFile(file, JSON.stringify({ state: 'arbiter', sites: { name: 'arbiter', key } }));
+    await writeFile(file, JSON.stringify({ state: 'arbiter', ...(await section('arbiter', 'sites', key)) }));
     const said: string[] = [];
     arbiter.start([join(binaries, 'systole-arbiter'), '--config', file], (line) => said.push(line));
     await until('the arbiter is up', () => said.some((line) => line.includes('arbiter.ready')), 60_000);

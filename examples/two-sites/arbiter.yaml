@@ -1,0 +1,3 @@
+sites:
+  name: arbiter
+  key: site-key
