@@ -1,6 +1,6 @@
 /** The agents that the executor's cases need, written into a folder of the test's own. */
-import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import type { AgentPlaces } from '@systole/ra';
 import { ownPlaces } from '../support/executor.ts';
 
@@ -68,7 +68,15 @@ export function testAgents(work: string): AgentPlaces {
   program(join(ocf, 'trial', 'compliant'), compliant(state, 0));
   program(join(ocf, 'trial', 'slow'), compliant(state, 2));
   const own = ownPlaces();
-  return { ...own, lsb: [lsb], helpers, ocf: [ocf, ...own.ocf] };
+  // The driver, with a folder of the test's in place of systemd's: this machine may have none, or a real one.
+  const systemdDriver = join(work, 'systemd-unit');
+  const driver = readFileSync(own.systemdDriver, 'utf8');
+  program(
+    systemdDriver,
+    driver.replaceAll('/run/systemd/system', state).replace('${0%/*}', dirname(own.systemdDriver)),
+  );
+  program(join(helpers, 'systemd-run'), '#!/bin/sh\nexit 0\n');
+  return { ...own, systemdDriver, lsb: [lsb], helpers, ocf: [ocf, ...own.ocf] };
 }
 
 /** An agent of one case's own; its type. */
