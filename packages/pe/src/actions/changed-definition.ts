@@ -54,5 +54,5 @@ export function differsInSecretsOnly(
 ): boolean {
   if (!mayBeMasked || record.secureDigest === undefined) return false;
   const now = currentDigests(clusterState, instance, node, operation, intervalMs, record, hostName);
-  return now.secure === record.secureDigest;
+  return now.secure() === record.secureDigest;
 }

@@ -116,7 +116,7 @@ function describe(plan: Plan, clone: Subject, facts: Facts): ReadonlyMap<string,
 /** Among the nodes that placement considered, without those that exclusive discovery leaves out. */
 function mayRunOn(plan: Plan, clone: Subject, node: Node): boolean {
   const place = plan.placement.places[clone.of.index];
-  const allowed = place?.allowed[node.index];
+  const allowed = place?.allowedOn(node);
   if (allowed === undefined) return false;
   const wasProbed = plan.probedNodes.has(node);
   return !(place?.hasExclusiveProbes === true && wasProbed && allowed.discovery !== 'exclusive');

@@ -15,8 +15,8 @@ export type DigestComparison = 'same' | 'reload' | 'restart' | 'unknown';
 export interface Digests {
   readonly all: string;
   /** Of the parameters whose change needs a restart; absent if the record has no such digest. */
-  readonly restart?: string;
-  readonly secure: string;
+  readonly restart: string | undefined;
+  readonly secure: () => string;
   /** The operation has parameters of its own: any difference needs a restart. */
   readonly hasOwnParameters: boolean;
 }
@@ -51,24 +51,21 @@ export function currentDigests(
       : operationParameters(source, config.source.parameters, node);
   const values: Record<string, string> = hostName === undefined ? {} : { addr: hostName };
   const addMissing = (pairs: ReadonlyMap<string, string>): void => {
-    for (const [name, value] of pairs) values[name] ??= value;
+    for (const [name, value] of pairs) {
+      if (!notConfiguration.has(name) && !name.startsWith('CRM_meta_')) values[name] ??= value;
+    }
   };
   addMissing(parametersOn(source, instance, node));
   addMissing(own);
-  for (const name of Object.keys(values)) {
-    if (notConfiguration.has(name) || name.startsWith('CRM_meta_')) delete values[name];
-  }
   if (intervalMs > 0) {
     values['CRM_meta_timeout'] = metaOf(source, instance, node, operation, intervalMs, config).get('timeout') ?? '';
   }
   const restart = record === undefined ? undefined : restartDigest(values, record);
   return {
     all: digestOf(values),
-    ...(restart === undefined ? {} : { restart }),
+    restart,
     // Seldom asked for, and as dear as the other two.
-    get secure(): string {
-      return secureDigest(source, instance, values, record);
-    },
+    secure: () => secureDigest(source, instance, values, record),
     hasOwnParameters: intervalMs === 0 && own.size > 0,
   };
 }
@@ -115,7 +112,7 @@ export function compareDigests(
   restartDigestOfRecord: string | undefined = record.restartDigest,
 ): DigestComparison {
   const now = currentDigests(source, instance, node, record.operation, record.intervalMs, record, hostName);
-  if ((now.restart ?? undefined) !== restartDigestOfRecord && restartDigestOfRecord !== undefined) return 'restart';
+  if (now.restart !== restartDigestOfRecord && restartDigestOfRecord !== undefined) return 'restart';
   if (record.digest === undefined) return 'unknown';
   if (record.digest === now.all) return 'same';
   return now.hasOwnParameters ? 'restart' : 'reload';
@@ -134,5 +131,5 @@ export function compareUnfencing(
   const has = (summary: string | undefined, digest: string): boolean =>
     summary?.includes(`${device.id}:${agent}:${digest}`) === true;
   if (has(all, now.all)) return 'same';
-  return has(node.attributes.get('#digests-secure'), now.secure) ? 'same' : 'reload';
+  return has(node.attributes.get('#digests-secure'), now.secure()) ? 'same' : 'reload';
 }

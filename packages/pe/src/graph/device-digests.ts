@@ -26,7 +26,7 @@ export function deviceDigests(clusterState: ClusterState, devices: readonly Subj
     const agent = device.agent.type;
     const now = currentDigests(clusterState, device, node, 'stonith-on', 0, undefined);
     all += `${device.id}:${agent}:${now.all},`;
-    secure += `${device.id}:${agent}:${now.secure},`;
+    secure += `${device.id}:${agent}:${now.secure()},`;
     const comparison = compareUnfencing(clusterState, device, agent, node);
     hasChanged ||= comparison === 'reload' || comparison === 'restart';
   }

@@ -9,7 +9,7 @@
 import { compareNumbers } from './compare-numbers.ts';
 import { INFINITY } from '@systole/cib';
 import type { Constraints } from '../constraints/constraint.ts';
-import type { InstanceRole } from '../cluster-state/nodes-and-instances.ts';
+import type { InstanceRole, Node } from '../cluster-state/nodes-and-instances.ts';
 import type { ClusterState } from '../cluster-state/cluster-state.ts';
 import { applyLink } from './apply-colocation.ts';
 import { ABSENT, NOWHERE, primitiveOf, type PlacementState, type Methods, type Slot } from './placement-state.ts';
@@ -91,7 +91,7 @@ function placingOrder(state: PlacementState): readonly Slot[] {
 function resultOf(state: PlacementState, order: readonly Slot[], first: readonly Int32Array[]): Placement {
   let rows: readonly ScoreRow[] | undefined;
   return {
-    places: state.slots.map((slot, index) => placeOfSlot(state, slot, first[index] ?? slot.scores)),
+    places: state.slots.map((slot, index) => new PlaceOfSlot(state, slot, first[index] ?? slot.scores)),
     nodes: state.nodeSlots.map((nodeSlot): PlacedNode => ({
       node: nodeSlot.node,
       isOnline: nodeSlot.isOnline,
@@ -115,33 +115,54 @@ function resultOf(state: PlacementState, order: readonly Slot[], first: readonly
 const roleNames: readonly InstanceRole[] = ['Unknown', 'Stopped', 'Started', 'Unpromoted', 'Promoted'];
 const discoveries = ['always', 'never', 'exclusive'] as const;
 
-function placeOfSlot(state: PlacementState, slot: Slot, first: Int32Array): Place {
-  const node = state.nodeSlots[slot.place]?.node;
-  let allowed: Place['allowed'] | undefined;
-  return {
-    instance: slot.instance,
-    ...(node === undefined ? {} : { node }),
-    nextRole: roleNames[slot.nextRole] ?? 'Unknown',
-    role: roleNames[slot.role] ?? 'Unknown',
-    isManaged: slot.isManaged,
-    isBlocked: slot.isBlocked,
+/** A class, since an object with accessors of its own is slow to make and to read. */
+class PlaceOfSlot implements Place {
+  readonly instance: Place['instance'];
+  readonly node: Node | undefined;
+  readonly nextRole: InstanceRole;
+  readonly role: InstanceRole;
+  readonly isManaged: boolean;
+  readonly isBlocked: boolean;
+  readonly priority: number;
+  readonly hasExclusiveProbes: boolean;
+  readonly children: Place['children'];
+  readonly promotionScore: number | undefined;
+  readonly lock: Place['lock'];
+  readonly #nodeSlots: PlacementState['nodeSlots'];
+  readonly #slot: Slot;
+  readonly #first: Int32Array;
+  #allowed: Place['allowed'] | undefined;
+
+  constructor({ nodeSlots }: PlacementState, slot: Slot, first: Int32Array) {
+    this.instance = slot.instance;
+    this.node = nodeSlots[slot.place]?.node;
+    this.nextRole = roleNames[slot.nextRole] ?? 'Unknown';
+    this.role = roleNames[slot.role] ?? 'Unknown';
+    this.isManaged = slot.isManaged;
+    this.isBlocked = slot.isBlocked;
     // An instance's own was spent as its promotion score.
-    priority: slot.parent !== undefined && topIsPromotable(slot) ? slot.parent.instance.priority : slot.priority,
-    hasExclusiveProbes: slot.hasExclusiveProbes,
-    children: slot.children.map((child) => child.instance),
-    // Made when asked for: few instances are, and with many nodes it is the largest part of the result.
-    get allowed() {
-      return (allowed ??= allowedOf(slot));
-    },
-    allowedOn: ({ index }) => allowedAt(slot, slot.scores[index] ?? ABSENT, index),
-    get candidates() {
-      return state.nodeSlots
-        .filter((nodeSlot) => (first[nodeSlot.index] ?? ABSENT) !== ABSENT)
-        .map((nodeSlot) => nodeSlot.node);
-    },
-    ...(topIsPromotable(slot) ? { promotionScore: slot.promotionPriority } : {}),
-    ...(slot.lock === undefined ? {} : { lock: slot.lock }),
-  };
+    this.priority = slot.parent !== undefined && topIsPromotable(slot) ? slot.parent.instance.priority : slot.priority;
+    this.hasExclusiveProbes = slot.hasExclusiveProbes;
+    this.children = slot.children.map((child) => child.instance);
+    this.promotionScore = topIsPromotable(slot) ? slot.promotionPriority : undefined;
+    this.lock = slot.lock;
+    this.#nodeSlots = nodeSlots;
+    this.#slot = slot;
+    this.#first = first;
+  }
+
+  /** Made when asked for: few instances are, and with many nodes it is the largest part of the result. */
+  get allowed(): Place['allowed'] {
+    return (this.#allowed ??= allowedOf(this.#slot));
+  }
+
+  allowedOn({ index }: Node): AllowedScore | undefined {
+    return allowedAt(this.#slot, this.#slot.scores[index] ?? ABSENT, index);
+  }
+
+  get candidates(): readonly Node[] {
+    return this.#nodeSlots.filter(({ index }) => (this.#first[index] ?? ABSENT) !== ABSENT).map(({ node }) => node);
+  }
 }
 
 const allowedOf = (slot: Slot): Place['allowed'] => Array.from(slot.scores, (score, at) => allowedAt(slot, score, at));

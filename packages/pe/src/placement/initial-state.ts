@@ -133,7 +133,7 @@ function slotFor(instance: Instance, slots: readonly Slot[], table: Table): Slot
     instance,
     kind: instance.kind,
     family: parent?.family ?? instance.index,
-    ...(parent === undefined ? {} : { parent }),
+    parent,
     children: [],
     scores: table.scores.slice(),
     discovery: table.discovery?.slice(),

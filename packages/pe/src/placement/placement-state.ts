@@ -72,7 +72,7 @@ export interface Slot {
   readonly kind: Instance['kind'];
   /** The number of the outermost resource it belongs to. */
   readonly family: number;
-  readonly parent?: Slot;
+  readonly parent: Slot | undefined;
   /** Of a clone: sorted again and again while it is placed. */
   children: Slot[];
   /** By node; see `ABSENT`. */

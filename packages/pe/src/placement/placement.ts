@@ -28,8 +28,8 @@ export interface Placement {
 
 export interface Place {
   readonly instance: Instance;
-  /** Where it will be; absent: nowhere, or not a primitive. */
-  readonly node?: Node;
+  /** Where it will be; undefined: nowhere, or not a primitive. */
+  readonly node: Node | undefined;
   /** `Unknown` if nothing but the node decides it: started where there is one. */
   readonly nextRole: InstanceRole;
   /** As the cluster state has it, except that instances of promotable clones are `Unpromoted`, not `Started`. */
@@ -45,13 +45,13 @@ export interface Place {
   /** By `node.index`; undefined where it is not allowed at all. */
   readonly allowed: readonly (AllowedScore | undefined)[];
   /** The same for one node, without making all of it: probes ask this of every instance on every node. */
-  readonly allowedOn: (node: Node) => AllowedScore | undefined;
+  allowedOn(node: Node): AllowedScore | undefined;
   /** Nodes that it might have gone to when placement began: what is placed may take more into `allowed`, as banned. */
   readonly candidates: readonly Node[];
   /** Of an instance of a promotable clone: how much it is wanted as the promoted one. */
-  readonly promotionScore?: number;
+  readonly promotionScore: number | undefined;
   /** It stays stopped until this node, which is shutting down cleanly, is back. */
-  readonly lock?: { readonly node: Node; readonly since: number };
+  readonly lock: { readonly node: Node; readonly since: number } | undefined;
 }
 
 export interface AllowedScore {

@@ -127,6 +127,8 @@ export interface Reader {
   readonly failedKeys: Map<DraftNode, Set<string>>;
   readonly postponedChecks: PostponedCheck[];
   readonly rescheduled: Set<OperationRecord>;
+  /** Removed resources whose name another instance has today, by that name. */
+  readonly displaced: Map<string, DraftPrimitive>;
   readonly readScores: ReadScore[];
   /** Containers of bundles whose connection failed: to be stopped where they turn out to be. */
   readonly containersToStop: DraftPrimitive[];

@@ -185,7 +185,9 @@ const roleNames: Readonly<Record<string, InstanceRole>> = {
 
 /** The role that `target-role` holds it to; undefined where it asks for what the cluster does anyway, or is wrong. */
 export function targetRole(meta: ReadonlyMap<string, string>, isPromotable: boolean): InstanceRole | undefined {
-  const role = roleNames[meta.get('target-role')?.toLowerCase() ?? ''];
+  const written = meta.get('target-role');
+  if (written === undefined) return undefined;
+  const role = roleNames[written.toLowerCase()];
   if (role === 'Stopped') return role;
   return role === 'Unpromoted' && isPromotable ? role : undefined;
 }

@@ -36,8 +36,8 @@ import { linkConnection } from '../read-configuration/connections.ts';
 /** The instance, or undefined where the name is that of something that does not run (any more). */
 export function findInstance(reader: Reader, node: DraftNode, history: ResourceHistory): DraftPrimitive | undefined {
   const { id: name } = history;
-  const removed = reader.instanceById.get(removedId(name));
-  if (removed?.kind === 'primitive') return removed;
+  const removed = reader.displaced.get(name);
+  if (removed !== undefined) return removed;
   const direct = reader.instanceById.get(name);
   if (direct !== undefined && direct.kind !== 'primitive') return undefined;
   const known = direct ?? anonymousWithNumber(reader, name);
@@ -57,9 +57,6 @@ const hadOwnName = ({ id, operations }: ResourceHistory): boolean =>
   operations.some(
     ({ featureSet }) => featureSet !== undefined && compareVersionTexts(featureSet, numbersOnlyUnique) >= 0,
   );
-
-/** Where another instance has the name today. */
-const removedId = (name: string): string => `${name}:removed`;
 
 function anonymousWithNumber(reader: Reader, name: string): DraftPrimitive | undefined {
   const first = reader.instanceById.get(`${withoutNumber(name)}:0`);
@@ -150,7 +147,8 @@ export function removedResource(reader: Reader, history: ResourceHistory): Draft
   if (draft === undefined) throw new RangeError(`no resource for the history of ${history.id}`);
   draft.isRemoved = true;
   if (reader.instanceById.has(draft.id)) {
-    draft.id = removedId(history.id);
+    draft.id = `${history.id}:removed`;
+    reader.displaced.set(history.id, draft);
     draft.historyId = history.id;
   }
   const successor = configuredAs(reader, history.id);

@@ -85,6 +85,7 @@ function startReader(cib: Cib, nowMs: number, { timeZone }: ReadOptions): Reader
     failedKeys: new Map(),
     postponedChecks: [],
     rescheduled: new Set(),
+    displaced: new Map(),
     readScores: [],
     containersToStop: [],
     messages: [],

@@ -45,13 +45,13 @@ export function readResourceHistory(
   instance.role = 'Unknown';
   const context: EntryContext = { instance, node, onFail: 'ignore' };
   const entries = entriesOf(history);
-  const read = entries.filter((entry) => {
-    if (readResult(reader, context, entry) !== 'reschedule') return true;
-    if (wasCancelled(entry, entries)) return false;
-    reader.rescheduled.add(entry.record);
-    return true;
-  });
-  const onNode = { source: history, id: history.id, entries: read, ...activeRange(read) };
+  let read = entries;
+  for (const entry of entries) {
+    if (readResult(reader, context, entry) !== 'reschedule') continue;
+    if (wasCancelled(entry, entries)) read = read.filter((one) => one !== entry);
+    else reader.rescheduled.add(entry.record);
+  }
+  const onNode = historyOf(history, read);
   if (!instance.history.has(node)) instance.history.set(node, onNode);
   if (context.lastFailure !== undefined) instance.lastFailures.set(node, context.lastFailure);
   noteRecurring(reader, instance, node, onNode);
@@ -69,9 +69,11 @@ const wasCancelled = (failure: HistoryEntry, entries: readonly HistoryEntry[]): 
   failure.record.id.endsWith('_last_failure_0') && !entries.some((one) => one !== failure && one.key === failure.key);
 
 /** A history as it stands, its entries in order; what reading makes of them is not in it. */
-export function parseHistory(source: ResourceHistory): ResourceHistoryOnNode {
-  const entries = entriesOf(source);
-  return { source, id: source.id, entries, ...activeRange(entries) };
+export const parseHistory = (source: ResourceHistory): ResourceHistoryOnNode => historyOf(source, entriesOf(source));
+
+function historyOf(source: ResourceHistory, entries: readonly HistoryEntry[]): ResourceHistoryOnNode {
+  const { startIndex, stopIndex } = activeRange(entries);
+  return { source, id: source.id, entries, startIndex, stopIndex };
 }
 
 /** The records, oldest first. Most have one: a probe that found nothing. */
