@@ -39,6 +39,8 @@ describe.skipIf(reason !== undefined)('with a real systemd', () => {
       'while it runs under us': { restart: 'no', before: true, description: 'Cluster Controlled lab@3', dropIn: true },
       'after its death: monitor, start, monitor, stop, again, probe': '7 0, 0 0, 0 0, 0 0, 0 0, 7 0',
       'once it is stopped': { restart: 'always', dropIn: false },
+      'more deaths in a row than systemd would allow: stop, start, restart': ['0 0, 0 0, no'],
+      'dead, handed back, and started later: restart': 'no',
       'a unit that Pacemaker has left running': {
         probe: '0 0',
         restart: 'no',

@@ -108,6 +108,24 @@ async function unitCases(): Promise<void> {
     dropIn: existsSync('/run/systemd/system/lab@3.service.d'),
   });
 
+  const dieAndStop = async (): Promise<string> => {
+    await run(['systemctl', 'kill', '-s', 'KILL', 'lab@5']);
+    await until('it is dead', async () => (await show('lab@5', 'ActiveState')) === 'failed');
+    return results('systemd:lab@5', 'stop');
+  };
+  await results('systemd:lab@5', 'start');
+  const recoveries = new Set<string>();
+  for (let death = 0; death < 7; death++) {
+    recoveries.add(
+      `${await dieAndStop()}, ${await results('systemd:lab@5', 'start')}, ${await show('lab@5', 'Restart')}`,
+    );
+  }
+  found('more deaths in a row than systemd would allow: stop, start, restart', [...recoveries]);
+  await dieAndStop();
+  await until('it is handed back', async () => (await show('lab@5', 'Restart')) === 'always', 20_000, 200);
+  await results('systemd:lab@5', 'start');
+  found('dead, handed back, and started later: restart', await show('lab@5', 'Restart'));
+
   // As Pacemaker 2 leaves a unit that it has started, when it is stopped in maintenance.
   await run(['systemctl', 'start', 'lab@4']);
   const folder = '/run/systemd/system/lab@4.service.d';
