@@ -15,7 +15,7 @@ primitive server ocf:heartbeat:mysql \\
     log=/run/mysqld/mysqld.log additional_parameters="--bind-address=0.0.0.0 --innodb-flush-log-at-trx-commit=1" \\
     op monitor interval=10s timeout=30s op start timeout=120s op stop timeout=120s
 primitive address ocf:systole:vip params ip=10.77.0.100 cidr_netmask=24 nic=eth0 op monitor interval=10s timeout=10s
-group mariadb disk server address
+group mariadb disk address server
 rsc_defaults resource-stickiness=100 migration-threshold=3
 property fencing-enabled=true
 `;
