@@ -71,7 +71,9 @@ const schema = Type.Object(
     timing: Type.Optional(
       Type.Object(
         {
-          profile: Type.Optional(Type.Union([Type.Literal('lan'), Type.Literal('wan'), Type.Literal('custom')])),
+          profile: Type.Optional(
+            Type.Union([Type.Literal('lan'), Type.Literal('wan'), Type.Literal('fast'), Type.Literal('custom')]),
+          ),
           heartbeat: Type.Optional(duration),
           suspect: Type.Optional(duration),
           suspect_max: Type.Optional(duration),
@@ -485,8 +487,8 @@ function timingOf(
   path: string,
   problems: string[],
 ): Timing {
-  const name = written.profile === undefined && isOverCorosync ? 'corosync' : written.profile === 'wan' ? 'wan' : 'lan';
-  const profile = timingProfiles[name];
+  const name = written.profile ?? (isOverCorosync ? 'corosync' : 'lan');
+  const profile = timingProfiles[name === 'custom' ? 'lan' : name];
   const ms = (value: string | number | undefined, fallback: number): number => {
     if (value === undefined) return fallback;
     if (typeof value === 'number') return value;

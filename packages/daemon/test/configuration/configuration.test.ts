@@ -72,6 +72,17 @@ describe('the file of a node', () => {
     expect(problems('cluster: [demo\n')[0]).toMatch(/systole\.yaml:\d/);
   });
 
+  test.for([
+    ['fast', 150],
+    ['lan', 350],
+    ['custom', 350],
+    ['wan', 1500],
+  ] as const)('has the profile %s', ([profile, suspectMs]) => {
+    expect(readConfiguration(`${least}timing: { profile: ${profile} }\n`, 'x')).toMatchObject({
+      value: { timing: { suspectMs } },
+    });
+  });
+
   test('takes custom timing, and refuses one that accuses at the first loss', () => {
     const custom = readConfiguration(
       `${least}timing: { profile: custom, heartbeat: 100, suspect: 1s, suspect_max: 3s }\n`,

@@ -43,7 +43,7 @@ export interface LinkConfiguration {
   readonly peers?: readonly { readonly node: NodeId; readonly address: Address }[];
 }
 
-/** Milliseconds. `lan`: 50, 350, 2000. `wan`: 200, 1500, 6000. */
+/** Milliseconds. */
 export interface Timing {
   readonly heartbeatMs: number;
   /** Floor of the silence limit. */
@@ -54,6 +54,8 @@ export interface Timing {
 
 export const timingProfiles = {
   lan: { heartbeatMs: 50, suspectMs: 350, suspectMaxMs: 2000 },
+  /** For machines that nothing pauses from outside (decision 20). */
+  fast: { heartbeatMs: 20, suspectMs: 150, suspectMaxMs: 2000 },
   wan: { heartbeatMs: 200, suspectMs: 1500, suspectMaxMs: 6000 },
   /**
    * A ring of Corosync may stand for eight seconds with its defaults, eleven with five nodes, and nobody is gone. Each message
