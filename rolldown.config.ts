@@ -47,8 +47,11 @@ const programs = {
  */
 const daemonOptions = '--single-threaded --no-node-snapshot --expose-gc';
 
+/** Unless it is told a size, glibc keeps twice as much freed memory as the largest block had: 3 MB after the start. */
+const daemonEnvironment = 'MALLOC_TRIM_THRESHOLD_=131072';
+
 /** The first line takes one option at most. So a shell reads the second, which for Node says nothing. */
-const startDaemon = `#!/bin/sh\n':' //; exec node ${daemonOptions} "$0" "$@"`;
+const startDaemon = `#!/bin/sh\n':' //; ${daemonEnvironment} exec node ${daemonOptions} "$0" "$@"`;
 
 /** Files that are used as they are. */
 const copied = [

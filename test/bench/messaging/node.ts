@@ -93,7 +93,7 @@ class Member {
       { link: 0, address, port: 15_405, group: '239.255.77.9', ttl: 1, isLoopback: false },
       {
         received: (datagrams) => {
-          for (const datagram of datagrams) this.give({ type: 'datagram', ...datagram });
+          for (const datagram of datagrams) this.give(datagram);
         },
         failed: (link, code) => this.give({ type: 'sendFailed', link, code }),
       },

@@ -29,8 +29,6 @@ import type { NotKept, PolicySetup } from './policy/policy-protocol.ts';
 import type { KernelLocks } from './locks/kernel-locks.ts';
 import { AgentHost, type AgentHostParts, type AgentNews, changesResource } from './resources/agent-host.ts';
 
-/** How often the main thread shows messaging that it lives: as often as messaging looks; it is missed after a second. */
-const beatMs = 250;
 /** After the last change of the configuration; a node that has just started has other things to do first. */
 const warmAfterMs = 2000;
 
@@ -133,16 +131,13 @@ export class Daemon {
 
   /** Begins; fulfilled when the node has stopped, with the exit code that the program should have. */
   run(): Promise<DaemonEnd> {
-    const beat = setInterval(() => this.#parts.messaging.beat(), beatMs);
     const done = new Promise<DaemonEnd>((resolve) => {
       this.#stopped = resolve;
     });
-    this.#parts.messaging.beat();
     this.#schedule();
     this.#parts.messaging.begin();
     this.#parts.kernelLocks?.begin();
     return done.finally(() => {
-      clearInterval(beat);
       this.#alarm.clear();
       clearTimeout(this.#warmer);
       clearTimeout(this.#resting);

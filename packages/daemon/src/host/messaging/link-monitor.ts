@@ -87,7 +87,9 @@ export class LinkMonitor {
 
   /** What could wait, and has come since the last time. */
   readAside(): readonly Datagram[] {
-    return [...this.#kept.values()].flatMap(({ link }) => link?.readAside() ?? []);
+    const datagrams: Datagram[] = [];
+    for (const { link } of this.#kept.values()) for (const one of link?.readAside() ?? []) datagrams.push(one);
+    return datagrams;
   }
 
   send(link: number, datagrams: readonly Outgoing[]): void {
@@ -128,7 +130,7 @@ export class LinkMonitor {
       }
     }
     kept.problem = undefined;
-    if (kept.isUp !== true) this.#events.changed(wanted.link, true, found.mtu);
+    if (kept.isUp !== true) this.#events.changed(wanted.link, true, mtuOf(found.device));
     kept.isUp = true;
   }
 
@@ -147,18 +149,18 @@ export const isLocalAddress = (wanted: LinkSockets): boolean => placeOf(wanted) 
 /** The address on this machine that the link uses, or undefined while it is not there. */
 export const localAddress = (wanted: LinkSockets): string | undefined => placeOf(wanted)?.address;
 
-/** The address on this machine that the link is to use, with its interface's MTU; undefined if it is not there. */
-function placeOf(wanted: LinkSockets): { readonly address: string; readonly mtu: number } | undefined {
+/** The address on this machine that the link is to use, with its interface; undefined if it is not there. */
+function placeOf(wanted: LinkSockets): { readonly address: string; readonly device: string } | undefined {
   // All of 127/8 is here, though only one address is listed.
   if (wanted.interface === undefined && wanted.address.startsWith('127.'))
-    return { address: wanted.address, mtu: mtuOf('lo') };
+    return { address: wanted.address, device: 'lo' };
   const isVersion6 = isIPv6(wanted.group ?? wanted.address);
   for (const [name, list] of Object.entries(networkInterfaces())) {
     if (wanted.interface !== undefined && name !== wanted.interface) continue;
     const here = (list ?? []).find(({ address, family }) =>
       wanted.interface === undefined ? address === wanted.address : (family === 'IPv6') === isVersion6,
     );
-    if (here !== undefined) return { address: here.address, mtu: mtuOf(name) };
+    if (here !== undefined) return { address: here.address, device: name };
   }
   return undefined;
 }

@@ -1,6 +1,6 @@
 /**
  * Messaging in its thread, as the node in the main thread sees it: inputs leave at once and their effects come back as
- * an input of the node. Its status is its last word, at most half a second old.
+ * an input of the node. Its status is its last word, about half a second old at most.
  */
 import { Worker } from 'node:worker_threads';
 import { type Instant, SystoleError } from '@systole/kernel';
@@ -85,6 +85,7 @@ export class MessagingClient implements MessagingPort {
     worker.on('error', (error: Error) => events.died(error));
     worker.on('exit', (code) => events.died(new Error(`messaging's thread ended with ${code}`)));
     worker.on('message', (message: FromThread) => {
+      Atomics.add(shared.words, aliveWord, 1); // a status comes twice a second: who reads it lives
       if (message.type === 'effects') events.effects(message.effects);
       else if (message.type === 'problem') events.problem(message.text);
       else if (message.type === 'address') remote.address = message.address;
@@ -105,11 +106,6 @@ export class MessagingClient implements MessagingPort {
   /** From here on datagrams are sent and received. */
   begin(): void {
     this.#worker.postMessage({ type: 'begin' });
-  }
-
-  /** The main thread lives. */
-  beat(): void {
-    Atomics.add(this.#shared.words, aliveWord, 1);
   }
 
   get counters(): MessagingCounters | undefined {

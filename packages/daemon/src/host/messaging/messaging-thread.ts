@@ -21,7 +21,7 @@ import { openDevice } from '../quorum-device/open-device.ts';
 import { aliveWord, noteLook, quorumWord, type Shared } from './shared-state.ts';
 import type { FromThread, MessagingCounters, MessagingThreadData, ThreadInput, ToThread } from './thread-protocol.ts';
 import { quickestSeal } from '../native/seal.ts';
-import { freeMemory } from '../system/free-memory.ts';
+import { collectIfQuick, freeMemory } from '../system/free-memory.ts';
 import { nativeUdp } from '../native/udp.ts';
 import { becomeRealtime } from '../native/realtime.ts';
 import { writeLastRecording, writeRecording } from './recordings.ts';
@@ -40,11 +40,16 @@ const inboxMax = 4096;
 const saveAgainMs = 100;
 /** A disk this slow keeps heartbeats waiting: peers will suspect this node. */
 const slowSaveMs = 150;
+const onTimeMs = 2;
 const statusEveryMs = 500;
+/** The status waits so long for a heartbeat's turn, before this thread wakes for it alone. */
+const statusWaitsMs = 100;
 const clockEveryMs = 1000;
 /** A recording of a loss holds so much of what followed, and is not made more often than each minute. */
 const recordAfterMs = 3000;
 const recordAgainMs = 60_000;
+/** In this time the flight recorder of an idle node lets go of some 3 MB. */
+const collectEveryMs = 60_000;
 
 const port = parentPort;
 if (port === null) throw new Error('messaging runs as a worker of the daemon');
@@ -61,6 +66,7 @@ class MessagingLoop {
   readonly #recordings: string;
   #recordedAt = -Infinity;
   readonly #alarm: Alarm;
+  #wakeAt = 0;
   #links: Carrier | undefined;
   #device: QuorumDeviceTransport | undefined;
   #inbox: ThreadInput[] = [];
@@ -98,7 +104,7 @@ class MessagingLoop {
     this.#shared = shared;
     this.#recordings = recordings;
     this.#record = record;
-    this.#alarm = new Alarm(() => this.schedule());
+    this.#alarm = new Alarm(() => this.#wake());
   }
 
   begin(links: Carrier, device: QuorumDeviceTransport | undefined): void {
@@ -114,7 +120,7 @@ class MessagingLoop {
       this.counters.datagramsIn += 1;
       this.counters.bytesIn += datagram.bytes.length;
       if (this.#inbox.length >= inboxMax) this.counters.datagramsDropped += 1;
-      else this.give({ type: 'datagram', ...datagram });
+      else this.give(datagram);
     }
   }
 
@@ -152,6 +158,12 @@ class MessagingLoop {
     setImmediate(() => this.#turn());
   }
 
+  /** An alarm that is on time comes right after the event loop has read the sockets: another round would find nothing. */
+  #wake(): void {
+    if (this.#isScheduled || systemClock.now() - this.#wakeAt > onTimeMs) this.schedule();
+    else this.#turn();
+  }
+
   tellStatus(): void {
     this.#toldStatusAt = systemClock.now();
     tell({ type: 'status', status: this.#engine.status(systemClock.now()), counters: { ...this.counters } });
@@ -179,8 +191,8 @@ class MessagingLoop {
     this.counters.turns += 1;
     this.counters.longestTurnMs = Math.max(this.counters.longestTurnMs, end - begin);
     if (end - this.#toldStatusAt >= statusEveryMs) this.tellStatus();
-    const wakeAt = Math.min(this.#engine.wakeAt(), this.#toldStatusAt + statusEveryMs);
-    this.#alarm.set(wakeAt - systemClock.now());
+    this.#wakeAt = Math.min(this.#engine.wakeAt(), this.#toldStatusAt + statusEveryMs + statusWaitsMs);
+    this.#alarm.set(this.#wakeAt - systemClock.now());
   }
 
   /** What wakes nobody. */
@@ -188,7 +200,7 @@ class MessagingLoop {
     for (const datagram of this.#links?.readAside() ?? []) {
       this.counters.datagramsIn += 1;
       this.counters.bytesIn += datagram.bytes.length;
-      this.#step({ input: { type: 'datagram', ...datagram } });
+      this.#step({ input: datagram });
     }
     const alive = Atomics.load(this.#shared.words, aliveWord);
     if (alive !== this.#alive) this.#step({ input: { type: 'applicationAlive' } });
@@ -394,6 +406,7 @@ async function start(data: MessagingThreadData): Promise<void> {
   const reason = problem ?? (await nativeUdp()).problem;
   const slower = reason === undefined ? '' : `; datagrams take it longer than they might: ${reason}`;
   freeMemory(); // no heartbeat is due yet
+  setInterval(collectIfQuick, collectEveryMs).unref();
   tell({ type: 'started', status: engine.status(systemClock.now()), scheduling: `${scheduling}${slower}` });
 }
 

@@ -32,6 +32,7 @@ export interface LinkSockets {
 }
 
 export interface Datagram {
+  readonly type: 'datagram';
   readonly link: number;
   readonly via: 'multicast' | 'unicast';
   readonly from: { readonly host: string; readonly port: number };
@@ -140,8 +141,7 @@ export class Link {
     const port = to === 'multicast' ? this.options.port : to.port;
     if (host === undefined) return this.#events.failed(link, 'ENOGROUP');
     const { socket, native } = this.#own;
-    const sent =
-      native !== undefined && isIPv4(host) ? native.calls.send(native.descriptor, datagrams, { host, port }) : 0;
+    const sent = native?.calls.send(native.descriptor, datagrams, { host, port }) ?? 0;
     // From the first on that would not go: Node waits where there is no room, and tells what is wrong.
     for (const bytes of datagrams.slice(sent)) {
       socket.send(bytes, port, host, (error) => {
@@ -165,7 +165,7 @@ export class Link {
         for (const { from, bytes, arrivedAt = now } of read) {
           // The wall clock may have been set since. It came after the last look, in any case.
           const waitedMs = Math.min(Math.max(0, Math.floor(now - arrivedAt)), sinceMs);
-          datagrams.push({ link: this.options.link, via, from, bytes, waitedMs });
+          datagrams.push({ type: 'datagram', link: this.options.link, via, from, bytes, waitedMs });
         }
       }
     }
@@ -233,7 +233,7 @@ async function bind(
     // Where one is, there are more as a rule, and Node would read them one by one.
     const more = bound.native?.calls.receive(bound.native.descriptor) ?? [];
     const all = [{ from: { host, port: from }, bytes }, ...more];
-    events.received(all.map((one) => ({ link, via, ...one })));
+    events.received(all.map((one) => ({ type: 'datagram', link, via, from: one.from, bytes: one.bytes })));
   });
   return bound;
 }

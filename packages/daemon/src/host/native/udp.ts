@@ -8,6 +8,7 @@
  * Beside each socket may stand a second one for datagrams that can wait (`datagram-sorting.ts`). The kernel notes when each
  * of those came.
  */
+import { isIPv4 } from 'node:net';
 import { getSystemErrorName } from 'node:util';
 import { type Address, byteSource } from '@systole/messaging';
 import { declareSorting } from './datagram-sorting.ts';
@@ -33,8 +34,8 @@ const segmentedBytesMax = 65_507;
 /** What the kernel keeps of datagrams that can wait: a second's of 32 nodes on a thread that stands still. */
 const asideBytes = 1024 * 1024;
 const noteBytes = 32;
-/** Senders whose address is remembered as text; only a flood has more. */
-const sendersMax = 256;
+/** Addresses that are remembered both as text and as the kernel has them; only a flood has more. */
+const addressesMax = 256;
 
 interface ReceivedDatagram {
   readonly from: Address;
@@ -56,7 +57,7 @@ export interface NativeUdp {
   readonly openAside: (first: number, address: string, port: number, isGroup: boolean) => number | undefined;
   /** Only for those of `openAside`. */
   readonly closeAside: (socket: number) => void;
-  /** Sends datagrams to an IPv4 address; answers how many have gone before one that would not. */
+  /** Sends datagrams; answers how many have gone before one that would not: none, unless it is an IPv4 address. */
   readonly send: (socket: number, datagrams: readonly Uint8Array[], to: Address) => number;
   /** Some of those that wait. */
   readonly receive: (socket: number) => readonly ReceivedDatagram[];
@@ -101,6 +102,7 @@ function declareUdp(c: Library, koffi: Koffi): NativeUdp {
   const headersAt = notesAt + batchDatagrams * noteBytes;
   const room = new Uint8Array(headersAt + batchDatagrams * 64);
   const senders = room.subarray(sendersAt, piecesAt);
+  const senderWords = new Uint32Array(room.buffer, sendersAt);
   const headers = room.subarray(headersAt);
   const headerWords = new Uint32Array(room.buffer, headersAt);
   const begin: bigint = koffi.address(room);
@@ -126,15 +128,26 @@ function declareUdp(c: Library, koffi: Koffi): NativeUdp {
   const senderAt = (index: number): Address => {
     const at = 16 * index;
     const port = ((senders[at + 2] as number) << 8) | (senders[at + 3] as number);
-    const host = senders.subarray(at + 4, at + 8);
-    const key = host.reduce((sum, byte) => sum * 256 + byte, port);
+    const key = (senderWords[4 * index + 1] as number) * 65_536 + port;
     let address = known.get(key);
     if (address === undefined) {
-      if (known.size >= sendersMax) known.clear();
-      address = { host: host.join('.'), port };
+      if (known.size >= addressesMax) known.clear();
+      address = { host: senders.subarray(at + 4, at + 8).join('.'), port };
       known.set(key, address);
     }
     return address;
+  };
+
+  const receivers = new Map<string, { readonly port: number; readonly bytes: Uint8Array }>();
+  const receiverAt = ({ host, port }: Address): Uint8Array | undefined => {
+    let receiver = receivers.get(host);
+    if (receiver?.port !== port) {
+      if (!isIPv4(host)) return undefined;
+      if (receivers.size >= addressesMax) receivers.clear();
+      receiver = { port, bytes: socketAddress(host, port) };
+      receivers.set(host, receiver);
+    }
+    return receiver.bytes;
   };
 
   const together = new Uint8Array(segmentedBytesMax);
@@ -202,8 +215,9 @@ function declareUdp(c: Library, koffi: Koffi): NativeUdp {
       return undefined;
     },
     closeAside: (fd) => void close(fd),
-    send: (fd, datagrams, { host, port }) => {
-      const to = socketAddress(host, port);
+    send: (fd, datagrams, address) => {
+      const to = receiverAt(address);
+      if (to === undefined) return 0;
       let sent = 0;
       while (sent < datagrams.length) {
         const more = sendRun(fd, datagrams, sent, to);
@@ -227,7 +241,8 @@ function declareUdp(c: Library, koffi: Koffi): NativeUdp {
         const bytes = arrivedBytes(length);
         bytes.set(room.subarray(at, at + length));
         const isNoted = headerWords[16 * index + 10] === noteBytes;
-        received.push({ from: senderAt(index), bytes, ...(isNoted ? { arrivedAt: arrivalAt(index) } : {}) });
+        const from = senderAt(index);
+        received.push(isNoted ? { from, bytes, arrivedAt: arrivalAt(index) } : { from, bytes });
       }
       return received;
     },

@@ -23,3 +23,11 @@ export function freeMemory(): boolean {
   heldBytes = getHeapStatistics().total_physical_size;
   return true;
 }
+
+/** An ordinary collection of so much takes some 20 ms. */
+const quickMaxBytes = 16 * 2 ** 20;
+
+/** For a thread whose garbage is old when it becomes that: left to itself, V8 lets the heap double first. */
+export function collectIfQuick(): void {
+  if (getHeapStatistics().used_heap_size <= quickMaxBytes) globalThis.gc?.();
+}

@@ -21,7 +21,7 @@ import type { NodePorts, MessagingPort, MessagingSetup } from '../context/node-s
 import { localMessaging } from './local-messaging.ts';
 
 /** So much is kept whatever its age: a young engine can be replayed from its start. */
-const keptBytes = 8 * 1024 * 1024;
+const keptBytes = 2 * 1024 * 1024;
 /** Beyond it only what is younger than this. */
 const keptMs = 60_000;
 /** And never more than this. */

@@ -141,7 +141,7 @@ describe('the flight recorder', () => {
     expect(JSON.parse(lines[0] ?? '')).toMatchObject({ isWhole: false });
     three.now += 61_000;
     tick(1);
-    expect([...recorder.lines('test')].length).toBeLessThan((8 * 1024 * 1024) / 256 + 2);
+    expect([...recorder.lines('test')].length).toBeLessThan((2 * 1024 * 1024) / 256 + 2);
   });
 
   test('is told by what is none', () => {
