@@ -1,66 +1,58 @@
 /**
  * What a client of a database loses and waits for when it fails over, again and again:
- * `npm run bench -- databases [--only pgsql,paf,mariadb,galera,redis] [--rounds 10]`, root.
+ * `npm run bench -- databases [--only pgsql,paf,mariadb,galera,redis,patroni,repmgr] [--rounds 10] [--steps]`, root.
  *
- * Real servers under their usual agents on real daemons in namespaces. A client inserts one row after the other and
- * notes which were acknowledged. In turn the power of the node with the address is cut, its server is killed, and it is
- * moved in order; then what was acknowledged is compared with what is there, and the node is given back to the cluster. The
- * interruption is the longest time between two acknowledgements.
+ * Real servers in namespaces, configured as in `examples/`. A client inserts rows and notes which were acknowledged. In each round
+ * the primary's power is cut, its server is killed, and it is moved in order; after each, what was acknowledged is compared with
+ * what is there. The interruption is the longest time between two acknowledgements. `--steps`: what it is made of.
  */
 import { chmod, mkdtemp, rm } from 'node:fs/promises';
 import os, { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import process from 'node:process';
 import { parseArgs } from 'node:util';
-import { sleep, until } from '../lab/command.ts';
-import { openCluster, type TestCluster } from '../netns/cluster.ts';
-import type { Database, Fault } from './databases/database.ts';
+import { chosen, sideBySide, spread } from '../lab/figures.ts';
+import { stepsBetween } from '../lab/steps.ts';
+import type { Contender } from './databases/contender.ts';
+import type { Fault } from './databases/database.ts';
 import { galera } from './databases/galera.ts';
 import { mariadb } from './databases/mariadb.ts';
+import { hasPatroni, hasRepmgr, patroni, repmgr } from './databases/postgresql-peers.ts';
 import { paf, pgsql } from './databases/postgresql.ts';
 import { redis } from './databases/redis.ts';
+import { underSystole } from './databases/under-systole.ts';
+import { Writer } from './databases/writer.ts';
 
-const databases: Readonly<Record<string, (work: string) => Promise<Database>>> = {
-  pgsql,
-  paf,
-  mariadb,
-  galera,
-  redis,
+const peers = { ...(hasPatroni ? { patroni } : {}), ...(hasRepmgr ? { repmgr } : {}) };
+const contenders: Readonly<Record<string, (work: string) => Promise<Contender>>> = {
+  pgsql: (work) => pgsql(work).then(underSystole),
+  paf: (work) => paf(work).then(underSystole),
+  mariadb: (work) => mariadb(work).then(underSystole),
+  galera: (work) => galera(work).then(underSystole),
+  redis: () => redis().then(underSystole),
+  ...peers,
 };
 const faults: readonly Fault[] = ['power cut', 'server killed', 'moved in order'];
-/** A failure may be seen only at the next monitor, and agents wait for each other. */
-const backMs = 150_000;
 
-interface Round {
-  readonly fault: Fault;
-  readonly lost: number;
-  readonly seconds: number;
-}
+/** Seconds of each interruption. */
+type Interruptions = ReadonlyMap<Fault, readonly number[]>;
 
 export async function run(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({
     args: [...args],
     options: {
-      only: { type: 'string', default: Object.keys(databases).join(',') },
+      only: { type: 'string' },
       rounds: { type: 'string', default: '10' },
+      steps: { type: 'boolean', default: false },
     },
   });
-  for (const name of values.only.split(',')) {
-    const make = databases[name];
-    if (make === undefined) throw new Error(`no database ${name}; there are ${Object.keys(databases).join(', ')}`);
+  const found = new Map<string, Interruptions>();
+  for (const [name, open] of chosen(contenders, values.only)) {
     const work = await mkdtemp(join(tmpdir(), `systole-${name}-`));
     await chmod(work, 0o755); // the database's user passes through it
     try {
-      const rounds = await failOver(name, await make(work), Number(values.rounds));
-      for (const fault of faults) {
-        const those = rounds.filter((round) => round.fault === fault);
-        const seconds = those.map((round) => round.seconds).toSorted((a, b) => a - b);
-        const lost = those.reduce((sum, round) => sum + round.lost, 0);
-        console.log(
-          `${name}, ${fault}: ${those.length} times, ${lost} acknowledged rows lost, ` +
-            `${seconds[seconds.length >> 1]} s (${seconds[0]}–${seconds.at(-1)})`,
-        );
-      }
+      await using contender = await open(work);
+      found.set(name, await failOver(name, contender, Number(values.rounds), values.steps));
     } catch (error) {
       // The others are still worth their time.
       console.error(error);
@@ -69,80 +61,46 @@ export async function run(args: readonly string[]): Promise<void> {
       await rm(work, { recursive: true, force: true });
     }
   }
-}
-
-async function failOver(name: string, database: Database, count: number): Promise<readonly Round[]> {
-  const { nodes, quorum = {}, prepare } = database;
-  await using cluster = await openCluster(database.configuration, { nodes, quorum, prepare });
-  const { lab } = cluster;
-  const isOn = (node: string): boolean => lab.machine(node).isOn;
-  await database.create(cluster, await cluster.runsOn('address'));
-  const writer = new Writer(cluster, database.insert);
-  const rounds: Round[] = [];
-  for (let at = 0; at < count; at++) {
-    await lab.settled(nodes, backMs);
-    await lab.until(`${name}: all copies are in step`, () => database.isWhole(cluster), backMs, 500);
-    const from = await cluster.runsOn('address', nodes.find(isOn));
-    const to = nodes.find((node) => node !== from) ?? '';
-    await writer.more(20);
-    const fault = faults[at % faults.length] ?? 'power cut';
-    const since = Date.now();
-    if (fault === 'power cut') await lab.powerOff(from);
-    else if (fault === 'server killed') await lab.machine(from).run('pkill', '-KILL', '-x', database.server);
-    else await database.move(cluster, from, to);
-    await sleep(1000);
-    await writer.more(20);
-    const now = await cluster.runsOn('address', to);
-    await writer.more(5);
-    const round = {
-      fault,
-      lost: (await writer.lost(() => database.stored(cluster))).length,
-      seconds: writer.gap(since),
-    };
-    rounds.push(round);
+  if (!found.has('pgsql')) return;
+  for (const fault of faults) {
+    const sides = ['pgsql', ...Object.keys(peers)].map((name) => [name, found.get(name)?.get(fault) ?? []] as const);
     console.log(
-      `${new Date().toISOString()} ${name} ${at + 1}: ${fault}, ${from} → ${now}, ${round.lost} of ${writer.count} lost, ` +
-        `${round.seconds} s, load ${os.loadavg()[0]?.toFixed(1)}`,
+      `PostgreSQL, ${fault}, seconds: ${sideBySide(
+        sides.filter(([, seconds]) => seconds.length > 0),
+        1,
+      )}`,
     );
-    await database.mend(cluster, from, fault);
   }
-  const overlaps = cluster.watch.overlaps();
-  if (overlaps.length > 0) throw new Error(`two nodes had the address: ${JSON.stringify(overlaps)}`);
-  return rounds;
 }
 
-/** A client that inserts one row after the other, each once. */
-class Writer {
-  readonly #acknowledged: { readonly row: number; readonly at: number }[] = [];
-
-  constructor({ lab }: TestCluster, insert: string) {
-    const attempt = `timeout 3 sh -c '${insert.replaceAll("'", `'\\''`)}' >/dev/null 2>&1`;
-    const loop = `export i=0; while :; do i=$((i + 1)); ${attempt} && echo $i; sleep 0.1; done`;
-    lab.client.start(['sh', '-c', loop], (line, stream) => {
-      if (stream === 'stdout') this.#acknowledged.push({ row: Number(line), at: Date.now() });
-    });
+async function failOver(
+  name: string,
+  contender: Contender,
+  rounds: number,
+  showsSteps: boolean,
+): Promise<Interruptions> {
+  const { lab, move } = contender;
+  const writer = new Writer(contender);
+  const possible = faults.filter((fault) => fault !== 'moved in order' || move !== undefined);
+  const found = new Map<Fault, number[]>(possible.map((fault) => [fault, []]));
+  for (let round = 1; round <= rounds; round++) {
+    for (const [fault, seconds] of found) {
+      const from = await contender.primary();
+      await writer.steady();
+      const since = Date.now();
+      if (fault === 'power cut') await lab.powerOff(from);
+      else if (fault === 'server killed') await lab.machine(from).run('pkill', '-KILL', '-x', contender.server);
+      else await move?.(from, [...lab.machines.keys()].find((node) => node !== from) ?? '');
+      await writer.steady();
+      seconds.push(writer.longestGapMs(since) / 1000);
+      if (showsSteps) console.log(stepsBetween(lab, since, Date.now()).join('\n'));
+      const lost = `${(await writer.lost()).length} acknowledged rows lost so far`;
+      console.log(
+        `  ${name} ${round}: ${fault} on ${from}, ${seconds.at(-1)} s, ${lost}, load ${os.loadavg()[0]?.toFixed(1)}`,
+      );
+      await contender.mend(from, fault);
+    }
   }
-
-  get count(): number {
-    return this.#acknowledged.length;
-  }
-
-  async more(count: number): Promise<void> {
-    const before = this.count;
-    await until('rows are written', () => this.count > before + count, backMs);
-  }
-
-  /** Rows that were acknowledged and are not there. A read that fails is asked again. */
-  async lost(read: () => Promise<ReadonlySet<number>>): Promise<readonly number[]> {
-    const written = this.#acknowledged.map(({ row }) => row);
-    const stored = await until('the rows can be read', async () => (await read()).size > 1 && read(), backMs, 500);
-    return written.filter((row) => !stored.has(row));
-  }
-
-  /** The longest wait for an acknowledgement since then, in seconds. */
-  gap(since: number): number {
-    const times = this.#acknowledged.map(({ at }) => at);
-    const gaps = times.map((at, index) => (at < since ? 0 : at - (times[index - 1] ?? at)));
-    return Math.round(Math.max(...gaps) / 100) / 10;
-  }
+  for (const [fault, seconds] of found) console.log(`${name}, ${fault}: ${spread(seconds, 1)} s`);
+  return found;
 }

@@ -10,9 +10,7 @@
 import { directorTrial, openConnections, type TrialOptions, type TrialResult } from '../lab/director-trial.ts';
 import { methods } from '../lab/director-pair.ts';
 import { buildPrograms } from '../support/build.ts';
-
-const median = (numbers: readonly number[]): number =>
-  numbers.toSorted((a, b) => a - b)[Math.floor(numbers.length / 2)] ?? 0;
+import { median } from '../lab/figures.ts';
 
 function rows(name: string, { takeovers }: TrialResult): readonly Readonly<Record<string, string | number>>[] {
   return (['standby', 'power'] as const).map((fault) => {

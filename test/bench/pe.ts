@@ -20,6 +20,7 @@ import process from 'node:process';
 import { parseArgs } from 'node:util';
 import { isMainThread, Worker, workerData } from 'node:worker_threads';
 import { policyHeap } from '../../packages/daemon/src/host/policy/policy.ts';
+import { median } from '../lab/figures.ts';
 import { shared } from '../support/repository.ts';
 import { type Case, fileFor, hasGenerator, nameOf, readCase } from './pe/cases.ts';
 import {
@@ -28,7 +29,6 @@ import {
   hasPeer,
   type Measured,
   meanMs,
-  median,
   ours,
   peerOf,
   peerOfFile,

@@ -1,139 +1,153 @@
 /**
  * How long a service is away that dies where it runs, with monitors every 10 s, beside Pacemaker on the same machine:
- * `npm run bench -- services [--rounds 10] [--only nginx,redis,haproxy,address] [--alone]`, root.
+ * `npm run bench -- services [--rounds 10] [--only nginx,redis,haproxy,address] [--init-scripts] [--alone] [--steps]`, root.
  *
- * One node made of namespaces. A client opens a connection every 5 ms; the service is killed with SIGKILL, or its address
- * deleted, and the time counts until it answers again. `--alone`: without Pacemaker, which needs 5 s for each round.
+ * One node with systemd and Debian's units; `--init-scripts`: one without, and Debian's scripts. A client opens a connection every
+ * 5 ms; the service is killed with SIGKILL, or its address deleted, and the time counts until it answers again. `--alone`: without
+ * Pacemaker, which needs 5 s for each death. `--steps`: what the time is made of.
  */
 import os from 'node:os';
 import { join } from 'node:path';
 import process from 'node:process';
 import { parseArgs } from 'node:util';
-import { sleep, until } from '../lab/command.ts';
 import { Lab } from '../lab/cluster.ts';
+import { sleep, until } from '../lab/command.ts';
 import type { Change } from '../lab/connection-probe.ts';
-import { missingPacemaker, PacemakerCluster, preparePacemaker } from '../lab/pacemaker.ts';
+import { chosen, sideBySide } from '../lab/figures.ts';
+import { type Manager, managers, prepareForBoth } from '../lab/managers.ts';
+import { stepsBetween } from '../lab/steps.ts';
+import { machineFolder, SystemdMachine } from '../lab/systemd-machine.ts';
+import { buildPrograms } from '../support/build.ts';
 import { root } from '../support/repository.ts';
 
-type Agent = readonly [className: string, provider: string | undefined, type: string];
-
 interface Service {
-  readonly agent: Agent;
-  /** Under Pacemaker, where that is another: each has an agent of its own for addresses. */
-  readonly otherAgent?: Agent;
-  readonly parameters: Readonly<Record<string, string>>;
+  /** Of its unit and its init script; without one it is an address. */
+  readonly unit?: string;
   readonly probe: readonly string[];
   readonly end: readonly string[];
 }
 
 const address = '10.77.0.100';
 const services: Readonly<Record<string, Service>> = {
-  nginx: {
-    agent: ['lsb', undefined, 'nginx'],
-    parameters: {},
-    probe: ['10.77.0.1', '80'],
-    end: ['pkill', '-9', '-f', '^nginx: '],
-  },
+  nginx: { unit: 'nginx', probe: ['10.77.0.1', '80'], end: ['pkill', '-9', '-f', '^nginx: '] },
   redis: {
-    agent: ['lsb', undefined, 'redis-server'],
-    parameters: {},
+    unit: 'redis-server',
     probe: ['10.77.0.1', '6379'],
     end: ['pkill', '-9', '-f', '^(/usr/bin/)?redis-server [^ ]*:6379'],
   },
-  haproxy: {
-    agent: ['lsb', undefined, 'haproxy'],
-    parameters: {},
-    probe: ['10.77.0.1', '8080'],
-    end: ['pkill', '-9', '-f', '^/usr/sbin/haproxy '],
-  },
-  address: {
-    agent: ['ocf', 'systole', 'vip'],
-    otherAgent: ['ocf', 'heartbeat', 'IPaddr2'],
-    parameters: { ip: address, cidr_netmask: '24', nic: 'eth0' },
-    probe: [address, '9', '--host'],
-    end: ['ip', 'address', 'del', `${address}/24`, 'dev', 'eth0'],
-  },
+  haproxy: { unit: 'haproxy', probe: ['10.77.0.1', '8080'], end: ['pkill', '-9', '-f', '^/usr/sbin/haproxy '] },
+  address: { probe: [address, '9', '--host'], end: ['ip', 'address', 'del', `${address}/24`, 'dev', 'eth0'] },
 };
-const proxy =
-  'defaults\n  mode http\n  timeout connect 1s\n  timeout client 1s\n  timeout server 1s\nfrontend f\n  bind :8080\n';
-/** Debian's configuration of Redis, for others than this machine; after Pacemaker's own copies of the folders. */
-const prepareRedis = [
-  'mkdir -p /run/haproxy /run/redis',
-  'mount -t tmpfs tmpfs /var/lib/redis',
-  'chown redis /run/redis /var/lib/redis',
-  "sed 's/^bind .*/bind 0.0.0.0/; s/^protected-mode .*/protected-mode no/' /etc/redis/redis.conf >/run/redis.conf",
-  'mount --bind /run/redis.conf /etc/redis/redis.conf',
-  '',
-].join(' && ');
-const prepare = preparePacemaker(join(root, 'test', 'netns', 'agents', 'resource.d')) + prepareRedis;
+
+/** Debian's configurations, changed so that other machines are answered. */
+const configureServices = String.raw`
+mkdir -p /run/haproxy /run/redis
+mount -t tmpfs tmpfs /var/lib/redis
+chown redis /run/redis /var/lib/redis
+sed 's/^bind .*/bind 0.0.0.0/; s/^protected-mode .*/protected-mode no/' /etc/redis/redis.conf >/run/redis.conf
+mount --bind /run/redis.conf /etc/redis/redis.conf
+printf 'defaults\n mode http\n timeout connect 1s\n timeout client 1s\n timeout server 1s\nfrontend f\n bind :8080\n' >/run/haproxy.cfg
+mount --bind /run/haproxy.cfg /etc/haproxy/haproxy.cfg
+`;
+
 /** A service may wait for its regular monitor, and its agent takes its time. */
 const backMs = 60_000;
 const monitorMs = 10_000;
-/** So long all services run before they are ended again. */
-const restMs = 5000;
+/** Between the end of one recovery and the next death. */
+const restMs = 1000;
+
+interface Plan {
+  readonly wanted: readonly (readonly [string, Service])[];
+  readonly rounds: number;
+  readonly programs: string;
+  readonly hasSystemd: boolean;
+  readonly showsSteps: boolean;
+}
 
 export async function run(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({
     args: [...args],
     options: {
       rounds: { type: 'string', default: '10' },
-      only: { type: 'string', default: Object.keys(services).join(',') },
+      only: { type: 'string' },
+      'init-scripts': { type: 'boolean', default: false },
       alone: { type: 'boolean', default: false },
+      steps: { type: 'boolean', default: false },
     },
   });
-  const names = values.only.split(',');
-  const unknown = names.find((name) => services[name] === undefined);
-  if (unknown !== undefined) throw new Error(`no service ${unknown}; there are ${Object.keys(services).join(', ')}`);
-  const rounds = Number(values.rounds);
+  const plan: Plan = {
+    wanted: chosen(services, values.only),
+    rounds: Number(values.rounds),
+    programs: await buildPrograms(),
+    hasSystemd: !values['init-scripts'],
+    showsSteps: values.steps,
+  };
   console.log(`${os.cpus().length} cores, load ${os.loadavg()[0]?.toFixed(1)}; milliseconds away, median (min–max)`);
-  const ours = await measured(names, rounds, underSystole);
-  const theirs =
-    values.alone || missingPacemaker !== undefined ? undefined : await measured(names, rounds, underPacemaker);
-  for (const name of names) {
-    const [own, other] = [ours.get(name) ?? [], theirs?.get(name)];
-    const ratio =
-      other === undefined ? '' : `, Pacemaker ${told(other)}: ${(median(other) / median(own)).toFixed(1)} times`;
-    console.log(`${name}: ${told(own)}${ratio}`);
+  const found: [string, ReadonlyMap<string, readonly number[]>][] = [];
+  for (const manager of managers(values.alone)) found.push([manager.name, await measured(plan, manager)]);
+  for (const [name] of plan.wanted) {
+    console.log(`${name}: ${sideBySide(found.map(([who, times]) => [who, times.get(name) ?? []]))}`);
   }
 }
 
-const median = (times: readonly number[]): number => times.toSorted((a, b) => a - b)[times.length >> 1] ?? Number.NaN;
-const told = (times: readonly number[]): string => `${median(times)} (${Math.min(...times)}–${Math.max(...times)})`;
-
-type Manage = (lab: Lab, names: readonly string[]) => Promise<void>;
-
-async function measured(
-  names: readonly string[],
-  rounds: number,
-  manage: Manage,
-): Promise<ReadonlyMap<string, readonly number[]>> {
-  const lab = await Lab.open({ nodes: ['n1'], prepare, agents: ['/usr/lib/ocf', '/etc/init.d'] });
+async function measured(plan: Plan, manager: Manager): Promise<ReadonlyMap<string, readonly number[]>> {
+  const { wanted, rounds, programs, hasSystemd } = plan;
+  await using folder = await machineFolder();
+  const lab = await Lab.open({
+    nodes: ['n1'],
+    programs,
+    agents: ['/usr/lib/ocf', '/etc/init.d'],
+    ...(hasSystemd
+      ? {
+          within: join(folder.path, 'shared'),
+          build: (node, its) => new SystemdMachine(node, folder.path, () => its.switchOn(node)),
+        }
+      : { prepare: prepareForBoth }),
+  });
   try {
     const machine = lab.machine('n1');
-    await machine.run('mount', '--bind', await lab.file('haproxy.cfg', proxy), '/etc/haproxy/haproxy.cfg');
-    await manage(lab, names);
-    const times = new Map<string, number[]>(names.map((name) => [name, []]));
-    const changes = new Map(names.map((name) => [name, watch(lab, services[name]?.probe ?? [])]));
-    const isThere = (name: string): boolean => changes.get(name)?.at(-1)?.isThere === true;
+    if (machine instanceof SystemdMachine) {
+      await machine.hasBooted();
+      // Where sbd is installed, Pacemaker's unit requires it.
+      await machine.run('sh', '-c', 'rm -f /etc/systemd/system/*.requires/sbd.service; systemctl daemon-reload');
+      // HAProxy's unit needs the first, Pacemaker the second.
+      await machine.run('systemctl', 'start', 'systemd-journald-dev-log.socket', 'dbus');
+    }
+    await machine.run('sh', '-ec', configureServices);
+    await manager.start(lab);
+    await manager.load(lab, configuration(plan, manager));
+    const watched = wanted.map(([name, { probe, end }]) => ({ name, end, seen: watch(lab, probe) }));
+    const times = new Map<string, number[]>(wanted.map(([name]) => [name, []]));
     for (let round = 0; round < rounds; round += 1) {
-      for (const name of names) {
-        await until(`${name} answers`, () => isThere(name), backMs);
-      }
-      await sleep(restMs);
-      for (const name of names) {
-        // At another moment between two monitors each time.
-        await sleep((monitorMs * round) / rounds);
-        const seen = changes.get(name) ?? [];
+      // At another moment between two monitors each time.
+      await sleep((monitorMs * round) / rounds);
+      for (const { name, end, seen } of watched) {
+        const isThere = (): boolean => seen.at(-1)?.isThere === true;
+        await until(`${name} answers`, isThere, backMs);
+        await sleep(restMs);
         const before = seen.length;
-        await machine.run(...(services[name]?.end ?? []));
-        await until(`${name} is gone and back`, () => seen.length >= before + 2 && isThere(name), backMs);
-        times.get(name)?.push((seen.at(-1)?.at ?? 0) - (seen[before]?.at ?? 0));
+        await machine.run(...end);
+        await lab.until(`${name} is gone and back`, () => seen.length >= before + 2 && isThere(), backMs);
+        const [gone = 0, back = 0] = [seen[before]?.at, seen.at(-1)?.at];
+        times.get(name)?.push(back - gone);
+        if (plan.showsSteps) console.log(stepsBetween(lab, gone, Date.now()).join('\n'));
       }
     }
     return times;
   } finally {
     await lab.close();
   }
+}
+
+function configuration({ wanted, hasSystemd }: Plan, { addressAgent }: Manager): string {
+  const lines = wanted.map(([name, { unit }]) => {
+    const agent =
+      unit === undefined
+        ? `${addressAgent} params ip=${address} cidr_netmask=24 nic=eth0`
+        : `${hasSystemd ? 'systemd' : 'lsb'}:${unit}`;
+    return `primitive ${name} ${agent} op monitor interval=10s timeout=20s`;
+  });
+  return `${lines.join('\n')}\nproperty stonith-enabled=false\n`;
 }
 
 function watch(lab: Lab, probe: readonly string[]): readonly Change[] {
@@ -143,38 +157,3 @@ function watch(lab: Lab, probe: readonly string[]): readonly Change[] {
   });
   return changes;
 }
-
-const underSystole: Manage = async (lab, names) => {
-  await lab.startDaemon('n1');
-  await lab.settled(['n1']);
-  const lines = names.map((name) => {
-    const { agent, parameters } = services[name] as Service;
-    const given = Object.entries(parameters).map(([key, value]) => `${key}=${value}`);
-    const params = given.length === 0 ? '' : `params ${given.join(' ')}`;
-    return `primitive ${name} ${agent.filter(Boolean).join(':')} ${params} op monitor interval=10s timeout=20s`;
-  });
-  const file = await lab.file('services.crm', `${lines.join('\n')}\nproperty fencing-enabled=false\n`);
-  await lab.systole('n1', 'configure', 'load', 'update', file);
-};
-
-const underPacemaker: Manage = async (lab, names) => {
-  const cluster = new PacemakerCluster(lab);
-  await cluster.start();
-  const resources = names.map((name) => {
-    const { agent, otherAgent, parameters } = services[name] as Service;
-    const [agentClass, provider, type] = otherAgent ?? agent;
-    const given = Object.entries(parameters).map(
-      ([key, value]) => `<nvpair id="${name}-${key}" name="${key}" value="${value}"/>`,
-    );
-    const attributes =
-      given.length === 0 ? '' : `<instance_attributes id="${name}-i">${given.join('')}</instance_attributes>`;
-    const monitor = `<operations><op id="${name}-m" name="monitor" interval="10s" timeout="20s"/></operations>`;
-    const from = provider === undefined ? '' : ` provider="${provider}"`;
-    return `<primitive id="${name}" class="${agentClass}"${from} type="${type}">${attributes}${monitor}</primitive>`;
-  });
-  const options = '<nvpair id="o-s" name="stonith-enabled" value="false"/>';
-  await cluster.configure({
-    crm_config: `<crm_config><cluster_property_set id="o">${options}</cluster_property_set></crm_config>`,
-    resources: `<resources>${resources.join('')}</resources>`,
-  });
-};

@@ -3,7 +3,7 @@
  * kernel behave like hosts. Killing a machine's first process is pulling its plug: everything in it is gone at once.
  */
 import { readFile } from 'node:fs/promises';
-import { type Background, run, start, tryRun, type Finished, type RunOptions, until } from './command.ts';
+import { type Background, run, sleep, start, tryRun, type Finished, type RunOptions, until } from './command.ts';
 
 /** First process of a machine: makes its private places, says that it is ready, then only buries orphans. */
 const init = (prepare: string, hasOwnRoot: boolean): string =>
@@ -91,6 +91,8 @@ export class Machine {
       if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
     }
     // nsenter stops itself when what it runs is stopped, and would never take note of its end; the namespace waits for that.
+    // It wakes that process too, which must be dead by then.
+    await Promise.race([machine.ended, sleep(20)]);
     for (const { process: entered } of this.#entered) entered.kill('SIGCONT');
     await machine.ended;
   }
@@ -101,7 +103,8 @@ export class Machine {
   }
 
   argv(...command: readonly string[]): readonly string[] {
-    return ['nsenter', '-t', String(this.pid), '-n', '-m', '-u', '-i', '-p', '--wd=/', '--', ...command];
+    const folder = this.#hasOwnRoot ? [] : ['--wd=/']; // that is the root of the machine outside
+    return ['nsenter', '-t', String(this.pid), '-n', '-m', '-u', '-i', '-p', ...folder, '--', ...command];
   }
 
   /** @throws Error if the command fails. */

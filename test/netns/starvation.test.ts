@@ -1,26 +1,11 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import os from 'node:os';
 import { describe, expect, test } from 'vitest';
+import { withBusyLoops } from '../lab/busy-loops.ts';
 import { sleep, until } from '../lab/command.ts';
 import { notHere, openCluster, type TestCluster, web } from './cluster.ts';
 
 /** How long the machine is kept busy; a node that is suspected falsely is so within its first second. */
 const BUSY_MS = 20_000;
-
-async function withBusyLoops(count: number, forMs: number): Promise<void> {
-  const loops: ChildProcess[] = Array.from({ length: count }, () =>
-    spawn('setpriv', ['--pdeathsig', 'KILL', 'sh', '-c', 'while :; do :; done'], { stdio: 'ignore' }),
-  );
-  await sleep(forMs);
-  await Promise.all(
-    loops.map(async (loop) => {
-      const ended = once(loop, 'exit');
-      loop.kill('SIGKILL');
-      await ended;
-    }),
-  );
-}
 
 /** Views that were made since, on any node. */
 const viewsSince = ({ lab }: TestCluster, since: number): readonly string[] =>

@@ -54,7 +54,8 @@ export async function pgsql(work: string): Promise<Database> {
     ...common,
     nodes: disks.nodes,
     quorum: { two_node: true },
-    configuration: await example('postgresql/postgresql.crm'),
+    // A machine of namespaces would be back from its reboot in the middle of the failover.
+    configuration: `${await example('postgresql/postgresql.crm')}property fencing-action=off\n`,
     prepare: prepare(work),
     isWhole: async ({ lab }) => {
       const asked = disks.nodes.find((node) => lab.machine(node).isOn) ?? '';
@@ -68,7 +69,10 @@ export async function pgsql(work: string): Promise<Database> {
       if (fault === 'moved in order') {
         await run(['rm', '-f', join(work, node, 'pgsql', 'tmp', 'PGSQL.lock')]);
         await cluster.lab.systole(otherThan(cluster, node), 'node', 'online', node);
-      } else await copyInPlace(cluster, disks, node); // its power is on again: it was fenced by a reboot
+      } else if (fault === 'power cut') {
+        await copyAnew(cluster, disks, node);
+        await cluster.boot(node);
+      } else await copyInPlace(cluster, disks, node);
     },
   };
 }

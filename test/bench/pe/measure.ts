@@ -7,6 +7,7 @@ import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import process from 'node:process';
 import { root } from '../../support/repository.ts';
+import { median } from '../../lab/figures.ts';
 
 /** When the clusters of the generators are looked at. */
 export const at = Date.UTC(2026, 6, 1);
@@ -16,9 +17,6 @@ const cpuMs = (): number => {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1000;
 };
-
-export const median = (values: readonly number[]): number =>
-  values.toSorted((a, b) => a - b)[values.length >> 1] ?? Number.NaN;
 
 export function timed<T>(work: () => T): readonly [T, number] {
   const before = cpuMs();

@@ -1,0 +1,164 @@
+/**
+ * Two PostgreSQL servers under Patroni and under repmgr, as Debian packs them, with short timers. Neither fences, and neither has a
+ * floating address: the client asks both servers at once.
+ */
+import { existsSync } from 'node:fs';
+import { mkdir, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { Lab } from '../../lab/cluster.ts';
+import { run, until } from '../../lab/command.ts';
+import { makeDisks, programs } from '../../netns/postgresql.ts';
+import { backMs, type Contender } from './contender.ts';
+
+const nodes = ['n1', 'n2'] as const;
+const asPostgres = ['runuser', '-u', 'postgres', '--'];
+const psql = (host: string): string => `PGCONNECT_TIMEOUT=2 ${programs}/psql -h ${host} -U postgres -qtAc`;
+const unheard = (): void => undefined;
+
+export const hasPatroni: boolean = ['/usr/bin/patroni', '/usr/bin/etcd'].every((path) => existsSync(path));
+export const hasRepmgr: boolean = existsSync(`${programs}/repmgrd`);
+
+const query = async (lab: Lab, node: string, text: string): Promise<string> =>
+  (await lab.client.tryRun(['sh', '-c', `${psql(lab.address(node))} "${text}"`])).stdout.trim();
+
+/** The node on which a query answers with true. */
+const nodeWhere = (lab: Lab, text: string): Promise<string> =>
+  until(
+    text,
+    async () => {
+      for (const node of nodes) if (lab.machine(node).isOn && (await query(lab, node, text)) === 't') return node;
+      return undefined;
+    },
+    backMs,
+    500,
+  );
+
+const writable = (lab: Lab): Promise<string> => nodeWhere(lab, 'SELECT NOT pg_is_in_recovery()');
+
+type Managed = Pick<Contender, 'move' | 'mend'>;
+
+/** `inStep`: the `sync_state` of a follower that may take over. */
+async function pair(inStep: string, manage: (lab: Lab) => Promise<Managed>): Promise<Contender> {
+  const lab = await Lab.open({ nodes, prepare: 'install -d -o postgres /run/postgresql &&' });
+  try {
+    const managed = await manage(lab);
+    const follows = `SELECT count(*) = 1 FROM pg_stat_replication WHERE state = 'streaming' AND sync_state = '${inStep}'`;
+    await query(lab, await nodeWhere(lab, follows), 'CREATE TABLE orders (number INT PRIMARY KEY)');
+    const inserts = nodes.map((node) => `${psql(lab.address(node))} "INSERT INTO orders VALUES ($i)" && echo &`);
+    return {
+      ...managed,
+      lab,
+      server: 'postgres',
+      insert: `{ ${inserts.join(' ')} } | read -r _`,
+      stored: async () =>
+        new Set((await query(lab, await writable(lab), 'SELECT * FROM orders')).split('\n').map(Number)),
+      primary: () => nodeWhere(lab, follows),
+      [Symbol.asyncDispose]: () => lab.close(),
+    };
+  } catch (error) {
+    await lab.close();
+    throw error;
+  }
+}
+
+/** Synchronous, with a lease of 20 s in etcd on the client's machine. */
+export const patroni = (work: string): Promise<Contender> =>
+  pair('sync', async (lab) => {
+    const etcd = '10.77.0.250:2379';
+    const urls = ['--listen-client-urls', `http://${etcd}`, '--advertise-client-urls', `http://${etcd}`];
+    lab.client.start(['etcd', '--data-dir', join(work, 'etcd'), ...urls], unheard);
+    const file = (node: string): string => join(work, node, 'patroni.yml');
+    const start = (node: string): unknown => lab.machine(node).start([...asPostgres, 'patroni', file(node)], unheard);
+    for (const node of nodes) {
+      const at = (port: number): object => ({
+        listen: `${lab.address(node)}:${port}`,
+        connect_address: `${lab.address(node)}:${port}`,
+      });
+      const settings = {
+        scope: 'shop',
+        name: node,
+        restapi: at(8008),
+        etcd3: { host: etcd },
+        watchdog: { mode: 'off' },
+        bootstrap: {
+          dcs: { ttl: 20, loop_wait: 1, retry_timeout: 3, synchronous_mode: true },
+          pg_hba: ['host all all 10.77.0.0/24 trust', 'host replication all 10.77.0.0/24 trust'],
+        },
+        postgresql: {
+          ...at(5432),
+          bin_dir: programs,
+          data_dir: join(work, node, 'main'),
+          pgpass: join(work, node, 'pgpass'),
+          basebackup: { checkpoint: 'fast' },
+          authentication: { superuser: { username: 'postgres' }, replication: { username: 'postgres' } },
+        },
+      };
+      await mkdir(join(work, node));
+      await writeFile(file(node), JSON.stringify(settings));
+      await run(['chown', 'postgres', join(work, node)]);
+      start(node);
+    }
+    return {
+      move: (from, to) =>
+        lab.client.run('patronictl', '-c', file(from), 'switchover', '--leader', from, '--candidate', to, '--force'),
+      mend: async (node, fault) => {
+        if (fault !== 'power cut') return;
+        await rm(join(work, node, 'main'), { recursive: true });
+        await lab.switchOn(node);
+        start(node);
+      },
+    };
+  });
+
+/** Asynchronous; it gives the primary up after 3 attempts, 1 s apart. Its switchover needs ssh, and is left out. */
+export const repmgr = (work: string): Promise<Contender> =>
+  pair('async', async (lab) => {
+    const data = (node: string): string => join(work, node, 'main');
+    const file = (node: string): string => join(work, node, 'repmgr.conf');
+    const tool = (node: string): string => `${programs}/repmgr -f ${file(node)}`;
+    const on = (node: string, command: string): Promise<string> =>
+      lab.machine(node).run(...asPostgres, 'sh', '-c', command);
+    const start = async (node: string, role: string): Promise<void> => {
+      await on(
+        node,
+        `${programs}/pg_ctl -D ${data(node)} -l ${work}/${node}/log start && ${tool(node)} ${role} register -F`,
+      );
+      const daemon = [`${programs}/repmgrd`, '-f', file(node), '--daemonize=false', '--no-pid-file'];
+      lab.machine(node).start([...asPostgres, ...daemon], unheard);
+    };
+    const follow = async (node: string): Promise<void> => {
+      await rm(data(node), { recursive: true });
+      await on(node, `${tool(node)} -h ${lab.address(await writable(lab))} -U postgres -d postgres -c standby clone`);
+      await start(node, 'standby');
+    };
+    const settings = ["listen_addresses = '*'", "shared_preload_libraries = 'repmgr'", "wal_keep_size = '64MB'"];
+    await makeDisks({ work, nodes, settings });
+    for (const [index, node] of nodes.entries()) {
+      const values = {
+        node_id: index + 1,
+        node_name: node,
+        conninfo: `host=${lab.address(node)} user=postgres dbname=postgres connect_timeout=2 tcp_user_timeout=2000`,
+        data_directory: data(node),
+        pg_bindir: programs,
+        failover: 'automatic',
+        promote_command: `${tool(node)} standby promote`,
+        follow_command: `${tool(node)} standby follow`,
+        monitor_interval_secs: 1,
+        reconnect_attempts: 3,
+        reconnect_interval: 1,
+      };
+      await writeFile(
+        file(node),
+        Object.entries(values).map(([name, value]) => `${name}='${value}'\n`),
+      );
+    }
+    await start('n1', 'primary');
+    await follow('n2');
+    return {
+      mend: async (node) => {
+        await lab.powerOff(node);
+        await lab.switchOn(node);
+        await follow(node);
+      },
+    };
+  });

@@ -1,0 +1,37 @@
+/** A database under its usual agent on built daemons. */
+import { openCluster } from '../../netns/cluster.ts';
+import { buildPrograms } from '../../support/build.ts';
+import { backMs, type Contender } from './contender.ts';
+import type { Database } from './database.ts';
+
+export async function underSystole(database: Database): Promise<Contender> {
+  const { nodes, quorum = {}, prepare, server, insert } = database;
+  const programs = await buildPrograms();
+  await using stack = new AsyncDisposableStack();
+  const cluster = stack.use(await openCluster(database.configuration, { nodes, quorum, prepare, programs }));
+  const { lab } = cluster;
+  await database.create(cluster, await cluster.runsOn('address'));
+  const opened = stack.move();
+  return {
+    lab,
+    server,
+    insert,
+    stored: () => database.stored(cluster),
+    primary: async () => {
+      await lab.until('all copies are in step', () => database.isWhole(cluster), backMs, 500);
+      await lab.settled(nodes, backMs);
+      return cluster.runsOn('address');
+    },
+    move: (from, to) => database.move(cluster, from, to),
+    mend: async (node, fault) => {
+      await cluster.runsOn(
+        'address',
+        nodes.find((other) => other !== node),
+      );
+      const overlaps = cluster.watch.overlaps();
+      if (overlaps.length > 0) throw new Error(`two nodes had the address: ${JSON.stringify(overlaps)}`);
+      await database.mend(cluster, node, fault);
+    },
+    [Symbol.asyncDispose]: () => opened.disposeAsync(),
+  };
+}

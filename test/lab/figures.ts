@@ -1,0 +1,27 @@
+/** What benchmarks share: which cases they measure, and how they sum them up. */
+
+export const median = (values: readonly number[]): number =>
+  values.toSorted((a, b) => a - b)[values.length >> 1] ?? Number.NaN;
+
+/** `median (least–most)`. */
+export const spread = (values: readonly number[], digits = 0): string =>
+  `${median(values).toFixed(digits)} (${Math.min(...values).toFixed(digits)}–${Math.max(...values).toFixed(digits)})`;
+
+/** Ours, then each peer with how many times as much it takes, by medians. */
+export function sideBySide(found: readonly (readonly [name: string, values: readonly number[]])[], digits = 0): string {
+  const own = median(found[0]?.[1] ?? []);
+  return found
+    .map(([name, values], index) => {
+      const ratio = index === 0 ? '' : `, ${(median(values) / own).toFixed(2)} times ours`;
+      return `${name} ${spread(values, digits)}${ratio}`;
+    })
+    .join('; ');
+}
+
+/** The cases that `--only a,b` names; all without it. */
+export const chosen = <T>(cases: Readonly<Record<string, T>>, only: string | undefined): readonly [string, T][] =>
+  (only?.split(',') ?? Object.keys(cases)).map((name) => {
+    const one = cases[name];
+    if (one === undefined) throw new Error(`there is no ${name}, but ${Object.keys(cases).join(', ')}`);
+    return [name, one];
+  });

@@ -1,0 +1,71 @@
+/** Systole and Pacemaker behind the same few words, so that a benchmark does the same to both. */
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { root } from '../support/repository.ts';
+import type { Lab } from './cluster.ts';
+import { run } from './command.ts';
+import { firstCib, missingPacemaker, PacemakerCluster, preparePacemaker } from './pacemaker.ts';
+
+export interface Manager {
+  readonly name: string;
+  /** Its agent for floating addresses. */
+  readonly addressAgent: string;
+  /** The command lines of its own processes. */
+  readonly processes: RegExp;
+  /** On all machines; fulfilled when they are one cluster. */
+  start(lab: Lab): Promise<void>;
+  /** Takes `crm configure` text; fulfilled when that is carried out. */
+  load(lab: Lab, text: string): Promise<void>;
+  /** Switches a machine on that was fenced; fulfilled when the cluster is whole and at rest. */
+  bringBack(lab: Lab, node: string): Promise<void>;
+}
+
+const nodesOf = (lab: Lab): readonly string[] => [...lab.machines.keys()];
+
+export const systole: Manager = {
+  name: 'Systole',
+  addressAgent: 'ocf:systole:vip',
+  processes: /systoled/u,
+  start: async (lab) => {
+    await Promise.all(nodesOf(lab).map((node) => lab.startDaemon(node)));
+    await lab.settled(nodesOf(lab));
+  },
+  load: async (lab, text) => {
+    const [first = ''] = nodesOf(lab);
+    await lab.systole(first, '--wait', 'configure', 'load', 'update', await lab.file('cluster.crm', text));
+  },
+  bringBack: async (lab, node) => {
+    // A node that is lost again and again is let in later and later; here nothing is wrong with it.
+    for (const other of nodesOf(lab)) if (other !== node) await lab.trySystole(other, ['node', 'readmit', node]);
+    await lab.boot(node);
+    await lab.settled(nodesOf(lab));
+  },
+};
+
+const pacemaker: Manager = {
+  name: 'Pacemaker',
+  addressAgent: 'ocf:heartbeat:IPaddr2',
+  processes: /corosync|pacemaker/u,
+  start: (lab) => new PacemakerCluster(lab).start(),
+  load: async (lab, text) => {
+    const cib = await lab.file('cluster.xml', firstCib);
+    const shell = join(root, 'node_modules', '.bin', 'systole');
+    await run(['env', `CIB_file=${cib}`, shell, 'configure', 'load', 'update', await lab.file('cluster.crm', text)]);
+    const sections = (await readFile(cib, 'utf8')).matchAll(/<(crm_config|resources|constraints)>.*<\/\1>/gsu);
+    await new PacemakerCluster(lab).configure(Object.fromEntries(sections.map(([xml, name = '']) => [name, xml])));
+  },
+  bringBack: async (lab, node) => {
+    await lab.switchOn(node);
+    const cluster = new PacemakerCluster(lab);
+    await cluster.start();
+    await cluster.idle();
+  },
+};
+
+/** Systole, then its peer where that is installed and wanted. */
+export const managers = (isAlone: boolean): readonly Manager[] =>
+  isAlone || missingPacemaker !== undefined ? [systole] : [systole, pacemaker];
+
+/** What a machine does when it boots, so that either can run on it. */
+export const prepareForBoth: string =
+  missingPacemaker === undefined ? preparePacemaker(join(root, 'test', 'netns', 'agents', 'resource.d')) : '';
