@@ -57,6 +57,17 @@ describe('a service in a bundle', () => {
     ]);
   });
 
+  test('is not promoted beside one in a replica too many, whose connection was lost with the daemon of its host', () => {
+    const faults = [
+      [10, { kind: 'remotePower', remote: 901, forMs: 0 }],
+      [25, { kind: 'crash', node: 2, forMs: 300 }],
+      [25.01, operator({ type: 'replicas', resource: 'bundle', count: 1 })],
+    ] as const;
+    const { violation, placement } = run(plan(faults, { resources: [bundle], loadMs: 0 }), shipped);
+    expect(violation).toBeUndefined();
+    expect(placement).toContain('bundle-0 bundle-p promoted');
+  });
+
   test('is stopped before its container when the bundle is deleted', () => {
     const ofFirst = after(operator({ type: 'delete', resource: 'bundle' })).filter((step) => step.includes('-0'));
     expect(ofFirst.slice(-2)).toEqual(['bundle-0 stop', 'stop bundle-podman-0']);

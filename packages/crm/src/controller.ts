@@ -26,7 +26,7 @@ import { clusterOption } from './context/cluster-options.ts';
 import { DcTransitions } from './dc/dc-transitions.ts';
 import { DcLoop, type PlanningWait } from './dc/dc-loop.ts';
 import { isTicketRenewal, TicketExpiry } from './dc/ticket-expiry.ts';
-import { connectsRemoteNodes, holdsRemoteNodes, sharesAlerts } from './context/feature-set.ts';
+import { connectsRemoteNodes, holdsRemoteNodes, knowsBundles, sharesAlerts } from './context/feature-set.ts';
 import { keepGaveWay } from './replication/gave-way.ts';
 import { PlanningReadiness } from './dc/planning-readiness.ts';
 import { escalationTimer, GracefulLeave } from './member/graceful-leave.ts';
@@ -183,6 +183,11 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   /** All members understand who has been alerted. */
   get sharesAlerts(): boolean {
     return this.#agreement.commonFeatureSet >= sharesAlerts;
+  }
+
+  /** All members can run a primitive inside a bundle. */
+  get knowsBundles(): boolean {
+    return this.#agreement.commonFeatureSet >= knowsBundles;
   }
 
   get queueUsage(): readonly QueueUsage[] {

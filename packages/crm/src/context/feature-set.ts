@@ -1,7 +1,4 @@
-/**
- * What this program's controllers can do; raised when a message or its effect on the CIB changes. The member with the lowest
- * leads: a DC of 7 starts bundles with a primitive inside, since all members can run them then.
- */
+/** What this program's controllers can do; raised when a message or its effect on the CIB changes. */
 export const featureSet = 7;
 
 /**
@@ -28,5 +25,8 @@ export const connectsRemoteNodes = 6;
 /** From this one on members tell how soon their watchdogs would reset them. */
 export const tellsWatchdogs = 6;
 
-/** From this one on a remote node keeps its transient attributes when it is connected anew. */
-export const keepsRemoteAttributes = 7;
+/**
+ * From this one on a DC starts bundles with a primitive inside. A remote node keeps its transient attributes when it is connected
+ * anew, and the state of a guest node names its machine.
+ */
+export const knowsBundles = 7;

@@ -5,7 +5,7 @@
 import { afterStatusChange, applyChange, type Cib, type Conflict, isRemoteAgent } from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
 import type { Attributes, Cleaned, ControllerMessage, Perform, Position, Relayed } from '../context/messages.ts';
-import { featureSet, keepsMigrationsOpen, keepsRemoteAttributes, tellsWatchdogs } from '../context/feature-set.ts';
+import { featureSet, keepsMigrationsOpen, knowsBundles, tellsWatchdogs } from '../context/feature-set.ts';
 import { mayRun } from '../status/may-run.ts';
 import { notesOn } from '../status/second-copies.ts';
 import {
@@ -34,6 +34,7 @@ import {
   remoteTerm,
   withHeard,
   withKeptAttributes,
+  withMachine,
   withMaintenance,
   withNeverConnected,
   withObeyed,
@@ -81,7 +82,7 @@ export function applyMessage(
   const how = {
     keepsOpen: features >= keepsMigrationsOpen,
     knowsWatchdogs: features >= tellsWatchdogs,
-    keepsAttributes: features >= keepsRemoteAttributes,
+    knowsBundles: features >= knowsBundles,
     position,
   };
   const result = effectOf(cib, from, message, how);
@@ -93,7 +94,7 @@ export function applyMessage(
 interface How {
   readonly keepsOpen: boolean;
   readonly knowsWatchdogs: boolean;
-  readonly keepsAttributes: boolean;
+  readonly knowsBundles: boolean;
   readonly position: Position;
 }
 
@@ -112,8 +113,10 @@ function effectOf(cib: Cib, from: string, message: ControllerMessage, how: How):
       const after = joined(cib, { name: from, ...(how.knowsWatchdogs ? message : told) });
       return status(cib, keepsOpen ? withJoinedHistory(cib, after, from) : after);
     }
-    case 'perform':
-      return status(cib, performed(cib, message, position, keepsOpen ? from : undefined));
+    case 'perform': {
+      const after = performed(cib, message, position, keepsOpen ? from : undefined);
+      return status(cib, how.knowsBundles ? withMachine(after, message.action) : after);
+    }
     case 'result': {
       const after = withResult(cib, { node: from, ...message }, keepsOpen);
       const tells = keepsOpen && tellsState(message.record);
@@ -240,7 +243,7 @@ function relayed(cib: Cib, from: string, message: Relayed, how: How): Result<App
   const forgotten: Forgettable[] = [];
   let after = cib;
   for (const one of newsOf(cib, from, message)) {
-    const told = one.type === 'join' && how.keepsAttributes ? withKeptAttributes(after, node, one) : one;
+    const told = one.type === 'join' && how.knowsBundles ? withKeptAttributes(after, node, one) : one;
     const result = effectOf(after, node, told, how);
     if (!result.ok) return result;
     const before = nodeState(after, node);

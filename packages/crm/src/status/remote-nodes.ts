@@ -12,7 +12,7 @@
  * | the link is lost, or its holder | not in the cluster; the history stays, since the services go on |
  * | fenced | no history, until the next `join` |
  */
-import { type Cib, connectedNodes, isRemoteAgent, type NodeState, obeyedTerm } from '@systole/cib';
+import { type Cib, connectedNodes, isRemoteAgent, machineName, type NodeState, obeyedTerm } from '@systole/cib';
 import type { TransitionAction } from '@systole/pe';
 import type { Position, Relayed } from '../context/messages.ts';
 import { agentName, historyName } from '../context/transition-action.ts';
@@ -79,6 +79,16 @@ export function withTerm(cib: Cib, to: string, action: TransitionAction, positio
     ...state,
     isRemote: true,
     other: { ...state.other, [notes.term]: termAt(position), [notes.holder]: to },
+  }));
+}
+
+/** What a guest node runs in must be known when its configuration is gone, and with a daemon the records of its connection. */
+export function withMachine(cib: Cib, action: TransitionAction): Cib {
+  const machine = action.meta['container'];
+  if (machine === undefined || !isConnection(action) || !connects.has(action.operation)) return cib;
+  return editNodeState(cib, historyName(action), (state) => ({
+    ...state,
+    other: { ...state.other, [machineName]: machine },
   }));
 }
 

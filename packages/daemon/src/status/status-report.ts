@@ -1,6 +1,6 @@
 /** The answer to `GET /v1/status`, made from what the node knows and the policy engine reads in it. */
 import type { StatusReport } from '@systole/api';
-import { type Cib, withClusterFacts, withQuorum } from '@systole/cib';
+import { type Cib, connectedNodes, withClusterFacts, withQuorum } from '@systole/cib';
 import { movingResources, notedCopies, unseenGaveWay } from '@systole/crm';
 import { readClusterState } from '@systole/pe';
 import { alertFailures } from './alert-failures.ts';
@@ -107,6 +107,14 @@ export function statusReport(
     failures,
     ...(selfFencing === undefined ? {} : { selfFencing: selfFencing() }),
     ...(site === undefined ? {} : { site: site() }),
-    messages,
+    messages: node.controller.knowsBundles ? messages : [...messages, ...waitingBundles(cib)],
   };
 }
+
+const waitingBundles = ({ configuration }: Cib): StatusReport['messages'] =>
+  connectedNodes(configuration)
+    .filter(({ kind }) => kind === 'bundle')
+    .map(({ name }) => ({
+      level: 'warning',
+      text: `${name} starts when all members have this release: earlier ones cannot run a primitive inside a bundle`,
+    }));

@@ -38,6 +38,7 @@ import { healthColour, healthScore } from './node-health.ts';
 import { linkConnection, linkLauncher, linkRemovedLaunched } from '../read-configuration/connections.ts';
 import { compareNodeNames, readConfiguredNodes, readRemoteNodes } from '../read-configuration/nodes.ts';
 import { isCutOff, readNodeState, readRemoteOnline, readRemoteState } from './node-state.ts';
+import { recallRemovedGuest } from './removed-guests.ts';
 import { readResourceHistory } from './resource-history.ts';
 
 export interface ReadOptions {
@@ -174,6 +175,7 @@ function readStatus(reader: Reader): void {
   };
   const isReadable = (node: DraftNode): boolean => isReady(reader, node);
   while (readWhere(isReadable));
+  for (const state of states) if (nodeOf(reader, state)?.connection === undefined) recallRemovedGuest(reader, state);
   readWhere((node) => reader.options.isFencingEnabled || isReadable(node) || isCutOff(node));
   for (const container of reader.containersToStop) {
     const place = currentNode(container);
