@@ -4,6 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Lab } from '../lab/cluster.ts';
 import { type Finished, run, until } from '../lab/command.ts';
@@ -25,7 +26,7 @@ const reason = notHere ?? (missing === undefined ? byHand : `${missing} is not i
 const nodes = ['n1', 'n2', 'n3'] as const;
 const [webAddress, dataAddress] = ['10.77.0.100', '10.77.0.101'];
 const minutes = 60_000;
-const countdownS = 30;
+const countdownS = 15;
 
 /** What an administrator has set up on each machine before. */
 const prepare = `
@@ -33,6 +34,7 @@ cd /
 printf 'server { listen 8080; access_log off; location / { return 200 $hostname; } }\\n' >/etc/nginx/sites-enabled/default
 printf 'bind 0.0.0.0\\nprotected-mode no\\ndir /var/lib/redis\\nrepl-diskless-sync yes\\nrepl-diskless-sync-delay 0\\n' >/etc/redis/redis.conf
 printf '127.0.0.1 localhost\\n10.77.0.1 n1\\n10.77.0.2 n2\\n10.77.0.3 n3\\n' >/etc/hosts
+# Without SBD_SYNC_RESOURCE_STARTUP, as files from before sbd 1.5 are: Debian's sbd then takes Pacemaker's stop for a crash.
 printf 'SBD_WATCHDOG_DEV=${watchdogDevice}\\nSBD_WATCHDOG_TIMEOUT=${countdownS}\\nSBD_OPTS=-T\\n' >/etc/default/sbd
 mkdir -p /etc/systemd/system/sbd.service.d
 # A pipe stands for the device, and is gone with the power.
@@ -115,6 +117,8 @@ describe.skipIf(reason !== undefined)('services of Pacemaker, sbd and systemd', 
     });
     return Object.fromEntries(await Promise.all(states));
   };
+  const isStopping = async (): Promise<boolean> =>
+    (await machine('n1').tryRun(['systemctl', 'is-active', 'pacemaker'])).stdout.trim() !== 'active';
   const withPacemaker = {
     corosync: 'active, enabled',
     pacemaker: 'active, enabled',
@@ -174,6 +178,10 @@ describe.skipIf(reason !== undefined)('services of Pacemaker, sbd and systemd', 
       (await lab.client.tryRun(['curl', '-s', `http://${webAddress}:8080/`])).stdout !== '';
     await until('both services answer', isServed, 5 * minutes, 500);
     await machine('n1').tryRun(['crm_resource', '--wait'], { timeoutMs: 5 * minutes });
+    const first = await systole('n1', '--json', 'begin');
+    const { token } = JSON.parse(first.stdout) as { readonly token: string };
+    for (const node of ['n2', 'n3']) await machine(node).run('systole', 'takeover', 'begin', token);
+    await lab.settled(nodes, 3 * minutes);
   }, 20 * minutes);
 
   afterAll(async () => {
@@ -186,16 +194,10 @@ describe.skipIf(reason !== undefined)('services of Pacemaker, sbd and systemd', 
     { timeout: 20 * minutes, retry: 0 },
     async () => {
       const before = await processes();
-      const first = await systole('n1', '--json', 'begin');
-      const { token } = JSON.parse(first.stdout) as { readonly token: string };
-      for (const node of ['n2', 'n3']) expect(await systole(node, 'begin', token)).toMatchObject({ code: 0 });
-      await lab.settled(nodes, 3 * minutes);
       expect(await units('n3')).toEqual(withPacemaker);
       expect(await systole('n2', 'back')).toMatchObject({ code: 0, stdout: 'Pacemaker has the services already\n' });
 
       const switching = systole('n2', 'switch');
-      const isStopping = async (): Promise<boolean> =>
-        (await machine('n1').tryRun(['systemctl', 'is-active', 'pacemaker'])).stdout.trim() !== 'active';
       await until('Pacemaker stops', isStopping, 5 * minutes, 50);
       await machine('n1').run('systemctl', 'kill', '--kill-whom=main', '--signal=KILL', 'systoled');
       expect(await switching).toMatchObject({
@@ -210,6 +212,47 @@ describe.skipIf(reason !== undefined)('services of Pacemaker, sbd and systemd', 
       expect(await systole('n3', 'finish')).toMatchObject({ code: 0 });
       expect(await systole('n1', 'back')).toMatchObject({ code: 0 });
       expect(await processes()).toEqual(before);
+      expect(bitten).toEqual([]);
+    },
+  );
+
+  test(
+    'run on where they are while another machine reboots in the middle of the switch',
+    { timeout: 20 * minutes, retry: 0 },
+    async () => {
+      const { n1, n2 } = await processes();
+      const switching = systole('n2', 'switch');
+      await until('Pacemaker stops', isStopping, 5 * minutes, 50);
+      await lab.powerOff('n3');
+      // Longer than a watchdog that is not fed any more leaves the others.
+      await sleep((countdownS + 10) * 1000);
+      expect((await systole('n1', 'back')).stderr).toContain('another systole takeover is at work on n2');
+      await lab.switchOn('n3');
+      const { stdout, stderr } = await switching;
+      expect(bitten, stdout + stderr).toEqual([]);
+      expect(await processes()).toMatchObject({ n1, n2 });
+
+      await lab.settled(nodes, 3 * minutes);
+      expect((await units('n3'))['pacemaker']).toMatch(/^inactive/u);
+      expect(await systole('n1', 'switch')).toMatchObject({ code: 0 });
+      for (const node of nodes) expect(await units(node)).toEqual(withSystole);
+
+      // The watchdog goes from sbd to the daemons, and back.
+      const restartAfter = async (...words: readonly string[]): Promise<void> => {
+        for (const node of nodes) {
+          await machine(node).run('systole', '--force', 'sbd', ...words);
+          await machine(node).run('systole', 'cluster', 'restart');
+          await lab.settled(nodes, 3 * minutes);
+        }
+      };
+      expect((await machine('n1').tryRun(['systole', 'takeover', 'finish'])).stderr).toContain('nothing can fence n1');
+      await restartAfter('configure', `watchdog-device=${watchdogDevice}`);
+      expect(await systole('n1', 'finish')).toMatchObject({ code: 0 });
+      expect((await systole('n1', 'back')).stderr).toContain('systole sbd purge');
+      await machine('n1').run('systole', 'maintenance', 'on');
+      await restartAfter('purge');
+      expect(await systole('n1', 'back')).toMatchObject({ code: 0 });
+      expect(await processes()).toEqual({ n1, n2, n3: expect.stringMatching(/^\d+/u) as string });
       expect(bitten).toEqual([]);
     },
   );

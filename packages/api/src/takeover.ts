@@ -9,7 +9,7 @@ export const oldUnits = ['corosync', 'corosync-qdevice', 'pacemaker'] as const;
 export type OldUnit = (typeof oldUnits)[number];
 
 export type TakeoverAct =
-  /** Keep the CIB of the old cluster and its settings. `run` names this attempt. */
+  /** Keep the CIB of the old cluster and its settings, and prepare for Pacemaker's stop. `run` names this attempt. */
   | { readonly type: 'save'; readonly run: string; readonly wasInMaintenance: boolean }
   | { readonly type: 'unit'; readonly unit: OldUnit; readonly to: 'running' | 'stopped' }
   /** Which manager this machine starts when it boots; the other one is kept from starting. */
@@ -38,6 +38,10 @@ export interface TakeoverFacts {
   /** Which manager starts at boot. */
   readonly boot: 'pacemaker' | 'systole';
   readonly saved?: SavedCluster;
+  /** It has booted since `saved`: what Pacemaker knew of its services is not true any more. */
+  readonly hasRebooted?: boolean;
+  /** Which parts of sbd's work its daemon does. Absent in earlier releases. */
+  readonly selfFencing?: { readonly hasWatchdog: boolean; readonly hasDisks: boolean };
   /** Why an act could not be done. */
   readonly problem?: string;
 }
@@ -52,6 +56,25 @@ export interface SavedCluster {
   readonly enabled: readonly string[];
   /** The CIB, on that machine. */
   readonly file: string;
+  /** The kernel's id of the boot in which it was kept. */
+  readonly bootId?: string;
+}
+
+/** Where distributions have sbd's settings. */
+export const sbdSettingsFiles = ['/etc/default/sbd', '/etc/sysconfig/sbd'] as const;
+
+/** Why a running sbd must not be stopped; undefined if it may. `textOf` reads a file, and is empty for one that is missing. */
+export function sbdStopProblem(
+  textOf: (path: string) => string,
+): { readonly text: string; readonly cure: string } | undefined {
+  const settings = sbdSettingsFiles.map((path) => textOf(path)).join('\n');
+  const device = [...settings.matchAll(/^\s*SBD_WATCHDOG_DEV=["']?([^\s"']+)/gm)].at(-1)?.[1] ?? '/dev/watchdog';
+  const name = device === '/dev/watchdog' ? 'watchdog0' : device.slice(device.lastIndexOf('/') + 1);
+  if (textOf(`/sys/class/watchdog/${name}/nowayout`).trim() !== '1') return undefined;
+  return {
+    text: `sbd's watchdog ${device} cannot be stopped (nowayout): it would reset the machine when sbd ends`,
+    cure: 'give its driver the option nowayout=0 in /etc/modprobe.d, and reboot one node after the other',
+  };
 }
 
 const strict = { additionalProperties: false } as const;

@@ -131,7 +131,10 @@ const corosyncSettings = ({ wireName, node, nodes, timing, isRealtime }: DaemonC
 });
 
 async function run(configuration: DaemonConfiguration, path: string): Promise<number> {
-  const takeover = new Takeover(configuration.state, path);
+  const takeover = new Takeover(configuration.state, path, {
+    hasWatchdog: configuration.watchdog !== undefined,
+    hasDisks: configuration.disks !== undefined,
+  });
   if (!takeover.isBeside) refuseBesidePacemaker();
   const { node: self, cluster } = configuration;
   // Threads read the cache that the launcher has opened for this one: a start costs half as much.

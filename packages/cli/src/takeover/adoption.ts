@@ -6,6 +6,7 @@
 import type { AttributeSet, Cib, Configuration, NodeState, TicketState } from '@systole/cib';
 import { byCodeUnit } from '@systole/kernel';
 import { readClusterState, resourceRows } from '@systole/pe';
+import { leasePrefix } from './lease.ts';
 
 export interface Adoption {
   /** By node: attributes that last until it leaves. */
@@ -22,7 +23,7 @@ const ofMembership: ReadonlySet<string> = new Set([
   '#attrd-protocol',
 ]);
 
-const isKept = (name: string): boolean => !ofMembership.has(name);
+const isKept = (name: string): boolean => !ofMembership.has(name) && !name.startsWith(leasePrefix);
 
 export const stateName = ({ name, id }: NodeState): string => name ?? id;
 
@@ -45,6 +46,14 @@ export function adoptionOf({ status }: Cib): Adoption {
     attributes: new Map(attributes.filter(([, values]) => Object.keys(values).length > 0)),
     tickets: status.tickets,
   };
+}
+
+/** The CIB without the attributes that last until these nodes leave. */
+export function withoutAttributes(cib: Cib, names: readonly string[]): Cib {
+  const nodes = cib.status.nodes.map((state) =>
+    names.includes(stateName(state)) ? { ...state, transientAttributes: [] } : state,
+  );
+  return { ...cib, status: { ...cib.status, nodes } };
 }
 
 /** One running instance. Which of equal instances it is does not count. */

@@ -1,9 +1,10 @@
 /** What a CIB of Pacemaker tells about a takeover, without any machine being asked. */
-import { allPrimitives, type Cib, connectedNodes, isBoothTicket, type NodeState, type Rule } from '@systole/cib';
+import { type Cib, connectedNodes, isBoothTicket, type NodeState, type Rule, ticketExpiry } from '@systole/cib';
 import { readClusterState, resourceRows } from '@systole/pe';
 import { connections } from '@systole/answers/lint/connections';
 import { attributesOf, stateName } from './adoption.ts';
 import type { TakeoverFinding } from './finding.ts';
+import { sbdDevices } from './sbd.ts';
 
 /** `now`: milliseconds since 1970. */
 export const checkCib = (cib: Cib, now: number): readonly TakeoverFinding[] =>
@@ -17,6 +18,7 @@ export const checkCib = (cib: Cib, now: number): readonly TakeoverFinding[] =>
       cure: advice,
     })),
     ...unsettled(cib, now),
+    ...expiring(cib, now),
     ...fencing(cib),
     ...alerts(cib),
     ...leftovers(cib),
@@ -79,18 +81,36 @@ function unsettled(cib: Cib, now: number): readonly TakeoverFinding[] {
   return [...pending, ...blocked];
 }
 
+/** booth lends for ten minutes by default and renews after five: a ticket in good order has more left than this. */
+const ticketMarginS = 240;
+
+/** booth cannot write a renewal while neither manager has a CIB for it. */
+const expiring = ({ status }: Cib, now: number): readonly TakeoverFinding[] =>
+  status.tickets.flatMap((ticket): readonly TakeoverFinding[] => {
+    const leftS = (ticketExpiry(ticket) ?? Infinity) - now / 1000;
+    // One that has expired is of a CIB that was saved earlier.
+    if (ticket.isGranted !== true || leftS <= 0 || leftS >= ticketMarginS) return [];
+    const text = `the ticket ${ticket.id} expires in less than ${ticketMarginS} s: another site could get it while its services run on here`;
+    return [
+      {
+        head: 'lost',
+        about: ticket.id,
+        text,
+        cure: 'wait until booth has renewed it, or give it a longer expire in booth.conf',
+      },
+    ];
+  });
+
 const optionOf = ({ configuration }: Cib, ...names: readonly string[]): string | undefined =>
   configuration.options.flatMap(({ pairs }) => pairs).find(({ name }) => names.includes(name ?? ''))?.value;
 
 function fencing(cib: Cib): readonly TakeoverFinding[] {
-  const disks = allPrimitives(cib.configuration.resources)
-    .filter(({ agent }) => agent?.class === 'stonith' && /^(?:external\/sbd|fence_sbd)$/.test(agent.type))
-    .map(({ id, agent }): TakeoverFinding => ({
-      head: 'different',
-      about: id,
-      text: `${id} fences by disk through sbd (${agent?.type ?? ''}), whose part systoled takes itself`,
-      cure: "name the same disks in each node's file (disks:, watchdog:), and use the agent fence_disk: docs/fencing.md",
-    }));
+  const disks = sbdDevices(cib.configuration).map(({ id, agent }): TakeoverFinding => ({
+    head: 'different',
+    about: id,
+    text: `${id} fences by disk through sbd (${agent?.type ?? ''}), whose part systoled takes itself`,
+    cure: "name the same disks in each node's file (disks:, watchdog:), and use the agent fence_disk: docs/fencing.md",
+  }));
   const timeout = optionOf(cib, 'stonith-watchdog-timeout', 'fencing-watchdog-timeout');
   if (disks.length > 0 || timeout === undefined || /^0*[a-z]*$/i.test(timeout)) return disks;
   return [

@@ -102,7 +102,7 @@ function afterAct(facts: TakeoverFacts, act: TakeoverAct): TakeoverFacts {
 function commandOf(act: TakeoverAct): string {
   switch (act.type) {
     case 'save':
-      return `cibadmin --query >${kept}`;
+      return `cibadmin --query >${kept}; systemctl enable systoled; systemctl edit pacemaker (it does not start again, and sbd ends with it)`;
     case 'unit':
       return `systemctl ${act.to === 'running' ? 'start' : 'stop'} ${act.unit}`;
     case 'boot':

@@ -15,6 +15,8 @@ export interface World {
   readonly awaited?: readonly string[];
   /** The old cluster as it answers here; absent where it does not. */
   readonly old?: OldCluster;
+  /** Corosync still has a controller of Pacemaker among its members, though all machines that answer have stopped theirs. */
+  readonly hasStrayController?: boolean;
   /** This cluster has the old one's configuration. */
   readonly isAdopted: boolean;
 }
@@ -104,10 +106,18 @@ export function nextOfSwitch(world: World, attempt: Attempt): Step {
   }
   return (
     towards('stopped', 'stop', machines, 'pacemaker') ??
+    waitForStray(world) ??
     towards('stopped', 'stop', machines, 'corosync-qdevice') ??
     towards('stopped', 'stop', machines, 'corosync') ??
     afterStop(world, machines)
   );
+}
+
+/** Without the others' Corosync that machine would lose quorum: sbd would reset it, or with `two_node` it would act alone. */
+function waitForStray(world: World): Step | undefined {
+  if (world.hasStrayController !== true) return undefined;
+  const where = silent(world).join(', ') || 'a machine that is no node of the new cluster';
+  return { type: 'wait', phase: 'stop', reason: `Pacemaker still runs where systoled does not answer: ${where}` };
 }
 
 /** Whatever fails here has changed nothing but the old cluster's maintenance. Undefined: Pacemaker may be stopped. */

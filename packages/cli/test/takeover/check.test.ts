@@ -1,5 +1,7 @@
 import { type Cib, importCib } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
+import { adoptionOf, withoutAttributes } from '../../src/takeover/adoption.ts';
+import { leaseMs, otherLeaseHolder } from '../../src/takeover/lease.ts';
 import { checkCib } from '../../src/takeover/check-cib.ts';
 import { compareEngines, restless } from '../../src/takeover/compare-engines.ts';
 import { compareActions, type PlannedAction, actionsOfGraph } from '../../src/takeover/planned-actions.ts';
@@ -55,6 +57,14 @@ describe('what a CIB tells about a takeover', () => {
       );
     expect(after('start')).toMatchObject([{ head: 'lost', about: 'site' }]);
     expect(after('stop')).toEqual([]);
+  });
+
+  test('is in the way while a ticket of booth is about to expire', () => {
+    const heads = (leftS: number): readonly string[] => {
+      const ticket = `<tickets><ticket_state id="T" granted="true" owner="1" expires="${now / 1000 + leftS}"/></tickets>`;
+      return checkCib(cibOf(web, ticket), now).map(({ head }) => head);
+    };
+    expect([heads(60), heads(500)]).toEqual([['lost', 'known'], ['known']]);
   });
 
   test('names what will be different, and what is good to know, once', () => {
@@ -131,4 +141,17 @@ describe('two policy engines', () => {
     expect(restless({ question, there: here.actions, here })).toMatchObject([{ head: 'lost' }]);
     expect(restless({ question, there: [], here })).toEqual([]);
   });
+});
+
+test('the lease of another shell is in the way until it has expired, and is not carried over', () => {
+  const cib = cibOf(web, state('2', 'n2', '', `<nvpair id="l" name="systole-takeover-a" value="${now}"/>`));
+  expect(otherLeaseHolder(cib, 'systole-takeover-b', now)).toBe('n2');
+  expect(otherLeaseHolder(cib, 'systole-takeover-a', now)).toBeUndefined();
+  expect(otherLeaseHolder(cib, 'systole-takeover-b', now + leaseMs)).toBeUndefined();
+  expect(adoptionOf(cib).attributes.size).toBe(0);
+});
+
+test('the promotion score of a machine that has rebooted is left behind', () => {
+  const states = ['1', '2'].map((id) => state(id, `n${id}`, '', `<nvpair id="m${id}" name="master-db" value="9"/>`));
+  expect([...adoptionOf(withoutAttributes(cibOf(web, states.join('')), ['n1'])).attributes.keys()]).toEqual(['n2']);
 });

@@ -126,6 +126,7 @@ class VirtualCluster implements Port {
 
 /** For a few looks in a row the daemons of some machines do not answer: they were killed and come back, or the view changes. */
 class Interrupted extends VirtualCluster {
+  silentLooks = 3;
   #looks = 0;
   readonly #at: number;
   readonly #hidden: readonly string[];
@@ -137,13 +138,14 @@ class Interrupted extends VirtualCluster {
   }
 
   override async look(orders: Parameters<VirtualCluster['look']>[0]): Promise<World> {
-    const isHidden = this.#looks >= this.#at && this.#looks < this.#at + 3;
+    const isHidden = this.#looks >= this.#at && this.#looks < this.#at + this.silentLooks;
     this.#looks += 1;
     // What a machine is asked for meanwhile does not reach it.
     const world = await super.look(isHidden ? orders.filter(({ node }) => !this.#hidden.includes(node)) : orders);
     if (!isHidden) return world;
     return {
       ...world,
+      hasStrayController: this.runsPacemaker,
       machines: new Map(
         [...world.machines].map(([name, facts]) => [name, this.#hidden.includes(name) ? undefined : facts]),
       ),
@@ -170,6 +172,15 @@ describe('a daemon that does not answer for a moment', () => {
       expect(unitsOf(returning)).toEqual(['running']);
     }
   });
+});
+
+test('Corosync is not stopped while Pacemaker runs on a machine whose daemon is dead', async () => {
+  const cluster = Object.assign(new Interrupted(3, ['n2']), { silentLooks: Infinity });
+  expect(await switchOver(cluster, attempt)).toMatchObject({
+    end: 'back',
+    reason: 'Pacemaker still runs where systoled does not answer: n2, after 180 s',
+  });
+  expect(unitsOf(cluster)).toEqual(['running']);
 });
 
 describe('a switch of managers', () => {

@@ -38,7 +38,12 @@ is-active*) echo inactive && exit 3 ;;
 esac`,
   );
   const folders = { lasting: join(folder, 'lasting'), untilBoot: join(folder, 'run') };
-  takeover = new Takeover(join(folder, 'state'), '/etc/systole/systole.yaml', folders);
+  takeover = new Takeover(
+    join(folder, 'state'),
+    '/etc/systole/systole.yaml',
+    { hasWatchdog: false, hasDisks: false },
+    folders,
+  );
 });
 afterEach(() => {
   process.env['PATH'] = path;
@@ -57,7 +62,7 @@ test('a machine tells how its units are, keeps the CIB, and does not wait for un
   });
   expect(facts.problem).toBeUndefined();
   expect(readFileSync(facts.saved?.file ?? '', 'utf8')).toBe('<cib/>\n');
-  expect(told()).toEqual(['--no-block stop pacemaker.service']);
+  expect(told()).toEqual(['daemon-reload', 'enable systoled', '--no-block stop pacemaker.service']);
   expect((await takeover.carryOut([{ type: 'close' }])).saved).toBeUndefined();
 });
 
@@ -66,11 +71,12 @@ test('one manager starts at boot, and the other is kept from starting; units tha
   writeFileSync(join(unit, '50-systole.conf'), '[Unit]\nBefore=systoled.service\n');
   writeFileSync(join(folder, 'state', 'takeover', 'beside'), '');
   await takeover.carryOut([save]);
+  told();
   expect(takeover.isBeside).toBe(true);
 
   expect(await takeover.carryOut([{ type: 'boot', manager: 'systole' }])).toMatchObject({ boot: 'systole' });
   expect(takeover.isBeside).toBe(false);
-  expect(told()).toEqual(['disable corosync pacemaker', 'daemon-reload', 'enable systoled']);
+  expect(told()).toEqual(['disable corosync pacemaker', 'daemon-reload', 'daemon-reload', 'enable systoled']);
   const guard = join(folder, 'lasting', 'pacemaker.service.d', '50-systole.conf');
   expect(readFileSync(guard, 'utf8')).toContain('ConditionPathExists=!/etc/systole/systole.yaml');
 
@@ -79,6 +85,24 @@ test('one manager starts at boot, and the other is kept from starting; units tha
   expect(told()).toEqual(['daemon-reload', 'enable corosync pacemaker']);
   expect(existsSync(join(unit, '50-systole.conf'))).toBe(false);
   expect(readFileSync(join(unit, '50-pacemaker.conf'), 'utf8')).toContain('Before=pacemaker.service');
+});
+
+test.for([{ type: 'close' }, { type: 'unit', unit: 'pacemaker', to: 'running' }] as const)(
+  'from the save until $type, Pacemaker does not start at a boot, and sbd ends with it',
+  async (act) => {
+    const dropIn = join(folder, 'lasting', 'pacemaker.service.d', '50-systole-switch.conf');
+    await takeover.carryOut([save]);
+    expect(readFileSync(dropIn, 'utf8')).toMatch(/ConditionPathExists=![^]*ExecStopPost=.* kill .*sbd/u);
+    await takeover.carryOut([act]);
+    expect(existsSync(dropIn)).toBe(false);
+  },
+);
+
+test('a machine tells that it has booted since the CIB was kept', async () => {
+  const { saved, hasRebooted } = await takeover.carryOut([save]);
+  expect(hasRebooted).toBe(false);
+  writeFileSync(join(folder, 'state', 'takeover', 'saved.json'), JSON.stringify({ ...saved, bootId: 'earlier' }));
+  expect(await takeover.carryOut([])).toMatchObject({ hasRebooted: true });
 });
 
 test('what fails is told, and ends what was asked; without a takeover nothing is done', async () => {

@@ -181,7 +181,7 @@ export class OneNode {
           inputs: this.inputs,
           lookAtRemote: () => Promise.resolve({ durationMs: 1, holder: 'n1', heardMs: 5 }),
           profile: { version: '0', path: '/nonexistent', places: standardPlaces({ ra: '/ra', stonith: '/stonith' }) },
-          takeover: new Takeover(this.state, '/nowhere/systole.yaml'),
+          takeover: new Takeover(this.state, '/nowhere/systole.yaml', { hasWatchdog: false, hasDisks: false }),
         }).then((body) => this.give({ type: 'collected', id, askedBy, body }));
       } else if (effect.type === 'stop') {
         this.stopped = effect;

@@ -9,12 +9,12 @@ import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { onInterrupt } from '../../shell/interrupt.ts';
 import { waitUntilIdle } from '../../shell/wait.ts';
-import { type Adoption, adoptionOf, withMaintenance } from '../../takeover/adoption.ts';
+import { type Adoption, adoptionOf, withMaintenance, withoutAttributes } from '../../takeover/adoption.ts';
 import type { Port } from '../../takeover/drive.ts';
 import type { Phase, Step, World } from '../../takeover/steps.ts';
 import { type AdoptionReport, adoptServices } from '../configure/cib-adopt.ts';
 import { configurationAfter, readXml } from '../configure/cib-import.ts';
-import { freezeOld, lookAtOld, restoreOld } from './old-cluster.ts';
+import { freezeOld, hasController, lookAtOld, restoreOld } from './old-cluster.ts';
 
 /** So long may the cluster take to forget what ran. */
 const RELEASE_MS = 30_000;
@@ -33,6 +33,7 @@ export class LivePort implements Port {
   #isInterrupted = false;
   #hasAdopted = false;
   #isRestored = false;
+  #hasToldCorosync = false;
   /** What was found after the adoption. */
   report: AdoptionReport | undefined;
 
@@ -61,8 +62,13 @@ export class LivePort implements Port {
     for (const { node, takeover } of gathered.parts) machines.set(node, takeover);
     const running = [...machines].filter(([, facts]) => facts?.units.pacemaker === 'running').map(([name]) => name);
     const old = running.includes(status.node) ? await lookAtOld(running) : undefined;
+    // Once it was told to start or stop, Corosync may not answer though its unit runs.
+    this.#hasToldCorosync ||= orders.some(({ act }) => act.type === 'unit' && act.unit === 'corosync');
+    const isStopped = [...machines.values()].every((facts) => (facts?.units.pacemaker ?? 'stopped') === 'stopped');
+    const mayAsk = isStopped && !this.#hasToldCorosync && machines.get(status.node)?.units.corosync === 'running';
     return {
       machines,
+      hasStrayController: mayAsk && (await hasController()),
       isAdopted: this.#hasAdopted || cib.configuration.resources.length > 0,
       ...(old === undefined ? {} : { old: { ...old, isRestored: this.#isRestored || !old.isInMaintenance } }),
     };
@@ -73,8 +79,7 @@ export class LivePort implements Port {
   }
 
   async adopt(): Promise<void> {
-    const { file } = await this.saved();
-    const saved = readXml(this.#context, file, readFileSync(file, 'utf8'));
+    const saved = await this.#savedCib();
     const after = await configurationAfter(this.#context, saved);
     if (after === undefined) throw new SystoleError('refused', 'what runs on remote nodes is not stopped');
     this.report = await adoptServices(this.#context, 'takeover switch', saved, after);
@@ -116,7 +121,7 @@ export class LivePort implements Port {
     await restoreOld(
       given?.run === run
         ? { attributes: new Map(Object.entries(given.attributes)), tickets: given.tickets }
-        : adoptionOf(readXml(this.#context, file, readFileSync(file, 'utf8'))),
+        : adoptionOf(await this.#savedCib()),
     );
     if (!wasInMaintenance) await freezeOld(false);
     this.#isRestored = true;
@@ -130,6 +135,13 @@ export class LivePort implements Port {
     if (saved === undefined)
       throw new SystoleError('notFound', `${node} has kept nothing of a cluster of Pacemaker: ask on another node`);
     return saved;
+  }
+
+  /** Attributes end with a machine's boot: by its old promotion score a database that has lost its data would be promoted. */
+  async #savedCib(): Promise<Cib> {
+    const [{ file }, { parts }] = [await this.saved(), await this.#context.client.takeover({ orders: [] })];
+    const rebooted = parts.filter(({ takeover }) => takeover?.hasRebooted === true).map(({ node }) => node);
+    return withoutAttributes(readXml(this.#context, file, readFileSync(file, 'utf8')), rebooted);
   }
 
   async #change(command: string, edit: (live: Cib) => Cib): Promise<void> {

@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { sbdStopProblem } from '@systole/api';
 import { allPrimitives, type Cib } from '@systole/cib';
 import { formatAgentName } from '@systole/ra';
 import { absenceOf } from '../../shell/installed-agents.ts';
@@ -33,6 +34,7 @@ export function pacemakersCib(): { readonly xml: string; readonly isLive: boolea
 export const checkMachine = (cib: Cib): readonly TakeoverFinding[] => [
   ...agents(cib),
   ...sharedFileSystems(),
+  ...watchdog(),
   ...units(cib),
   ...monitoring(),
 ];
@@ -86,6 +88,11 @@ function sharedFileSystems(): readonly TakeoverFinding[] {
     cure: 'stop what uses it (GFS2, OCFS2, lvmlockd) before the takeover',
   }));
   return [...mounted, ...(mounted.length > 0 ? [] : spaces)];
+}
+
+function watchdog(): readonly TakeoverFinding[] {
+  const problem = says('systemctl', 'is-active', '--quiet', 'sbd') === undefined ? undefined : sbdStopProblem(textOf);
+  return problem === undefined ? [] : [{ head: 'lost', about: 'sbd', ...problem }];
 }
 
 const isEnabled = (unit: string): boolean => says('systemctl', 'is-enabled', '--quiet', unit) !== undefined;

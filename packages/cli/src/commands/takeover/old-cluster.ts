@@ -46,6 +46,11 @@ export async function lookAtOld(members: readonly string[]): Promise<OldCluster 
   }
 }
 
+/** Whether Pacemaker's controller runs on any machine that this one's Corosync reaches. */
+export async function hasController(): Promise<boolean> {
+  return /^crmd\b/m.test(await pacemakers('corosync-cpgtool', '-n'));
+}
+
 const isInMaintenance = ({ configuration }: Cib): boolean =>
   configuration.options
     .flatMap(({ pairs }) => pairs)

@@ -12,9 +12,11 @@ import { waitUntilIdle } from '../../shell/wait.ts';
 import { withMaintenance } from '../../takeover/adoption.ts';
 import { drive, type SwitchOutcome, switchOver } from '../../takeover/drive.ts';
 import { Rehearsal } from '../../takeover/rehearsal.ts';
+import { takenWatchdogProblem, unreadDisksProblem } from '../../takeover/sbd.ts';
 import { type Attempt, nextOfBack, silent, type World } from '../../takeover/steps.ts';
 import { changesAfterMaintenance, devicesIn, reportText } from '../configure/cib-adopt.ts';
 import { readXml } from '../configure/cib-import.ts';
+import { alone } from './alone.ts';
 import { findingsHere } from './check.ts';
 import { LivePort } from './live-port.ts';
 
@@ -22,7 +24,9 @@ const IDLE_MS = 300_000;
 
 // --- switch ----------------------------------------------------------------------------------------------------
 
-export async function switchManagers(context: Context): Promise<number> {
+export const switchManagers = (context: Context): Promise<number> => alone(context, switchAlone);
+
+async function switchAlone(context: Context): Promise<number> {
   const port = new LivePort(context);
   const world = await port.look([]);
   const attempt = attemptFor(world);
@@ -98,7 +102,9 @@ async function rehearse(
 
 // --- finish ----------------------------------------------------------------------------------------------------
 
-export async function finish(context: Context): Promise<number> {
+export const finish = (context: Context): Promise<number> => alone(context, finishAlone);
+
+async function finishAlone(context: Context): Promise<number> {
   const port = new LivePort(context);
   const [world, live] = [await port.look([]), await liveCib(context)];
   if (!world.isAdopted) throw new SystoleError('refused', 'this cluster has no services yet: systole takeover switch');
@@ -112,6 +118,8 @@ export async function finish(context: Context): Promise<number> {
     context.answer({ acts: [{ node: 'all', command }], changes }, [command, ...changes].join('\n'));
     return exitStatus.done;
   }
+  const unread = unreadDisksProblem(world, live.configuration);
+  if (unread !== undefined) throw new SystoleError('refused', `maintenance stays on: ${unread}`);
   await refuseBrokenDevices(context, live.configuration);
   const unsure = silent(world).filter((name) => !changes.some((text) => text.startsWith(`fence ${name} `)));
   const off = unsure.length === 0 ? '' : `${unsure.join(', ')} is missing and will not be fenced: is it off? `;
@@ -133,7 +141,10 @@ export async function finish(context: Context): Promise<number> {
 
 async function refuseBrokenDevices(context: Context, configuration: Configuration): Promise<void> {
   if (context.options.isForced) return;
-  const broken: string[] = [];
+  const { troubles = [] } = await context.client.status();
+  const broken = troubles
+    .filter(({ code }) => code === 'node.watchdog')
+    .map(({ text, advice }) => `${text}; ${advice}`);
   for (const device of devicesIn(configuration)) {
     const { isOk, reason } = await context.client.device({ device, action: 'monitor' });
     if (!isOk) broken.push(`${device}: ${reason}`);
@@ -148,7 +159,9 @@ async function refuseBrokenDevices(context: Context, configuration: Configuratio
 
 // --- back and forget -------------------------------------------------------------------------------------------
 
-export async function back(context: Context): Promise<number> {
+export const back = (context: Context): Promise<number> => alone(context, backAlone);
+
+async function backAlone(context: Context): Promise<number> {
   const port = new LivePort(context);
   const world = await port.look([]);
   if (context.options.isDryRun) return await rehearse(context, world, (rehearsal) => drive(nextOfBack, rehearsal));
@@ -157,6 +170,8 @@ export async function back(context: Context): Promise<number> {
     context.answer({ done: true }, 'Pacemaker has the services already');
     return exitStatus.done;
   }
+  const taken = takenWatchdogProblem(world);
+  if (taken !== undefined) throw new SystoleError('refused', `nothing was changed: ${taken}`);
   const { file } = await port.saved();
   if (world.isAdopted && !(await agreeToOldConfiguration(context, file))) return exitStatus.failed;
   const begun = performance.now();

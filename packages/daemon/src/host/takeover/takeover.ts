@@ -9,7 +9,16 @@ import { existsSync, readFileSync } from 'node:fs';
 import { copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { type OldUnit, oldUnits, type SavedCluster, type TakeoverAct, type TakeoverFacts } from '@systole/api';
+import {
+  type OldUnit,
+  oldUnits,
+  type SavedCluster,
+  sbdSettingsFiles,
+  sbdStopProblem,
+  type TakeoverAct,
+  type TakeoverFacts,
+} from '@systole/api';
+import { bootId } from '../system/boot.ts';
 
 const runFile = promisify(execFile);
 
@@ -32,21 +41,48 @@ const systemFolders: UnitFolders = { lasting: '/etc/systemd/system', untilBoot: 
 /** Beside a unit: ours, and that of Pacemaker. `ra/drivers/systemd-unit` writes the first for a unit that the cluster runs. */
 const [ours, theirs] = ['50-systole.conf', '50-pacemaker.conf'];
 
+/**
+ * Added to Pacemaker's unit from before its stop until one manager has the machine. systemd carries it out, so that it holds
+ * whatever becomes of this daemon and of the shell that leads the switch.
+ *
+ * A machine that reboots must not start Pacemaker: that would find the others gone, and fence them.
+ *
+ * sbd ends as soon as Pacemaker has stopped in order; Corosync has to run on for the quorum of slower nodes. Where sbd and
+ * Pacemaker differ in SBD_SYNC_RESOURCE_STARTUP, as Debian's do by default, sbd takes the stop for a crash and resets the machine
+ * one countdown later. Its unit refuses `systemctl stop`; on SIGTERM it disarms the watchdog.
+ */
+const switchDropIn = (
+  configuration: string,
+): string => `# systole takeover switch has begun. Say it again, or: systole takeover back
+[Unit]
+ConditionPathExists=!${configuration}
+[Service]
+ExecStopPost=-/bin/sh -c '[ "$$SERVICE_RESULT" != success ] || ! systemctl is-active --quiet sbd.service || systemctl kill --kill-who=main sbd.service'
+`;
+
+type SelfFencing = NonNullable<TakeoverFacts['selfFencing']>;
+
 export class Takeover {
   readonly #folder: string;
   readonly #configuration: string;
+  readonly #selfFencing: SelfFencing;
   readonly #folders: UnitFolders;
 
   /** `state`: the daemon's folder. `configuration`: the node's file, whose presence keeps Pacemaker from starting. */
-  constructor(state: string, configuration: string, folders = systemFolders) {
+  constructor(state: string, configuration: string, selfFencing: SelfFencing, folders = systemFolders) {
     this.#folder = join(state, 'takeover');
     this.#configuration = configuration;
+    this.#selfFencing = selfFencing;
     this.#folders = folders;
   }
 
   /** Keeps Pacemaker from starting. */
   get #guard(): string {
     return join(this.#folders.lasting, 'pacemaker.service.d', ours);
+  }
+
+  get #switchDropIn(): string {
+    return join(dirname(this.#guard), '50-systole-switch.conf');
   }
 
   /** The daemon may run beside Pacemaker: the new cluster is formed while the old one serves. */
@@ -75,6 +111,7 @@ export class Takeover {
       case 'save':
         return await this.#save(act);
       case 'unit':
+        if (act.unit === 'pacemaker' && act.to === 'running') await this.#removeSwitchDropIn();
         // Without waiting: to stop may take minutes.
         await runFile('systemctl', ['--no-block', act.to === 'running' ? 'start' : 'stop', `${act.unit}.service`], {
           timeout: programMs,
@@ -83,6 +120,7 @@ export class Takeover {
       case 'boot':
         return act.manager === 'systole' ? await this.#bootSystole() : await this.#bootPacemaker();
       case 'close':
+        await this.#removeSwitchDropIn();
         return await rm(join(this.#folder, 'saved.json'), { force: true });
       case 'forget':
         await rm(this.#folder, { recursive: true, force: true });
@@ -90,14 +128,36 @@ export class Takeover {
   }
 
   async #save({ run, wasInMaintenance }: Extract<TakeoverAct, { type: 'save' }>): Promise<void> {
+    const problem = (await stateOf('sbd')) === 'stopped' ? undefined : sbdStopProblem(textOf);
+    if (problem !== undefined) throw new Error(`${problem.text}; ${problem.cure}`);
     const { stdout } = await runFile('cibadmin', ['--query'], { timeout: programMs, maxBuffer: outputBytes });
     const file = join(this.#folder, 'cib.xml');
-    await writeFile(file, stdout, { mode: 0o600 });
-    for (const path of ['/etc/corosync/corosync.conf', '/etc/default/sbd', '/etc/sysconfig/sbd'])
+    await writeFile(file, stdout, { mode: 0o600, flush: true });
+    for (const path of ['/etc/corosync/corosync.conf', ...sbdSettingsFiles])
       if (existsSync(path)) await copyFile(path, join(this.#folder, path.slice(1).replaceAll('/', '-')));
-    const saved: SavedCluster = { run, at: Date.now(), wasInMaintenance, enabled: await enabledOf(atBoot), file };
+    const saved: SavedCluster = {
+      run,
+      at: Date.now(),
+      wasInMaintenance,
+      enabled: await enabledOf(atBoot),
+      file,
+      bootId: bootId(),
+    };
+    try {
+      await addDropIn(this.#switchDropIn, switchDropIn(this.#configuration));
+      await systemctl('enable', 'systoled');
+    } catch (error) {
+      await this.#removeSwitchDropIn();
+      throw error;
+    }
     // Last: what is named here is whole.
-    await writeFile(join(this.#folder, 'saved.json'), JSON.stringify(saved), { mode: 0o600 });
+    await writeFile(join(this.#folder, 'saved.json'), JSON.stringify(saved), { mode: 0o600, flush: true });
+  }
+
+  async #removeSwitchDropIn(): Promise<void> {
+    if (!existsSync(this.#switchDropIn)) return;
+    await rm(this.#switchDropIn);
+    await systemctl('daemon-reload');
   }
 
   get #saved(): SavedCluster | undefined {
@@ -108,11 +168,12 @@ export class Takeover {
   async #bootSystole(): Promise<void> {
     const enabled = await enabledOf(atBoot);
     if (enabled.length > 0) await systemctl('disable', ...enabled);
-    await mkdir(dirname(this.#guard), { recursive: true });
+    // Its unit counts it as a failure that no process was left for it to end.
+    if ((await answerOf('is-active', 'sbd.service')) === 'failed') await systemctl('reset-failed', 'sbd.service');
     // A start by habit does nothing. `Conflicts=` would stop our daemon.
     const text = `# Systole runs this machine's services. systole takeover back gives them back.\n[Unit]\nConditionPathExists=!${this.#configuration}\n`;
-    await writeFile(this.#guard, text);
-    await systemctl('daemon-reload');
+    await addDropIn(this.#guard, text);
+    await this.#removeSwitchDropIn();
     await systemctl('enable', 'systoled');
     await rm(join(this.#folder, 'beside'), { force: true });
   }
@@ -146,7 +207,9 @@ export class Takeover {
       isOpen: existsSync(this.#folder),
       units: Object.fromEntries(states) as Record<OldUnit, TakeoverFacts['units'][OldUnit]>,
       boot: existsSync(this.#guard) ? 'systole' : 'pacemaker',
+      selfFencing: this.#selfFencing,
       ...(saved === undefined ? {} : { saved }),
+      ...(saved?.bootId === undefined ? {} : { hasRebooted: saved.bootId !== bootId() }),
     };
   }
 }
@@ -155,6 +218,14 @@ const messageOf = (error: unknown): string => {
   const { stderr, message } = error as { readonly stderr?: string; readonly message: string };
   return stderr?.trim() || message;
 };
+
+const textOf = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '');
+
+async function addDropIn(path: string, text: string): Promise<void> {
+  await mkdir(dirname(path), { recursive: true });
+  await writeFile(path, text, { flush: true });
+  await systemctl('daemon-reload');
+}
 
 async function systemctl(...words: readonly string[]): Promise<void> {
   await runFile('systemctl', words, { timeout: programMs });
@@ -172,7 +243,7 @@ async function answerOf(...words: readonly string[]): Promise<string> {
   }
 }
 
-async function stateOf(unit: OldUnit): Promise<TakeoverFacts['units'][OldUnit]> {
+async function stateOf(unit: OldUnit | 'sbd'): Promise<TakeoverFacts['units'][OldUnit]> {
   const state = await answerOf('is-active', `${unit}.service`);
   if (state === 'active' || state === 'reloading') return 'running';
   return state === 'activating' || state === 'deactivating' ? 'moving' : 'stopped';
