@@ -36,6 +36,7 @@ const alone = [
   'ipvs',
   'scsi-fencing',
   'self-fencing',
+  'shared-volume-group',
   'starvation',
 ].map((name) => `test/netns/${name}.test.ts`);
 

@@ -16,11 +16,14 @@ export function dlmTool({ argv }: AgentCall, context: CommandContext): CommandOu
   const read = readArguments(dlmToolOptions, argv);
   if (!read.ok) return failure(exitCodes.usage, `dlm_tool: ${read.error}`);
   const { options, rest } = read.value;
-  const [verb] = rest;
+  const [verb, asked] = rest;
   const { lockspaces = [], nodes } = context.status();
   const ids = (names: readonly string[]): string => names.map((name) => numericId(context, name)).join(' ');
   if (verb === 'ls') {
-    const rows = lockspaces.flatMap(({ name, members, waitsFor }) => [
+    // Of this machine only: the stop of `lvmlockd` fails as long as its lockspace is listed.
+    const own = lockspaces.filter(({ name, members }) => members.includes(context.self) && name === (asked ?? name));
+    if (own.length === 0) return success();
+    const rows = own.flatMap(({ name, members, waitsFor }) => [
       `name          ${name}`,
       `change        member ${members.length}`,
       `members       ${ids(members)} `,
