@@ -38,12 +38,22 @@ const ownCopy = (folder: string, name: string): readonly string[] => [
 ];
 
 /** What a machine does when it boots; `agents` is a folder with providers of OCF agents, found beside the installed ones. */
-export const preparePacemaker = (agents: string): string =>
+export const preparePacemaker = (agents?: string): string =>
   [
     ...ownCopy('/etc', 'etc'),
     ...ownCopy('/var/lib', 'lib'),
     ...ownCopy('/var/log', 'log'),
     ...ownCopy('/usr/sbin', 'sbin'),
+    ...(agents === undefined
+      ? []
+      : [`mount -t overlay -o lowerdir=${agents}:/usr/lib/ocf/resource.d overlay /usr/lib/ocf/resource.d`]),
+    installPacemaker(),
+    '',
+  ].join(' && ');
+
+/** The part of it for a machine whose files are its own already. */
+export const installPacemaker = (): string =>
+  [
     // Pacemaker looks for fence agents there; ours finds its parts by its own path.
     `printf '#!/bin/sh\\nexec %s "$@"\\n' ${join(root, 'packages', 'stonith', 'agents', 'fence_netns')} >/usr/sbin/fence_netns`,
     'chmod +x /usr/sbin/fence_netns',
@@ -51,20 +61,24 @@ export const preparePacemaker = (agents: string): string =>
     'mount -t tmpfs -o mode=1777 tmpfs /dev/shm',
     'install -d -o hacluster -g haclient -m 750 /run/crm /var/lib/pacemaker /var/lib/pacemaker/cib /var/lib/pacemaker/pengine',
     'install -d -o hacluster -g haclient -m 750 /var/lib/pacemaker/cores /var/lib/pacemaker/blackbox',
-    `mount -t overlay -o lowerdir=${agents}:/usr/lib/ocf/resource.d overlay /usr/lib/ocf/resource.d`,
     `mount --bind ${join(root, 'test', 'lab', 'guest', 'systemctl')} /usr/bin/systemctl`,
     ...Object.entries(units).flatMap(([name, command]) => unit(name, command)),
     'systemctl enable corosync pacemaker',
-    '',
   ].join(' && ');
 
-export const corosyncConf = (lab: Lab): string => {
+interface Totem {
+  readonly cluster?: string;
+  /** After so long a node is missed; Corosync's default unless given. */
+  readonly tokenMs?: number | undefined;
+}
+
+export const corosyncConf = (lab: Lab, { cluster = 'shop', tokenMs }: Totem = {}): string => {
   const nodes = [...lab.machines.keys()].map(
     (name, index) => `  node {\n    name: ${name}\n    nodeid: ${index + 1}\n    ring0_addr: ${lab.address(name)}\n  }`,
   );
   return `totem {
   version: 2
-  cluster_name: shop
+  cluster_name: ${cluster}${tokenMs === undefined ? '' : `\n  token: ${tokenMs}\n  token_coefficient: 0`}
   transport: knet
   crypto_cipher: none
   crypto_hash: none
@@ -104,8 +118,8 @@ export class PacemakerCluster {
   }
 
   /** On all machines; fulfilled when all are online. */
-  async start(): Promise<void> {
-    const text = corosyncConf(this.#lab);
+  async start(totem?: Totem): Promise<void> {
+    const text = corosyncConf(this.#lab, totem);
     await Promise.all(this.#nodes.map((node) => this.#startOn(node, text)));
     const [first = ''] = this.#nodes;
     await until(
