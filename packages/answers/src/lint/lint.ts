@@ -14,6 +14,7 @@ import { names } from './names.ts';
 import { probes } from './probes.ts';
 import { fencing, migrations, monitors, promotable, quorum } from './resources.ts';
 import { type QuorumFacts, split } from './split.ts';
+import { sharedLocks } from './storage.ts';
 import { tickets } from './tickets.ts';
 
 /** What a configuration does not tell of its cluster. */
@@ -42,6 +43,7 @@ function traps(configuration: Configuration, now: number, facts: LintFacts): rea
     ...split(configuration, items, facts),
     ...primitives.flatMap(monitors),
     ...migrations(items, primitives),
+    ...sharedLocks(items, primitives),
     ...promotable(configuration.resources),
     ...constraints(configuration, now, facts.timeZone ?? 'UTC'),
     ...connections(configuration),

@@ -21,7 +21,7 @@ export function fencing(items: readonly Item[], primitives: readonly Primitive[]
     level: 'error',
     id,
     text: `${id}: ${agent?.type ?? ''} is a plugin of cluster-glue, which is not here; the device cannot work`,
-    advice: `use a fence agent, such as fence_sbd, fence_aws or fence_ipmilan: systole ra list stonith`,
+    advice: `use a fence agent, such as fence_disk, fence_aws or fence_ipmilan: systole ra list stonith`,
   }));
   if (devices.length > 0 || hasWatchdogs(items)) return old;
   return [

@@ -1,11 +1,13 @@
 /** What `verify` finds: mistakes and known traps of a configuration, and what the agents of this machine say of it. */
-import type { Configuration } from '@systole/cib';
+import { allPrimitives, type Configuration } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { type AgentDescription, type AgentName, formatAgentName } from '@systole/ra';
 import { type Finding, findingInWords } from '@systole/answers/lint/finding';
 import { lint } from '@systole/answers/lint/lint';
 import type { QuorumFacts } from '@systole/answers/lint/split';
+import { lintDrbd } from '@systole/answers/lint/storage';
 import type { Context } from '../shell/context.ts';
+import { drbdSettings } from '../shell/drbd-settings.ts';
 import { exitStatus } from '../shell/failure.ts';
 import { programProblem } from '../shell/program-problem.ts';
 import { liveQuorumFacts } from '../shell/quorum-facts.ts';
@@ -54,6 +56,7 @@ async function agentFindings(configuration: Configuration): Promise<readonly Fin
   return [
     ...lintParameters(configuration, describe),
     ...lintTimeouts(configuration, describe),
+    ...lintDrbd(allPrimitives(configuration.resources), drbdSettings),
     ...lintAlerts(configuration, programProblem),
   ];
 }

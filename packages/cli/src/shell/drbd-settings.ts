@@ -1,0 +1,17 @@
+/** How DRBD is set up on this machine. */
+import { spawnSync } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
+import type { DrbdSettings } from '@systole/answers/lint/storage';
+
+const versionFile = '/proc/drbd';
+/** It only reads files. */
+const answerMs = 10_000;
+
+/** Undefined where its module is not loaded, or `drbdadm` does not answer this user. */
+export function drbdSettings(file: string | undefined): DrbdSettings | undefined {
+  if (!existsSync(versionFile)) return undefined;
+  const major = Number(/^version: (\d+)/.exec(readFileSync(versionFile, 'utf8'))?.[1]);
+  const words = [...(file === undefined ? [] : ['--config-file', file]), 'dump-xml'];
+  const { status, stdout } = spawnSync('drbdadm', words, { encoding: 'utf8', timeout: answerMs });
+  return status === 0 ? { major, xml: stdout } : undefined;
+}
