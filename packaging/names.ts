@@ -47,6 +47,8 @@ try {
     const wrapper = `#!/bin/sh\nexec /usr/lib/systole/${helpers}/${program} "$@"\n`;
     writeFileSync(join(tree, home, 'sbin', program), wrapper, { mode: 0o755 });
   }
+  // Puppet calls crmsh by its path.
+  writeFileSync(join(tree, home, 'sbin', 'crm'), '#!/bin/sh\nexec /usr/lib/systole/bin/crm "$@"\n', { mode: 0o755 });
   cpSync(join(import.meta.dirname, 'names', 'offer-names'), join(tree, offer));
   chmodSync(join(tree, offer), 0o755);
   process.stdout.write(`${format === 'debian' ? asDebian(tree) : asRpm(tree)}\n`);

@@ -1,10 +1,8 @@
 /** `pcs`, as distributions have it, works on our clusters through the helper programs: playbooks and hands from Red Hat call it. */
-import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { existsSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { Finished } from '../lab/command.ts';
-import { root } from '../support/repository.ts';
+import { pacemakerNames } from '../lab/pacemaker-names.ts';
 import { notHere, openCluster } from './cluster.ts';
 
 const pcs = '/usr/sbin/pcs';
@@ -18,61 +16,64 @@ const reason = notHere ?? (lacking === undefined ? undefined : `no ${lacking}: a
 const configuration = `
 primitive dummy ocf:systole:dummy op monitor interval=10s
 property stonith-enabled=false
+rsc_defaults resource-stickiness=10
 `;
 
 test.skipIf(reason !== undefined)(
   `pcs creates, moves, changes and removes resources${reason === undefined ? '' : ` (${reason})`}`,
   async () => {
-    const names = mkdtempSync(join(tmpdir(), 'systole-pcs-'));
-    const helpers = join(root, 'packages', 'ra', 'helpers');
-    for (const name of readdirSync(helpers).filter((one) =>
-      /^(?:crm|cib|corosync|stonith|attrd|pacemaker)/.test(one),
-    )) {
-      writeFileSync(join(names, name), `#!/bin/sh\nexec ${join(helpers, name)} "$@"\n`, { mode: 0o755 });
-    }
-    try {
-      // The names of Pacemaker's programs are ours there, as the package systole-pacemaker-names has it.
-      const prepare =
-        `mount -t overlay overlay -o lowerdir=${names}:/usr/sbin /usr/sbin && ` +
-        `mount --bind ${names} /usr/lib/pacemaker && `;
-      await using cluster = await openCluster(configuration, { prepare, nodes: ['n1', 'n2'] });
-      const { lab } = cluster;
-      await lab.settled(['n1', 'n2']);
-      const call = (line: string): Promise<Finished> =>
-        lab.machine('n1').tryRun([pcs, ...line.split(' ')], { timeoutMs: 90_000 });
-      const done = async (line: string): Promise<string> => {
-        const { code, stdout, stderr } = await call(line);
-        expect(code, `pcs ${line}: ${stdout}${stderr}`).toBe(0);
-        return stdout + stderr;
-      };
+    using names = pacemakerNames();
+    await using cluster = await openCluster(configuration, { prepare: names.prepare, nodes: ['n1', 'n2'] });
+    const { lab } = cluster;
+    await lab.settled(['n1', 'n2']);
+    const call = (line: string): Promise<Finished> =>
+      lab.machine('n1').tryRun([pcs, ...line.split(' ')], { timeoutMs: 90_000 });
+    const done = async (line: string): Promise<string> => {
+      const { code, stdout, stderr } = await call(line);
+      expect(code, `pcs ${line}: ${stdout}${stderr}`).toBe(0);
+      return stdout + stderr;
+    };
 
-      const created = await done('resource create web ocf:heartbeat:Dummy op monitor interval=11s --wait=60');
-      expect(created).toMatch(/'web' is running on node/u);
-      await done('resource create late ocf:heartbeat:Dummy --group pair');
-      await done('resource create st ocf:pacemaker:Stateful promotable notify=true');
-      await done('constraint colocation add web with late');
-      await done('resource meta web migration-threshold=3');
-      expect(await done('resource disable web --wait=60')).toMatch(/'web' is not running/u);
-      expect(await done('resource enable web --wait=60')).toMatch(/'web' is running/u);
-      await done('node standby n2 --wait=60');
-      expect(await done('status nodes')).toMatch(/Standby: n2/u);
-      await done('node unstandby n2');
+    const created = await done('resource create web ocf:heartbeat:Dummy op monitor interval=11s --wait=60');
+    expect(created).toMatch(/'web' is running on node/u);
+    await done('resource create late ocf:heartbeat:Dummy --group pair');
+    await done('resource create st ocf:pacemaker:Stateful promotable notify=true');
+    await done('constraint colocation add web with late');
+    await done('resource meta web migration-threshold=3');
+    expect(await done('resource disable web --wait=60')).toMatch(/'web' is not running/u);
+    expect(await done('resource enable web --wait=60')).toMatch(/'web' is running/u);
+    await done('node standby n2 --wait=60');
+    expect(await done('status nodes')).toMatch(/Standby: n2/u);
+    await done('node unstandby n2');
 
-      // What playbooks do first: options and fence devices, which pcs sets only when it is told that they exist.
-      await done('property set maintenance-mode=true');
-      expect(await done('property config')).toMatch(/maintenance-mode: true/u);
-      await done('property set maintenance-mode=');
-      expect(await call('property set no-such-option=1')).toMatchObject({ code: 1 });
-      await done(`stonith create power fence_netns socket=${lab.power.socketPath} pcmk_host_list=n1,n2`);
-      expect(await done('stonith config')).toMatch(/pcmk_host_list=n1,n2/u);
-      await done('resource delete late');
-      const status = await done('status');
-      expect(status).toMatch(/Clone Set: st-clone \[st\] \(promotable\)/u);
-      expect(status).not.toMatch(/late\t/u);
-      expect((await call('resource delete late')).code).toBe(1);
-    } finally {
-      rmSync(names, { recursive: true });
-    }
+    // These ask the policy engine about copies of the CIB before they change it.
+    expect(await done('resource move pair n2')).toMatch(/'pair' is running on node 'n2'/u);
+    expect(await lab.systole('n1', 'configure', 'show')).not.toContain('cli-prefer');
+    const unsafe = await call('resource disable pair --safe');
+    expect(unsafe).toMatchObject({ code: 1, stderr: expect.stringContaining('web') as string });
+
+    // What playbooks do first: options and fence devices, which pcs sets only when it is told that they exist.
+    await done('property set maintenance-mode=true');
+    expect(await done('property config')).toMatch(/maintenance-mode: true/u);
+    await done('property set maintenance-mode=');
+    expect(await call('property set no-such-option=1')).toMatchObject({ code: 1 });
+    await done(`stonith create power fence_netns socket=${lab.power.socketPath} pcmk_host_list=n1,n2`);
+    expect(await done('stonith config')).toMatch(/pcmk_host_list=n1,n2/u);
+    await done('stonith history');
+
+    // What Puppet does where it has crmsh.
+    const shell = (script: string): Promise<string> =>
+      lab.machine('n1').run('sh', '-ec', `export XDG_STATE_HOME=/run PATH=/usr/sbin:$PATH; ${script}`);
+    await shell('crm_shadow --batch --create next; CIB_shadow=next crm configure primitive extra Dummy');
+    expect(await shell('CIB_shadow=next cibadmin --query')).toContain('id="extra"');
+    expect(await shell('cibadmin --query')).not.toContain('id="extra"');
+    expect(await shell('crm_shadow --force --commit next; crm configure show xml')).toMatch(/<cib [^]*id="extra"/u);
+
+    await done('resource delete late');
+    const status = await done('status');
+    expect(status).toMatch(/Clone Set: st-clone \[st\] \(promotable\)/u);
+    expect(status).not.toMatch(/late\t/u);
+    expect((await call('resource delete late')).code).toBe(1);
   },
   600_000,
 );

@@ -124,7 +124,7 @@ export { specificationProblem } from './rules/date-specification.ts';
 export { evaluateRule, type RuleContext } from './rules/evaluate.ts';
 export { mergeSets, valuesOf } from './rules/merge-sets.ts';
 export { references } from './rules/references.ts';
-export { editCib, type XmlEdit, type XmlEditProblem } from './xml/edit.ts';
+export { editCib, editSelected, type SelectedEdit, type XmlEdit, type XmlEditProblem } from './xml/edit.ts';
 export { exportCib, exportConfiguration, schemaWritten } from './xml/export.ts';
 export { importCib, type Imported } from './xml/import.ts';
 export { parseRole } from './xml/reading.ts';

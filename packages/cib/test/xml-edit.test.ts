@@ -42,6 +42,10 @@ describe('an edit of the CIB by an element of its XML', () => {
     expect(exportCib(both).match(/<expression /gu)).toHaveLength(2);
   });
 
+  test('replaces a whole section', () => {
+    expect(constraints(edited({ action: 'replace', xml: `<constraints>${fence}</constraints>` }))).toEqual(['fence']);
+  });
+
   test('replaces the whole element', () => {
     const replaced = edited({ action: 'replace', xml: '<rsc_location id="old" rsc="web" node="n2" score="1"/>' });
     expect(replaced.configuration.constraints).toMatchObject([{ id: 'old', node: 'n2', score: 1 }]);

@@ -7,6 +7,26 @@
 LC_ALL=C
 export LC_ALL
 
+# Files for the CIB and the transition graph that an answer may have.
+cib_output= graph_output=
+
+# A shadow copy that its user keeps as a file, as Puppet does for pcs.
+if [ -n "$CIB_shadow_dir" ] && [ -f "$CIB_shadow_dir/shadow.$CIB_shadow" ]; then
+	CIB_file=$CIB_shadow_dir/shadow.$CIB_shadow CIB_shadow=
+fi
+
+# The shell of the same installation.
+run_systole() {
+	systole=${0%/*}/../../../bin/systole
+	[ -x "$systole" ] || systole=systole
+	"$systole" "$@"
+}
+
+# save MARK FILE: the lines of the answer with that mark. In place, since pcs has the file open meanwhile.
+save() {
+	[ -z "$2" ] || printf '%s\n' "$answer" | sed -n "s/^$1 //p" >"$2" || exit 73
+}
+
 netstrings() {
 	body=
 	for text; do
@@ -17,7 +37,12 @@ netstrings() {
 ask_daemon() {
 	# Who means a copy must not change the cluster.
 	case ${CIB_file:+${0##*/}} in
-	attrd_updater | crm_attribute | crm_failcount | crm_master | crm_resource | crm_standby | crm_ticket | stonith_admin)
+	crm_attribute | crm_resource | crm_standby)
+		cib=$(cat "$CIB_file") || exit 66
+		cib_output=$CIB_file
+		set -- --edit-cib-text "$cib" "$@"
+		;;
+	attrd_updater | crm_failcount | crm_master | crm_ticket | stonith_admin)
 		echo "${0##*/}: works on the cluster, not on a file: unset CIB_file, or use cibadmin" >&2
 		exit 3
 		;;
@@ -31,10 +56,11 @@ ask_daemon() {
 	esac
 	socket=${SYSTOLE_SOCKET:-/run/systole/systole.sock}
 	netstrings "${0##*/}" "$OCF_RESOURCE_INSTANCE" "$@"
+	answer=$(printf 'POST /v1/agent-command HTTP/1.0\r\nHost: local\r\nContent-Type: text/plain\r\nContent-Length: %d\r\n\r\n%s' ${#body} "$body" | "${0%/*}/socket-ask" "$socket" 2>/dev/null)
 	cr=$(printf '\r')
 	# The last line says how it went; without it the daemon was lost on the way.
 	code=
-	in_body=
+	in_body= has_cib= has_graph=
 	while IFS= read -r line; do
 		if [ -z "$in_body" ]; then
 			[ "$line" != "$cr" ] || in_body=yes
@@ -43,14 +69,18 @@ ask_daemon() {
 		case $line in
 		'o '*) printf '%s\n' "${line#o }" ;;
 		'e '*) printf '%s\n' "${line#e }" >&2 ;;
+		'c '*) has_cib=yes ;;
+		'g '*) has_graph=yes ;;
 		'x '*) code=${line#x } ;;
 		esac
 	done <<-END
-		$(printf 'POST /v1/agent-command HTTP/1.0\r\nHost: local\r\nContent-Type: text/plain\r\nContent-Length: %d\r\n\r\n%s' ${#body} "$body" | "${0%/*}/socket-ask" "$socket" 2>/dev/null)
+		$answer
 	END
 	if [ -z "$code" ]; then
 		echo "${0##*/}: no answer from the cluster's daemon at $socket" >&2
 		exit 102
 	fi
+	[ -z "$has_cib" ] || save c "$cib_output"
+	[ -z "$has_graph" ] || save g "$graph_output"
 	exit "$code"
 }

@@ -7,8 +7,8 @@ import { readValue } from '../language/values.ts';
 import { findResource, namesWithin } from './find.ts';
 
 /** The same ids as other shells use, so that either clears what the other set. */
-const preferId = (resource: string): string => `cli-prefer-${resource}`;
-const banId = (resource: string, node: string): string => `cli-ban-${resource}-on-${node}`;
+export const preferId = (resource: string): string => `cli-prefer-${resource}`;
+export const banId = (resource: string, node: string): string => `cli-ban-${resource}-on-${node}`;
 
 interface Target {
   /** Milliseconds since 1970; absent: until it is cleared. */
@@ -57,9 +57,14 @@ function containersOf(draft: Draft, id: string): readonly string[] {
 
 function nodeOf(draft: Draft, id: string): string | undefined {
   const item = draft.find(id);
-  if (item?.kind !== 'constraint' || item.value.kind !== 'location') return undefined;
-  const expression = item.value.rules[0]?.expressions.find((each) => each.type === 'attribute');
-  return item.value.node ?? (expression?.type === 'attribute' ? expression.value : undefined);
+  return item?.kind === 'constraint' ? nodeNamedBy(item.value) : undefined;
+}
+
+/** The node of a move or ban. */
+export function nodeNamedBy(constraint: Constraint): string | undefined {
+  if (constraint.kind !== 'location') return undefined;
+  const expression = constraint.rules[0]?.expressions.find((each) => each.type === 'attribute');
+  return constraint.node ?? (expression?.type === 'attribute' ? expression.value : undefined);
 }
 
 /** Constraints that move and ban made. */
@@ -94,9 +99,9 @@ const banOf = (item: Item, node: string, until: number | undefined): Constraint 
   locationOf(banId(item.id, node), item, node, -INFINITY, until, roleOf(item));
 
 /** With an end the constraint holds until then, by a rule. */
-function locationOf(
+export function locationOf(
   id: string,
-  item: Item,
+  item: Pick<Item, 'id'>,
   node: string,
   score: number,
   until: number | undefined,

@@ -9,6 +9,7 @@ import { treeOf } from './export.ts';
 import { importCib } from './import.ts';
 import { type Element, makeElement, parseTree } from './tree.ts';
 import { writeXml } from './writer.ts';
+import { selectNodes, type XPath } from './xpath.ts';
 
 export interface XmlEdit {
   /**
@@ -33,11 +34,43 @@ export interface XmlEditProblem {
 export function editCib(cib: Cib, edit: XmlEdit): Result<Cib, XmlEditProblem> {
   const wanted = parseTree(edit.xml);
   if (!wanted.ok) return unreadable(wanted.error.message);
+  return editTree(cib, (configuration) => change(configuration, wanted.value, edit));
+}
+
+/** What is done to the first element that a path selects; `deleteAll`: to each. */
+export type SelectedEdit =
+  | { readonly action: 'delete' | 'deleteAll' }
+  | { readonly action: 'create' | 'modify' | 'replace'; readonly xml: string };
+
+/** The same at a place of the configuration. */
+export function editSelected(cib: Cib, path: XPath, edit: SelectedEdit): Result<Cib, XmlEditProblem> {
+  const wanted = 'xml' in edit ? parseTree(edit.xml) : undefined;
+  if (wanted?.ok === false) return unreadable(wanted.error.message);
+  return editTree(cib, (configuration, root) => {
+    const selected = [...selectNodes(root, path)].slice(0, edit.action === 'deleteAll' ? undefined : 1);
+    if (selected.length === 0) return { code: 'missing', message: 'nothing in the CIB fits that path' };
+    for (const element of selected) {
+      const found = find(configuration, (one) => one === element);
+      if (wanted === undefined) found?.parent.children.splice(found.index, 1);
+      else if (found === undefined)
+        return { code: 'unreadable', message: `<${element.name}> is not inside of the configuration` };
+      else if (edit.action === 'replace') found.parent.children.splice(found.index, 1, wanted.value);
+      else if (edit.action === 'create') element.children.push(wanted.value);
+      else merge(element, wanted.value);
+    }
+    return undefined;
+  });
+}
+
+function editTree(
+  cib: Cib,
+  edit: (configuration: Element, root: Element) => XmlEditProblem | undefined,
+): Result<Cib, XmlEditProblem> {
   const written = writeXml(treeOf(cib));
   const tree = parseTree(written);
   const configuration = tree.ok ? tree.value.children.find(({ name }) => name === 'configuration') : undefined;
   if (!tree.ok || configuration === undefined) return unreadable('the CIB has no configuration');
-  const problem = change(configuration, wanted.value, edit);
+  const problem = edit(configuration, tree.value);
   if (problem !== undefined) return fail(problem);
   // Both go the same way, so that what is merely written otherwise is no difference.
   const [before, after] = [importCib(written), importCib(writeXml(tree.value))];
@@ -51,6 +84,11 @@ const unreadable = (message: string): Result<never, XmlEditProblem> => fail({ co
 
 function change(configuration: Element, wanted: Element, edit: XmlEdit): XmlEditProblem | undefined {
   const section = edit.section ?? sectionOf(wanted.name);
+  if (wanted.name === section && edit.action === 'replace') {
+    const others = configuration.children.filter(({ name }) => name !== section);
+    configuration.children = section === 'configuration' ? wanted.children : [...others, wanted];
+    return undefined;
+  }
   if (wanted.name === section) {
     for (const child of wanted.children) {
       const problem = change(configuration, child, { ...edit, section });

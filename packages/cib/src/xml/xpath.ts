@@ -1,6 +1,7 @@
 /**
  * The part of XPath that agents and permissions use to point into the CIB: steps to children (`/`) or descendants
- * (`//`, `/descendant::`) or to the parent (`/..`), by name or `*`, with conditions on attributes (`[@a='x' and @b="y" or starts-with(@c,'z')]`), and several such
+ * (`//`, `/descendant::`) or to the parent (`/..`), by name or `*`, with conditions on attributes
+ * (`[@a='x' and @b="y" or starts-with(@c,'z')]`) or on what is inside (`[descendant::op[@name='stop']]`), and several such
  * paths with `|` between them. Anything else is refused rather than misread.
  */
 import { fail, ok, type Result } from '@systole/kernel';
@@ -15,7 +16,9 @@ interface Step {
   readonly predicates: readonly (readonly (readonly Condition[])[])[];
 }
 
-interface Condition {
+type Condition = AttributeCondition | { readonly test: 'has'; readonly descendant: Step };
+
+interface AttributeCondition {
   readonly attribute: string;
   readonly test: 'present' | 'equal' | 'different' | 'startsWith' | 'contains';
   readonly value: string;
@@ -28,7 +31,9 @@ export interface XmlNode<T> {
   readonly children?: readonly T[];
 }
 
-const stepPattern = /^(\/\/?)(descendant::)?(\.\.|[\w.*-]+)((?:\[[^\]]*\])*)/;
+/** Brackets nest once. */
+const predicatePattern = /\[((?:descendant::[\w.*-]+\[[^\]]*\](?=\]))|[^\]]*)\]/gy;
+const stepPattern = /^(\/\/?)(descendant::)?(\.\.|[\w.*-]+)/;
 const conditionPattern = /^@([\w.-]+)(?:\s*(!?=)\s*(?:'([^']*)'|"([^"]*)"))?/;
 const functionPattern = /^(starts-with|contains)\(\s*@([\w.-]+)\s*,\s*(?:'([^']*)'|"([^"]*)")\s*\)/;
 
@@ -47,21 +52,28 @@ export function parseXPath(path: string): Result<XPath, string> {
     const match = stepPattern.exec(rest);
     if (match === null) return fail(`"${rest}" is more of XPath than is understood here`);
     const predicates: (readonly (readonly Condition[])[])[] = [];
-    for (const [, inner = ''] of (match[4] ?? '').matchAll(/\[([^\]]*)\]/g)) {
+    let [whole] = match;
+    for (const [bracketed, inner = ''] of rest.slice(whole.length).matchAll(predicatePattern)) {
+      whole += bracketed;
       const predicate = parsePredicate(inner);
       if (predicate === undefined) return fail(`[${inner}] is more of XPath than is understood here`);
       predicates.push(predicate);
     }
-    const [whole, slashes, axis, name = ''] = match;
+    const [, slashes, axis, name = ''] = match;
     if (name === '..' && (whole !== '/..' || steps.length === 0)) return fail(`"${rest}" has no parent to go to`);
     steps.push({ isDeep: slashes === '//' || axis !== undefined, name, predicates });
-    rest = rest.slice(match[0].length).trimStart();
+    rest = rest.slice(whole.length).trimStart();
   }
   if (steps.length === 0) return fail(`"${path}" names nothing`);
   return ok([...alternatives, steps]);
 }
 
 function parsePredicate(inner: string): readonly (readonly Condition[])[] | undefined {
+  if (inner.startsWith('descendant::')) {
+    const path = parseXPath(`/${inner}`);
+    const [descendant, ...more] = path.ok ? path.value.flat() : [];
+    return descendant === undefined || more.length > 0 ? undefined : [[{ test: 'has', descendant }]];
+  }
   const any: Condition[][] = [[]];
   let rest = inner.trim();
   while (true) {
@@ -92,7 +104,10 @@ function readCondition(text: string): { readonly condition: Condition; readonly 
   return { condition: { attribute: match[1] ?? '', test, value: match[3] ?? match[4] ?? '' }, length: match[0].length };
 }
 
-function holds<T>(element: XmlNode<T>, { attribute, test, value }: Condition): boolean {
+function holds<T extends XmlNode<T>>(element: T, condition: Condition): boolean {
+  if (condition.test === 'has')
+    return (element.children ?? []).some((child) => walk(child, [condition.descendant]).length > 0);
+  const { attribute, test, value } = condition;
   const found = element.attributes[attribute];
   if (found === undefined) return false;
   switch (test) {

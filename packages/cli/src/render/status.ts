@@ -28,6 +28,8 @@ export function renderStatus(told: StatusReport, view: StatusView): string {
   const paint = painter(view.hasColours);
   const found = troublesIn(report, view.now);
   const parts = [headline(report, paint), troubleLines(found, paint, view.now), nodeLines(report, paint)];
+  // Playbooks wait for these words of `crm status`.
+  if (report.modes?.includes('maintenance') === true) parts.push(paint('yellow', 'Resource management is DISABLED'));
   if (view.isBrief !== true)
     parts.push(view.isByNode === true ? byNode(report, view, paint) : resourceLines(report, view, paint));
   if (view.showsFailures === true) parts.push(failureLines(report, view));

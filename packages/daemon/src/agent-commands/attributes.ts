@@ -18,6 +18,7 @@ import {
   type CommandContext,
   exitCodes,
   type CommandOutput,
+  likeVersion,
   outputOf,
   resultXml,
   success,
@@ -133,8 +134,12 @@ function scopeOf(read: Arguments, isPromotion: boolean): Scope | undefined {
 const pairsOf = (sets: readonly AttributeSet[]): readonly Pair[] => sets.flatMap(({ pairs }) => pairs);
 
 /** What Pacemaker's tools write among the options, and is in the nodes' files here. */
-const ownFact = (context: CommandContext, { scope, name }: Place): string | undefined =>
-  scope === 'crm_config' && name === 'cluster-name' ? context.status().cluster : undefined;
+function ownFact(context: CommandContext, { scope, name }: Place): string | undefined {
+  if (scope !== 'crm_config') return undefined;
+  if (name === 'cluster-name') return context.status().cluster;
+  // Puppet waits for it: it is there once a node leads.
+  return name === 'dc-version' && context.status().dc !== undefined ? `${likeVersion}-systole` : undefined;
+}
 
 interface Place {
   readonly scope: Scope;

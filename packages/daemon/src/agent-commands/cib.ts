@@ -12,11 +12,14 @@ import {
   cibDigest,
   diff,
   editCib,
+  editSelected,
   emptyCib,
   exportCib,
   importCib,
   emptyConfiguration,
   md5,
+  parseXPath,
+  type SelectedEdit,
   selectPaths,
   selectXml,
   withQuorum,
@@ -111,13 +114,16 @@ export async function cibadmin(call: AgentCall, live: CommandContext): Promise<C
   const isFile = options.has('cibText');
   if (path !== undefined && xml === undefined && (action === 'delete' || isAll)) {
     if (isAll && !options.has('force')) return refuse(exitCodes.unsafe, '--delete-all needs --force');
-    const edit = (before: Cib): Cib | CommandOutput => withoutSelected(before, path, isAll);
+    const edit = (before: Cib): Cib | CommandOutput =>
+      editedAt(before, path, { action: isAll ? 'deleteAll' : 'delete' });
     return carryOut(live, isFile ? given.value.cib : undefined, `cibadmin --delete ${path}`, edit);
   }
   if (xml === undefined) return refuse(exitCodes.usage, 'which element? use --xml-text, --xml-file or --xml-pipe');
   if (action === undefined) return patch(given.value, xml, isFile);
   const edit: XmlEdit = { action, xml, section: text('scope'), mayCreate: options.has('mayCreate') };
-  return carryOut(live, isFile ? cib : undefined, `cibadmin --${action}`, (before) => edited(before, edit));
+  return carryOut(live, isFile ? cib : undefined, `cibadmin --${action}`, (before) =>
+    path === undefined || action === 'delete' ? edited(before, edit) : editedAt(before, path, { action, xml }),
+  );
 }
 
 const refuse = (code: number, message: string): CommandOutput => failure(code, `cibadmin: ${message}`);
@@ -135,6 +141,7 @@ function carryOut(
 }
 
 function edited(before: Cib, edit: XmlEdit): Cib | CommandOutput {
+  if (edit.action === 'modify' && versionBump.test(edit.xml)) return before;
   const whole = edit.action === 'replace' && wholeCib.test(edit.xml) ? importCib(edit.xml) : undefined;
   if (whole?.ok === true) {
     const { cib } = whole.value;
@@ -146,20 +153,15 @@ function edited(before: Cib, edit: XmlEdit): Cib | CommandOutput {
   return after.ok ? validated(before, after.value) : refuse(editCodes[after.error.code], after.error.message);
 }
 
-/** Without the first element that a path selects, or without all. */
-function withoutSelected(before: Cib, path: string, isAll: boolean): Cib | CommandOutput {
-  const found = selectXml(exportCib(before), path, true);
-  if (!found.ok) return refuse(exitCodes.usage, found.error);
-  const [first] = found.value;
-  if (first === undefined) return failure(exitCodes.noSuch, `nothing in the CIB fits ${path}`);
-  let cib = before;
-  for (const xml of isAll ? found.value : [first]) {
-    const after = editCib(cib, { action: 'delete', xml });
-    if (!after.ok) return refuse(editCodes[after.error.code], after.error.message);
-    cib = after.value;
-  }
-  return validated(before, cib);
+function editedAt(before: Cib, path: string, edit: SelectedEdit): Cib | CommandOutput {
+  const parsed = parseXPath(path);
+  if (!parsed.ok) return refuse(exitCodes.usage, parsed.error);
+  const after = editSelected(before, parsed.value, edit);
+  return after.ok ? validated(before, after.value) : refuse(editCodes[after.error.code], after.error.message);
 }
+
+/** Puppet raises the version after each commit, which is what `--bump` does. */
+const versionBump = /^\s*<cib\s+(admin_epoch|epoch)=["']\1\+\+["']\s*\/>\s*$/;
 
 function validated(before: Cib, after: Cib): Cib | CommandOutput {
   const checked = checkChangedCib(before, after);

@@ -1,7 +1,5 @@
 /** `crm_node`, `crmadmin`, `crm_error`: what the cluster looks like, in the forms that agents search through. */
-import { withClusterFacts, withQuorum } from '@systole/cib';
-import { type Change, inject, type Injections, readClusterState, resourceRows, simulate, summarize } from '@systole/pe';
-import { type Arguments, lastOf, type OptionTable, readArguments } from './call/arguments.ts';
+import { lastOf, type OptionTable, readArguments } from './call/arguments.ts';
 import {
   type AgentCall,
   failure,
@@ -101,63 +99,6 @@ export function crmadmin(call: AgentCall, context: CommandContext): CommandOutpu
   }
   const state = asked !== dc ? 'S_NOT_DC' : transition.state === 'idle' ? 'S_IDLE' : 'S_TRANSITION_ENGINE';
   return success(isQuiet ? state : `Controller on ${asked} in state ${state}: ok`);
-}
-
-export const simulateOptions: OptionTable = {
-  live: ['flag', '-L', '--live-check'],
-  simulate: ['flag', '-S', '--simulate', '-R', '--run'],
-  scores: ['flag', '-s', '--show-scores'],
-  grant: ['value', '-g', '--ticket-grant'],
-  revoke: ['value', '-r', '--ticket-revoke'],
-  standby: ['value', '-b', '--ticket-standby'],
-  activate: ['value', '-e', '--ticket-activate'],
-  output: ['value', '-O', '--save-output'],
-  quiet: ['flag', '-Q', '--quiet'],
-  verbose: ['flag', '-V', '--verbose'],
-};
-
-/**
- * What the cluster has still to do; agents wait for a node to come to rest by it. With tickets: what it would do with them,
- * and what would run then. booth's `service-runnable` asks so whether a site can run what it gets a ticket for.
- */
-export function crmSimulate(call: AgentCall, context: CommandContext): CommandOutput {
-  const read = readArguments(simulateOptions, call.argv);
-  if (!read.ok) return failure(exitCodes.usage, `crm_simulate: ${read.error}; for all else there is systole simulate`);
-  if (!read.value.options.has('live')) return failure(exitCodes.usage, 'crm_simulate: only the live cluster (-L) here');
-  const { said } = read.value;
-  const injections: Injections = {
-    ticketsGranted: valuesOf(said, 'grant'),
-    ticketsRevoked: valuesOf(said, 'revoke'),
-    ticketsStandby: valuesOf(said, 'standby'),
-    ticketsActive: valuesOf(said, 'activate'),
-  };
-  if (Object.values(injections).every((ids: readonly string[]) => ids.length === 0)) {
-    return success(...summary(context.changes()));
-  }
-  const { wall: now, timeZone, isQuorate } = context;
-  const injected = inject(withClusterFacts(withQuorum(context.cib, isQuorate)), injections, now);
-  if (!injected.ok) return failure(exitCodes.error, ...injected.error);
-  const { decision, applied } = simulate(injected.value, { now, timeZone });
-  const after = resourceRows(readClusterState(applied.cib, now, { timeZone }));
-  return success(...summary(summarize(decision)), '', 'Revised cluster status:', ...after.map(placeOf));
-}
-
-const valuesOf = (said: Arguments['said'], option: string): readonly string[] =>
-  said.flatMap(([name, value]) => (name === option && typeof value === 'string' ? [value] : []));
-
-/** In the form that `service-runnable` searches: a blank, the name, the agent in parentheses, the role, one node. */
-const placeOf = ({ id, agent = '', role, nodes }: ReturnType<typeof resourceRows>[number]): string =>
-  ` ${id}\t(${agent}):\t${[role, ...nodes].join(' ')}`;
-
-function summary(changes: readonly Change[]): readonly string[] {
-  return [
-    'Transition Summary:',
-    ...changes.map(({ change, rsc, node, from, to, reason }) => {
-      const where = from === undefined || to === undefined || from === to ? (to ?? from ?? '') : `${from} -> ${to}`;
-      const what = `${change.charAt(0).toUpperCase()}${change.slice(1)} ${node ?? rsc ?? ''}`;
-      return `  * ${what}${where === '' ? '' : ` ( ${where} )`}${reason === undefined ? '' : `  due to ${reason}`}`;
-    }),
-  ];
 }
 
 const errorWords: Readonly<Record<number, string>> = {

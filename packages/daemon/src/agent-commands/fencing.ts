@@ -21,6 +21,8 @@ export const stonithOptions: OptionTable = {
   confirm: ['value', '-C', '--confirm'],
   history: ['value', '-H', '--history'],
   cleanup: ['flag', '-c', '--cleanup'],
+  // All members have the same history: there is nothing to gather.
+  broadcast: ['flag', '-b', '--broadcast'],
   output: ['value', '--output-as'],
   tag: ['value', '-T', '--tag'],
   timeout: ['value', '-t', '--timeout'],

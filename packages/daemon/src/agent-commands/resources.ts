@@ -1,12 +1,11 @@
 /** `crm_resource`: parameters, meta attributes and utilization of resources, where they run, bans, what counts as failed. */
-import { allPrimitives, INFINITY } from '@systole/cib';
+import { allPrimitives } from '@systole/cib';
 import { nodeState } from '@systole/crm';
 import { executionStatusWord, parseDuration } from '@systole/kernel';
 import { lastOf, type OptionTable, readArguments, textOf } from './call/arguments.ts';
 import { withoutInstance } from './attributes.ts';
 import {
   type AgentCall,
-  changeConfiguration,
   failure,
   type CommandContext,
   exitCodes,
@@ -17,6 +16,7 @@ import {
 } from './call/command-context.ts';
 import { agentOf } from './monitor/facts.ts';
 import { digests } from './resource-digests.ts';
+import { clear, move } from './resource-moves.ts';
 import { attributeList, configurationOf, constraintsOf, listResources, locateXml, why } from './resource-queries.ts';
 import { lineOf, nodesOf, put, setsFor } from './resource-settings.ts';
 import { readTimeout, restart, waitUntilIdle } from './resource-restart.ts';
@@ -33,6 +33,7 @@ export const resourceOptions: OptionTable = {
   ban: ['flag', '-B', '--ban'],
   move: ['flag', '-M', '--move'],
   clear: ['flag', '-U', '--clear', '--un-move'],
+  expired: ['flag', '-e', '--expired'],
   cleanup: ['flag', '-C', '--cleanup'],
   refresh: ['flag', '-R', '--refresh'],
   fail: ['flag', '-F', '--fail'],
@@ -86,6 +87,7 @@ export async function crmResource(call: AgentCall, context: CommandContext): Pro
     };
     return outputOf(await context.request({ type: 'cleanUp', isWhole: options.has('refresh'), ...selected }));
   }
+  if (options.has('clear') && options.has('expired')) return clear(context, { resource, node, isExpiredOnly: true });
   if (resource === undefined) return failure(exitCodes.usage, 'which resource? use --resource');
   if (options.has('fail')) return markFailed(context, resource, node ?? context.self);
   if (options.has('locate')) {
@@ -97,9 +99,12 @@ export async function crmResource(call: AgentCall, context: CommandContext): Pro
   if (options.has('restart')) return restart(context, withoutInstance(resource), timeout);
   const constrained = lastOf(read.value, ['ban', 'move']);
   if (constrained !== undefined) {
-    return move(context, resource, node, constrained === 'ban' ? 'ban' : 'move', options.has('promoted'));
+    return move(context, resource, node, constrained === 'ban' ? 'ban' : 'move', {
+      isPromoted: options.has('promoted'),
+      lifetime: text('lifetime'),
+    });
   }
-  if (options.has('clear')) return clear(context, withoutInstance(resource), node);
+  if (options.has('clear')) return clear(context, { resource, node, isExpiredOnly: false });
 
   const kind = options.has('utilization') ? 'utilization' : options.has('meta') ? 'meta' : 'parameters';
   const wanted = text('get');
@@ -123,55 +128,6 @@ export async function crmResource(call: AgentCall, context: CommandContext): Pro
 const isKnown = ({ cib }: CommandContext, resource: string): boolean =>
   lineOf(cib.configuration.resources, resource).length > 0 ||
   cib.status.nodes.some(({ history }) => history.some(({ id }) => withoutInstance(id) === resource));
-
-const banId = (resource: string, node: string): string => `cli-ban-${resource}-on-${node}`;
-
-/**
- * Moves a resource off a node, or to one. Of a promotable clone that is its promoted instance: the others may stay. Without a
- * node it leaves the one place where it runs (promoted).
- */
-function move(
-  context: CommandContext,
-  asked: string,
-  node: string | undefined,
-  kind: 'ban' | 'move',
-  isPromoted: boolean,
-): Promise<CommandOutput> | CommandOutput {
-  const resource = withoutInstance(asked);
-  const all = nodesOf(context, resource);
-  const promoted = all.filter((one) => one.isPromoted);
-  const isRole = isPromoted || (promoted.length === 1 && (node === undefined || kind === 'move'));
-  const role = isRole ? { role: 'Promoted' as const } : {};
-  const [from, ...more] = isRole ? promoted : all;
-  if (node === undefined && (from === undefined || more.length > 0)) {
-    return failure(exitCodes.usage, `${resource} does not run on just one node: use --node`);
-  }
-  const where = node ?? from?.node ?? '';
-  const isWanted = kind === 'move' && node !== undefined;
-  const id = isWanted ? `cli-prefer-${resource}` : banId(resource, where);
-  const score = isWanted ? INFINITY : -INFINITY;
-  const what = isWanted ? `move ${resource} to ${where}` : `ban ${resource} from ${where}`;
-  // Who is wanted on a node is not banned there any longer.
-  const obsolete = new Set(isWanted ? [id, banId(resource, where)] : [id]);
-  return changeConfiguration(context, what, (configuration) => ({
-    ...configuration,
-    constraints: [
-      ...configuration.constraints.filter((one) => !obsolete.has(one.id)),
-      { kind: 'location', id, resource, node: where, score, ...role, rules: [] },
-    ],
-  }));
-}
-
-const clear = (context: CommandContext, resource: string, node: string | undefined): Promise<CommandOutput> =>
-  changeConfiguration(context, `clear ${resource}`, (configuration) => ({
-    ...configuration,
-    constraints: configuration.constraints.filter(
-      ({ id }) =>
-        !(node === undefined
-          ? id.startsWith(`cli-ban-${resource}-on-`) || id === `cli-prefer-${resource}`
-          : id === banId(resource, node)),
-    ),
-  }));
 
 /** Agents that find out on their own that something is wrong say so, and the cluster recovers it. */
 async function markFailed(context: CommandContext, asked: string, node: string): Promise<CommandOutput> {

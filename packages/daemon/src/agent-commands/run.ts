@@ -16,7 +16,9 @@ import {
   updaterOptions,
 } from './attributes.ts';
 import { cfgtool, cmapctl, configurationOptions, quorumOptions, quorumtool } from './corosync.ts';
-import { adminOptions, crmadmin, crmError, crmNode, crmSimulate, nodeOptions, simulateOptions } from './cluster.ts';
+import { adminOptions, crmadmin, crmError, crmNode, nodeOptions } from './cluster.ts';
+import { editCibFile } from './call/offline-cib.ts';
+import { crmSimulate, simulateOptions } from './simulate.ts';
 import { stonithAdmin, stonithOptions } from './fencing.ts';
 import { dlmTool, dlmToolOptions } from './locks.ts';
 import { describeOptions } from './option-descriptions.ts';
@@ -90,6 +92,10 @@ export async function runAgentCommand(call: AgentCall, context: CommandContext):
   const program = Object.hasOwn(programs, call.program) ? programs[call.program] : undefined;
   if (program === undefined) return failure(exitCodes.unsupported, `there is no ${call.program} here`);
   const [only = '', ...more] = call.argv;
+  if (only === '--edit-cib-text') {
+    const [text = '', ...argv] = more;
+    return editCibFile(context, text, (file) => runAgentCommand({ ...call, argv }, file));
+  }
   if (more.length === 0 && /^(?:--help|--help-all|-\?)$/.test(only) && program.options !== undefined) {
     return success(...helpOf(call.program, program.options));
   }
@@ -100,9 +106,11 @@ export async function runAgentCommand(call: AgentCall, context: CommandContext):
   return program.run(call, context);
 }
 
-/** The answer in the form that helper programs read: `o ` and `e ` lines, then `x CODE`. */
-export function encodeOutput({ code, out, errors }: CommandOutput): string {
+/** The answer in the form that helper programs read: `o ` and `e ` lines, `c ` and `g ` for the files, then `x CODE`. */
+export function encodeOutput({ code, out, errors, files = {} }: CommandOutput): string {
   const lines = (mark: string, texts: readonly string[]): readonly string[] =>
     texts.flatMap((text) => text.split('\n')).map((line) => `${mark} ${line}`);
-  return `${[...lines('e', errors), ...lines('o', out), `x ${code}`].join('\n')}\n`;
+  const file = (mark: string, xml?: string): readonly string[] => lines(mark, xml === undefined ? [] : [xml.trimEnd()]);
+  const written = [...file('c', files.cib), ...file('g', files.graph)];
+  return `${[...lines('e', errors), ...lines('o', out), ...written, `x ${code}`].join('\n')}\n`;
 }

@@ -87,3 +87,32 @@ test('corosync-cmapctl has the names and numbers that fence_scsi looks for', asy
   expect(text(await run(context, 'corosync-cmapctl', 'totem.cluster_name'))).toBe('totem.cluster_name (str) = test');
   expect(`${text(await run(context, 'corosync-cmapctl', 'nodelist'))}\n`).toMatch(/\.2\.name \(str\) = beta\n/u);
 });
+
+describe('cibadmin --xpath', () => {
+  test('deletes the element that it selects, not one that looks the same', async () => {
+    const context = new VirtualContext();
+    for (const id of ['web', 'db']) {
+      const xml = `<operations><op id="${id}-op" name="monitor" interval="10s"/></operations>`;
+      await run(context, 'cibadmin', '--create', '--xpath', `//primitive[@id='${id}']`, '-X', xml);
+    }
+    const remove = ['-d', '--force', '--xpath', "//primitive[@type='redis']//operations"];
+    expect(await run(context, 'cibadmin', ...remove)).toMatchObject({ code: 0 });
+    expect(await run(context, 'cibadmin', ...remove)).toMatchObject({ code: 105 });
+    expect(text(await run(context, 'cibadmin', '-Q')).match(/\w+-op\b/gu)).toEqual(['web-op']);
+  });
+
+  test('replaces a clone that is found by what is in it', async () => {
+    const context = new VirtualContext();
+    const around = (id: string): readonly string[] => ['--xpath', `//clone[descendant::primitive[@id='${id}']]`];
+    const xml = text(await run(context, 'cibadmin', '-Q', ...around('db'))).replace('id="dbs"', 'id="pair"');
+    expect(await run(context, 'cibadmin', '-R', '-X', xml, ...around('web'))).toMatchObject({ code: 105 });
+    expect(await run(context, 'cibadmin', '-R', '-X', xml, ...around('db'))).toMatchObject({ code: 0 });
+    expect(context.cib.configuration.resources.map(({ id }) => id)).toEqual(['web', 'pair']);
+  });
+});
+
+test('Puppet finds the cluster ready, and may raise the version of its CIB', async () => {
+  const context = new VirtualContext();
+  expect(text(await run(context, 'crm_attribute', '-Gq', '-n', 'dc-version'))).toBe('2.1.5-systole');
+  expect(await run(context, 'cibadmin', '-M', '-X', '<cib admin_epoch="admin_epoch++"/>')).toMatchObject({ code: 0 });
+});

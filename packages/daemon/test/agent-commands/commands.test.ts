@@ -376,3 +376,30 @@ describe('the rest', () => {
     expect((await run(context, 'crm_attribute --no-such-option')).code).toBe(64);
   });
 });
+
+test('a move or ban with a lifetime ends, and is cleared when it has expired or its node is named', async () => {
+  const context = new VirtualContext();
+  const ids = (): readonly string[] => context.cib.configuration.constraints.map(({ id }) => id);
+  expect((await run(context, 'crm_resource -r web --ban -N beta --lifetime soon')).code).toBe(64);
+  await run(context, 'crm_resource -r web --ban -N beta --lifetime PT0S');
+  await run(context, 'crm_resource -r web --move -N alpha --lifetime PT1H');
+  expect(ids()).toEqual(['cli-ban-web-on-beta', 'cli-prefer-web']);
+  await run(context, 'crm_resource --clear --expired');
+  expect(ids()).toEqual(['cli-prefer-web']);
+  await run(context, 'crm_resource -r web --clear -N beta');
+  expect(ids()).toEqual(['cli-prefer-web']);
+  await run(context, 'crm_resource -r web --clear -N alpha');
+  expect(ids()).toEqual([]);
+});
+
+test('dlm_tool lists only lockspaces of this machine, so that lvmlockd stops while others go on', async () => {
+  const context = new VirtualContext();
+  const status = context.status();
+  const lockspaces = [
+    { name: 'data', members: ['alpha', 'beta'] },
+    { name: 'lvm_global', members: ['beta'] },
+  ];
+  context.status = () => ({ ...status, lockspaces });
+  expect((await out(context, 'dlm_tool ls')).filter((line) => line.startsWith('name'))).toEqual(['name          data']);
+  expect(await out(context, 'dlm_tool ls lvm_global')).toEqual([]);
+});

@@ -107,7 +107,7 @@ describe('a helper program', () => {
     expect((await call('cibadmin', ['-Q', '-o', 'constraints'], onFile)).stdout).toContain('id="off"');
     expect((await call('crm_mon', ['--as-xml'], onFile)).stdout).toContain('<ban id="off"');
     expect(context.cib.configuration.constraints).toEqual([]);
-    expect(await call('crm_resource', ['-r', 'web', '--ban'], onFile)).toMatchObject({ code: 3 });
+    expect(await call('crm_resource', ['-r', 'web', '--cleanup'], onFile)).toMatchObject({ code: 3 });
     const patch = await call('crm_diff', ['-o', original, '-n', onFile.CIB_file]);
     const copy = { CIB_file: original };
     expect(await call('cibadmin', ['--patch', '--xml-text', patch.stdout], copy)).toMatchObject({ code: 0 });
@@ -115,6 +115,24 @@ describe('a helper program', () => {
     expect(context.cib.configuration.constraints).toEqual([]);
     expect(await call('cibadmin', ['--patch', '--xml-text', patch.stdout])).toMatchObject({ code: 0, stderr: '' });
     expect(context.cib.configuration.constraints).toMatchObject([{ id: 'off' }]);
+  });
+
+  test('moves a resource in a file, and writes what would come of it into others', async () => {
+    const [file, after, graph] = [join(folder, 'moved.xml'), join(folder, 'after.xml'), join(folder, 'graph.xml')];
+    const { cib } = context;
+    writeFileSync(file, (await call('cibadmin', ['-Q'])).stdout);
+    await call('crm_attribute', ['-n', 'stonith-enabled', '-v', 'false'], { CIB_file: file });
+    expect(await call('crm_resource', ['-r', 'web', '--move', '-N', 'alpha'], { CIB_file: file })).toMatchObject({
+      code: 0,
+    });
+    expect(readFileSync(file, 'utf8')).toContain('cli-prefer-web');
+    expect(await call('crm_simulate', ['-Sx', file, '-O', after, '--save-graph', graph])).toMatchObject({ code: 0 });
+    expect(readFileSync(graph, 'utf8')).toMatch(/operation="start" [^>]*on_node="alpha">\s*<primitive id="web"/u);
+    expect((await call('crm_resource', ['-r', 'web', '-WQ'], { CIB_file: after })).stdout).toBe('alpha\n');
+    expect(context.cib).toBe(cib);
+    expect(await call('crm_simulate', ['-x', join(folder, 'none.xml')])).toMatchObject({ code: 66 });
+    expect(await call('crm_simulate', ['-x', graph])).toMatchObject({ code: 65 });
+    expect(await call('crm_simulate', ['-L', '-O', folder])).toMatchObject({ code: 73 });
   });
 
   test('says so when no daemon answers', async () => {

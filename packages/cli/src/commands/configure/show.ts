@@ -2,8 +2,8 @@
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { emptyCib, exportConfiguration } from '@systole/cib';
+import { basename, join } from 'node:path';
+import { type Configuration, emptyCib, exportCib, exportConfiguration } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { type Item, toConfiguration } from '@systole/answers/language/items';
 import { printItems } from '@systole/answers/language/print';
@@ -16,6 +16,12 @@ import { commitSession } from '../../editing/commit.ts';
 import { fileOptions, readCibFile } from './files.ts';
 import { host, isCollecting, openSession } from '../../editing/editing-session.ts';
 
+/** crmsh shows a whole CIB, and Puppet looks for the configuration inside of it. */
+const shownXml = (configuration: Configuration): string =>
+  basename(process.argv[1] ?? '') === 'crm'
+    ? exportCib({ ...emptyCib, configuration })
+    : exportConfiguration(configuration);
+
 export async function show(context: Context, args: readonly string[]): Promise<void> {
   const { values, words } = fileOptions(args);
   const [format] = words;
@@ -24,7 +30,7 @@ export async function show(context: Context, args: readonly string[]): Promise<v
   const selection = (isXml || format === 'json' ? words.slice(1) : words).filter((word) => word !== '');
   const { items, all, draft } = await shownItems(context, values.fromXml, selection);
   if (isJson) context.out(JSON.stringify(toConfiguration(withMembers(items, all), emptyCib.configuration)));
-  else if (isXml) context.out(exportConfiguration(toConfiguration(withMembers(items, all), emptyCib.configuration)));
+  else if (isXml) context.out(shownXml(toConfiguration(withMembers(items, all), emptyCib.configuration)));
   else {
     const text = printItems(items, all);
     context.out(context.terminal.isTerminal && draft ? hideSecrets(text, selection) : text);

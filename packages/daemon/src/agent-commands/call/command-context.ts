@@ -54,6 +54,8 @@ export interface CommandOutput {
   /** Lines without their ends. */
   readonly out: readonly string[];
   readonly errors: readonly string[];
+  /** XML that the helper program writes into the files which its caller has named. */
+  readonly files?: { readonly cib?: string; readonly graph?: string };
 }
 
 /** Exit codes of Pacemaker's programs that agents look at, by their meaning. */

@@ -1,9 +1,12 @@
 /** Commands that are asked about a CIB in a file (`CIB_file`) instead of the cluster's own. */
-import { importCib } from '@systole/cib';
+import { applyChange, exportCib, importCib } from '@systole/cib';
+import { checkChangedCib } from '@systole/cib/schema';
+import type { Answer } from '@systole/crm';
 import { fail, ok, type Result } from '@systole/kernel';
 import { type ClusterState, readClusterState } from '@systole/pe';
+import type { NodeRequest } from '../../node/index.ts';
 import { statusRows } from '../../status/status-rows.ts';
-import type { CommandContext } from './command-context.ts';
+import { type CommandContext, type CommandOutput, exitCodes, failure } from './command-context.ts';
 
 /** What the command is told as the CIB in `text` shows it; the live one without a text. */
 export function withCibFile(live: CommandContext, text: string | true | undefined): Result<CommandContext, string> {
@@ -29,4 +32,37 @@ export function withCibFile(live: CommandContext, text: string | true | undefine
     untilIdle: () => Promise.resolve(true),
     request: () => Promise.resolve({ ok: false, code: 'invalid', message: 'that cannot be done to a file' }),
   });
+}
+
+/** Runs a command whose changes of the configuration go into the file; the answer has the file as it is to be. */
+export async function editCibFile(
+  live: CommandContext,
+  text: string,
+  run: (context: CommandContext) => CommandOutput | Promise<CommandOutput>,
+): Promise<CommandOutput> {
+  const given = withCibFile(live, text);
+  if (!given.ok) return failure(exitCodes.unreadable, given.error);
+  let { cib } = given.value;
+  let needsCluster = false;
+  const answer = (request: NodeRequest): Answer => {
+    if (request.type !== 'change') {
+      needsCluster = true;
+      return { ok: false, code: 'invalid', message: 'that works on the cluster, not on a file: unset CIB_file' };
+    }
+    const applied = applyChange(cib, request.change);
+    if (!applied.ok) return { ok: false, code: 'conflict', message: 'the change does not fit the file' };
+    const checked = checkChangedCib(cib, applied.value);
+    if (!checked.ok) return { ok: false, code: 'invalid', message: checked.error.map((one) => one.message).join('; ') };
+    cib = applied.value;
+    return { ok: true, value: {} };
+  };
+  const output = await run({
+    ...given.value,
+    get cib() {
+      return cib;
+    },
+    request: (request) => Promise.resolve(answer(request)),
+  });
+  if (needsCluster) return { ...output, code: exitCodes.unsupported };
+  return cib === given.value.cib ? output : { ...output, files: { cib: exportCib(cib) } };
 }

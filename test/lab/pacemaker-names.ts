@@ -1,0 +1,21 @@
+/** The names of Pacemaker's programs are ours on a laboratory's machines, as the package systole-pacemaker-names has it. */
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { root } from '../support/repository.ts';
+import { programs } from './pacemaker.ts';
+
+/** `prepare`: for the machines' boot. */
+export function pacemakerNames(): Disposable & { readonly prepare: string } {
+  const names = mkdtempSync(join(tmpdir(), 'systole-names-'));
+  const offer = (name: string, path: string): void =>
+    writeFileSync(join(names, name), `#!/bin/sh\nexec ${path} "$@"\n`, { mode: 0o755 });
+  const helpers = join(root, 'packages', 'ra', 'helpers');
+  for (const name of readdirSync(helpers))
+    if (/^(?:crm|cib|corosync|stonith|attrd|pacemaker)/.test(name)) offer(name, join(helpers, name));
+  offer('crm', join(programs, 'crm'));
+  return {
+    prepare: `mount -t overlay overlay -o lowerdir=${names}:/usr/sbin /usr/sbin && mount --bind ${names} /usr/lib/pacemaker && `,
+    [Symbol.dispose]: () => rmSync(names, { recursive: true }),
+  };
+}
