@@ -1,9 +1,10 @@
-/** Load balancers are told where a resource runs from the part of the CIB that has it: never another answer than from the whole. */
+/** The status, and what load balancers are told, are read from a part of the CIB: never another answer than from the whole. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { importCib } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { resourceIds } from '../../packages/daemon/src/status/configured-resources.ts';
+import { withoutEmptyProbes } from '../../packages/daemon/src/status/empty-probes.ts';
 import { onlyWith } from '../../packages/daemon/src/status/one-resource.ts';
 import { placeOf, readWantedRole } from '../../packages/daemon/src/status/place.ts';
 import { readCib } from '../../packages/daemon/src/status/status-report.ts';
@@ -14,19 +15,33 @@ const missing = sharedMissing('scheduler-suite/cases.json');
 /** Each costs a reading for each resource. */
 const everyCase = 6;
 
+function* clusterStates(every: number) {
+  const { cases } = JSON.parse(readFileSync(join(suite, 'cases.json'), 'utf8')) as {
+    readonly cases: readonly { readonly name: string; readonly at: string }[];
+  };
+  for (const { name: file, at } of cases.filter((_, place) => place % every === 0)) {
+    const imported = importCib(readFileSync(join(suite, 'xml', `${file}.xml`), 'utf8'));
+    const options = { isQuorate: true, dc: undefined, at: Date.parse(at), timeZone: 'UTC' };
+    if (imported.ok) yield { file, cib: imported.value.cib, options };
+  }
+}
+
+test.skipIf(missing !== undefined)('the status is the same without probes that found nothing', () => {
+  let compared = 0;
+  for (const { file, cib, options } of clusterStates(1)) {
+    const [part, whole] = [withoutEmptyProbes(cib), cib].map((one) => ({ ...readCib(one, options), cib: file }));
+    expect.soft(part, file).toEqual(whole);
+    compared += 1;
+  }
+  expect(compared).toBeGreaterThan(500);
+});
+
 test.skipIf(missing !== undefined)(
   `a resource is where the whole CIB says${missing === undefined ? '' : ` (${missing})`}`,
   () => {
-    const { cases } = JSON.parse(readFileSync(join(suite, 'cases.json'), 'utf8')) as {
-      readonly cases: readonly { readonly name: string; readonly at: string }[];
-    };
     let compared = 0;
     const wrong: string[] = [];
-    for (const { name: file, at } of cases.filter((_, place) => place % everyCase === 0)) {
-      const imported = importCib(readFileSync(join(suite, 'xml', `${file}.xml`), 'utf8'));
-      if (!imported.ok) continue;
-      const { cib } = imported.value;
-      const options = { isQuorate: true, dc: undefined, at: Date.parse(at), timeZone: 'UTC' };
+    for (const { file, cib, options } of clusterStates(everyCase)) {
       const { nodes, resources: rows } = readCib(cib, options);
       const known = resourceIds(cib.configuration.resources);
       for (const name of known) {

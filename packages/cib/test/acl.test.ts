@@ -279,3 +279,12 @@ describe('what a reader sees', () => {
     expect(seen.status.nodes.flatMap(({ history }) => history.map(({ id }) => id))).toEqual(['web']);
   });
 });
+
+test.for([{ xpath: '//lrm_resource' }, { xpath: '//node_state/*/*/*' }, { objectType: 'lrm_resource' }])(
+  'who is denied histories alone does not read all: %o',
+  (histories) => {
+    const request = { type: 'all', right: 'read', what: 'read all' } as const;
+    expect(checkAccess(when(read(all)), bob, request)).toBeUndefined();
+    expect(checkAccess(when(read(all), deny(histories)), bob, request)?.refused).toEqual(['read all']);
+  },
+);

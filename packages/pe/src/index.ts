@@ -1,7 +1,7 @@
 /** The policy engine: (CIB, instant) → transition and explanation, a pure function. */
 export { noteInWords } from './actions/reason.ts';
 export { type ClusterState, isPrimitive } from './cluster-state/cluster-state.ts';
-export { failCount } from './cluster-state/fail-counts.ts';
+export { expectedExitCode, failCount } from './cluster-state/fail-counts.ts';
 export {
   type BundleInstance,
   type CloneInstance,

@@ -7,8 +7,9 @@
  * element inside, and a change of permissions needs write on all of them, whatever single ones point to.
  */
 import type { Cib } from '../model/cib.ts';
-import type { Configuration } from '../model/configuration.ts';
+import type { AclPermission, Configuration } from '../model/configuration.ts';
 import type { Resource } from '../model/resources.ts';
+import type { ResourceHistory } from '../model/status.ts';
 import { treeOf } from '../xml/export.ts';
 import type { Output } from '../xml/writer.ts';
 import { type AclUser, permissionsOf, type Right, type Rights, rightsIn, rolesOf } from './rights.ts';
@@ -68,12 +69,42 @@ interface Trees {
 }
 
 function treesOf(cib: Cib, accessRequest: AccessRequest): Trees {
-  const before = treeOf(cib);
-  if (accessRequest.type === 'change') return { before, after: treeOf(accessRequest.after) };
+  const isJudged = judgedHistories(cib, accessRequest);
+  const judgedTree = ({ status, ...rest }: Cib): Output => {
+    const nodes = status.nodes.map((node) => ({ ...node, history: node.history.filter(isJudged) }));
+    return treeOf({ ...rest, status: { ...status, nodes } });
+  };
+  const before = judgedTree(cib);
+  if (accessRequest.type === 'change') return { before, after: judgedTree(accessRequest.after) };
   if (accessRequest.type === 'attributes')
     return { before, after: withAttributes(before, accessRequest.node, accessRequest.names) };
   return { before, after: before };
 }
+
+/**
+ * Histories are most of a large CIB. One that the request leaves alone and that no permission can select has the rights of its
+ * node's state, and decides nothing.
+ */
+function judgedHistories(
+  { configuration, status }: Cib,
+  request: AccessRequest,
+): (history: ResourceHistory) => boolean {
+  const permissions = configuration.acls.roles.flatMap((role) => role.permissions);
+  const touchesAny =
+    (request.type === 'change' && request.after.status !== status) ||
+    (request.type === 'cleanUp' && request.resource === undefined);
+  if (touchesAny || permissions.some(maySelectAnyHistory)) return () => true;
+  const ids = new Set([
+    ...permissions.flatMap(({ reference }) => reference ?? []),
+    ...(request.type === 'cleanUp' ? idsWithin(configuration.resources, request.resource ?? '') : []),
+  ]);
+  return ({ id, operations }) =>
+    ids.has(id) || ids.has(id.replace(/:\d+$/, '')) || operations.some((record) => ids.has(record.id));
+}
+
+/** The names of all elements of histories begin with `lrm`; other steps that reach them name no element. */
+const maySelectAnyHistory = ({ xpath, reference, objectType }: AclPermission): boolean =>
+  /lrm|\*|\.\./.test(xpath ?? (reference === undefined ? (objectType ?? '*') : ''));
 
 function refusedTo(
   held: ReadonlySet<string>,

@@ -8,6 +8,7 @@ import { troubles } from '@systole/answers/troubles/troubles';
 import type { StatusReport } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { Beginnings, type EventSource } from './beginnings.ts';
+import { withoutEmptyProbes } from './empty-probes.ts';
 import { onlyWith } from './one-resource.ts';
 import { type CibReading, readCib, statusReport } from './status-report.ts';
 import type { StatusSources } from './status-sources.ts';
@@ -119,7 +120,7 @@ export class SharedStatus {
     const { quorum, dc } = node.controller.state;
     const isQuorate = quorum === 'held';
     const begin = now();
-    const reading = readCib(part, { isQuorate, dc, at: wall(), timeZone });
+    const reading = readCib(withoutEmptyProbes(part), { isQuorate, dc, at: wall(), timeZone });
     const cost = now() - begin;
     const until = begin + Math.max(rereadMs, rereadShare * cost);
     return { cib, isQuorate, dc, reading, until, restUntil: begin + askedShare * cost };

@@ -8,6 +8,7 @@ import process from 'node:process';
 import { fileURLToPath } from 'node:url';
 import { createAdaptorServer } from '@hono/node-server';
 import { consoleRoutes } from '@systole/api';
+import type { Configuration } from '@systole/cib';
 import { instant } from '@systole/kernel';
 import { Hono } from 'hono';
 import { expect, onTestFinished, test } from 'vitest';
@@ -22,12 +23,23 @@ import { OneNode } from './one-node.ts';
 const isMeasured = process.env['MEASURE'] !== undefined;
 const [resources, nodes] = isMeasured ? [1000, 32] : [200, 8];
 const pages = 64;
-const changes = 20;
+const changes = isMeasured ? 500 : 20;
 const pauseMs = 20;
+
+/** Half of the pages are those of a user whom a role lets read one service. */
+const withOwner: Pick<Configuration, 'options' | 'acls'> = {
+  options: [{ id: 'options', pairs: [{ id: 'acl', name: 'enable-acl', value: 'true' }] }],
+  acls: {
+    roles: [{ id: 'owner', permissions: [{ id: 'own', kind: 'read', reference: 'service-1' }] }],
+    targets: [{ id: 'carol', roles: ['owner'] }],
+    groups: [],
+  },
+};
 
 test('64 pages, one of which never reads, do not keep each other from the last state', async () => {
   const one = new OneNode();
-  const state = { cib: largeCib(resources, nodes) };
+  const large = largeCib(resources, nodes);
+  const state = { cib: { ...large, configuration: { ...large.configuration, ...withOwner } } };
   const listeners = new Set<() => void>();
   const node = withCib(one.node, () => state.cib);
   const sources = { ...one.backend, node, now: () => instant(Math.round(performance.now())) };
@@ -39,9 +51,11 @@ test('64 pages, one of which never reads, do not keep each other from the last s
       return () => listeners.delete(listener);
     },
   };
+  let visits = 0;
   const app: App = new Hono();
   app.use(async (context, next) => {
-    context.set('access', new CallerAccess(backend, { user: 'root', groups: [], isPrivileged: true }));
+    const user = (visits += 1) % 2 === 0 ? 'root' : 'carol';
+    context.set('access', new CallerAccess(backend, { user, groups: [], isPrivileged: user === 'root' }));
     await next();
   });
   nowRoutes(app, backend);
@@ -72,8 +86,8 @@ test('64 pages, one of which never reads, do not keep each other from the last s
   const cpu = process.cpuUsage();
   const begin = performance.now();
   for (let number = 1; number <= changes; number += 1) {
-    const { configuration, version } = state.cib;
-    state.cib = { ...largeCib(resources, nodes), configuration, version: { ...version, updates: version.updates + 1 } };
+    const { version } = state.cib;
+    state.cib = { ...state.cib, version: { ...version, updates: version.updates + 1 } };
     for (const listener of listeners) listener();
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }

@@ -19,11 +19,12 @@ import type { Answer } from '@systole/crm';
 import type { NodeRequest, ClusterQuery } from '../../node/index.ts';
 import type { Backend, Caller } from './backend.ts';
 import { changesRefused } from '../../status/disk-problems.ts';
-import { visibleNames } from './visible-names.ts';
+import { visibleNames, withoutHistories } from './visible-names.ts';
 
 export class CallerAccess {
   readonly caller: Caller;
   readonly #backend: Backend;
+  #judged: { readonly cib: Cib; readonly readsAll: boolean } | undefined;
 
   constructor(backend: Backend, caller: Caller) {
     this.#backend = backend;
@@ -37,13 +38,31 @@ export class CallerAccess {
 
   /** He may read everything. */
   get readsAll(): boolean {
-    return !this.isBound || checkAccess(this.#backend.node.cib, this.caller, readAll) === undefined;
+    if (!this.isBound) return true;
+    const { cib } = this.#backend.node;
+    if (this.#judged?.cib !== cib)
+      this.#judged = { cib, readsAll: checkAccess(cib, this.caller, readAll) === undefined };
+    return this.#judged.readsAll;
   }
 
   /** The CIB as he may see it. */
   cib(): Cib {
     const { cib } = this.#backend.node;
     return this.isBound ? readableCib(cib, this.caller) : cib;
+  }
+
+  /** The present configuration as he may see it. */
+  configuration(): Cib['configuration'] {
+    const { cib } = this.#backend.node;
+    return this.readsAll ? cib.configuration : readableCib(withoutHistories(cib), this.caller).configuration;
+  }
+
+  /** Resources that he may not read. */
+  hiddenNames(): ReadonlySet<string> {
+    if (this.readsAll) return new Set();
+    const { resources, nodes } = visibleNames(this.#backend.node.cib, this.caller);
+    const all = this.#backend.status.report().resources.map(({ id }) => baseOf(id));
+    return new Set(all).difference(resources).difference(nodes);
   }
 
   /** An earlier configuration, by the permissions of today. */

@@ -3,6 +3,7 @@
  * same, only while somebody reads, and not more often than the daemon has time for.
  */
 import type { ConsoleStatus, EventRow, StreamMessages } from '@systole/api';
+import type { Configuration } from '@systole/cib';
 import { changedRows } from '../../status/changed-rows.ts';
 import type { Backend } from './backend.ts';
 import type { CallerAccess } from './caller-access.ts';
@@ -20,6 +21,8 @@ interface Audience {
   readonly access: CallerAccess;
   readonly readers: Set<Send>;
   last?: ConsoleStatus;
+  /** Events are for who reads all; they are too many to ask the permissions for each. */
+  judged?: { readonly configuration: Configuration; readonly readsAll: boolean };
 }
 
 function tell<Name extends keyof StreamMessages>(
@@ -87,7 +90,12 @@ export class StatusStream {
 
   #happened(row: EventRow): void {
     if (row.level === 'debug') return;
-    for (const { access, readers } of this.#audiences.values()) if (access.readsAll) tell(readers, 'event', row);
+    const { configuration } = this.#backend.node.cib;
+    for (const audience of this.#audiences.values()) {
+      if (audience.judged?.configuration !== configuration)
+        audience.judged = { configuration, readsAll: audience.access.readsAll };
+      if (audience.judged.readsAll) tell(audience.readers, 'event', row);
+    }
   }
 
   #soon(): void {

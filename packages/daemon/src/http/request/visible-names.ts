@@ -20,10 +20,14 @@ export function visibleNames(cib: Cib, caller: Caller): Names {
   return names;
 }
 
-function readNames({ configuration, status, ...header }: Cib, caller: Caller): Names {
-  // What ran there says no more names, and is most of a CIB.
-  const nodes = status.nodes.map((node) => ({ ...node, history: [] }));
-  const seen = readableCib({ ...header, configuration, status: { ...status, nodes } }, caller);
+/** What ran on the nodes says nothing of what is configured, and is most of a CIB. */
+export const withoutHistories = ({ status, ...rest }: Cib): Cib => ({
+  ...rest,
+  status: { ...status, nodes: status.nodes.map((node) => ({ ...node, history: [] })) },
+});
+
+function readNames(cib: Cib, caller: Caller): Names {
+  const seen = readableCib(withoutHistories(cib), caller);
   return {
     resources: new Set(resourceIds(seen.configuration.resources)),
     nodes: new Set([

@@ -5,7 +5,7 @@ import { SystoleError } from '@systole/kernel';
 import type { Backend } from '../request/backend.ts';
 import { membersUnlike } from '../request/members-unlike.ts';
 import { type App, readers, refuse } from '../request/respond.ts';
-import { visibleNames } from '../request/visible-names.ts';
+import { visibleNames, withoutHistories } from '../request/visible-names.ts';
 import { withoutNames } from '../request/without-names.ts';
 import { presentOf } from '../request/present.ts';
 
@@ -17,17 +17,16 @@ export function questionRoutes(app: App, backend: Backend): void {
     const { about = '', node: only } = context.req.query();
     if (about === '') throw new SystoleError('invalid', 'why what? ?about= names a resource or a node');
     const report = await access.currentStatus();
-    const names = [...report.nodes.map(({ name }) => name), ...visibleNames(node.cib, access.caller).resources];
+    const isVisible = (wanted: string): boolean =>
+      report.nodes.some(({ name }) => name === wanted) || visibleNames(node.cib, access.caller).resources.has(wanted);
     // Whoever may not read it is told the same as where there is none.
-    if (!access.readsAll && !names.includes(baseOf(about)))
+    if (!access.readsAll && !isVisible(baseOf(about)))
       throw new SystoleError('notFound', `there is no resource and no node "${about}"`);
     const question = { type: 'why', about, ...(only === undefined ? {} : { node: only }) } as const;
     const { cib, present } = presentOf(backend);
     const outcome = await answers.ask(question, cib, present, `systole explain ${about}`);
     if (!outcome.ok) return refuse(context, outcome);
-    if (access.readsAll) return context.json(outcome.value);
-    const hidden = (await status.current()).resources.map(({ id }) => baseOf(id));
-    return context.json(withoutNames(outcome.value, new Set(hidden).difference(new Set(names))));
+    return context.json(withoutNames(outcome.value, access.hiddenNames()));
   });
 
   app.get(consoleRoutes.configuration, async (context) => {
@@ -35,8 +34,8 @@ export function questionRoutes(app: App, backend: Backend): void {
     const epoch = context.req.query('epoch');
     const earlier = epoch === undefined ? undefined : node.controller.replica.configurationAt(Number(epoch));
     if (earlier?.ok === false) throw new SystoleError('notFound', earlier.error);
-    const cib = access.cib();
-    const configuration = earlier === undefined ? cib.configuration : access.earlier(earlier.value);
+    const cib = withoutHistories(node.cib);
+    const configuration = earlier === undefined ? access.configuration() : access.earlier(earlier.value);
     const { present } = presentOf(backend);
     const outcome = await answers.ask({ type: 'print' }, { ...cib, configuration }, present, 'systole configure show');
     if (!outcome.ok) return refuse(context, outcome);
