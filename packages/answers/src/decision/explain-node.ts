@@ -2,12 +2,13 @@
 import type { NodeAnswer } from '@systole/api';
 import { formatScore } from '@systole/cib';
 import type { Decision } from '@systole/pe';
-import { explainResource } from './explain.ts';
+import { explainPlace } from './explain.ts';
 
 /** What is done to a node and why, what is on it, what would be, and what keeps things off it. */
 export function explainNode(decision: Decision, name: string): NodeAnswer {
   const state = stateOf(decision, name);
   const actions = actionsOn(decision, name);
+  const node = decision.clusterState.nodeByName.get(name);
   const rows = decision.clusterState.instances.flatMap((instance) => {
     if (instance.kind !== 'primitive') return [];
     const place = decision.placement.places[instance.index];
@@ -15,10 +16,10 @@ export function explainNode(decision: Decision, name: string): NodeAnswer {
     const isWanted = place?.node?.name === name;
     if (isHere || isWanted)
       return [[instance.id, isHere ? 'runs here' : 'would start here', isHere && !isWanted ? 'would leave' : '']];
-    const answer = explainResource(decision, instance.id)[0];
-    const here = answer?.where.find((each) => each.node === name);
+    const places = instance.activeNodes.map((each) => each.name);
+    const here = node && explainPlace(decision, instance, node);
     const score = here?.score === undefined ? 'not allowed here' : `score ${formatScore(here.score)} here`;
-    const elsewhere = answer?.nodes.length === 0 ? 'runs nowhere' : `runs on ${answer?.nodes.join(', ') ?? ''}`;
+    const elsewhere = places.length === 0 ? 'runs nowhere' : `runs on ${places.join(', ')}`;
     const reasons = (here?.reasons ?? []).map((reason) => reason.trim().replace(/\s+/g, ' '));
     return [[instance.id, elsewhere, [score, ...reasons].join('; ')]];
   });

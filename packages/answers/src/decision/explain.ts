@@ -21,23 +21,8 @@ const leaves = (instance: Instance): readonly PrimitiveInstance[] =>
 function explainInstance(decision: Decision, instance: PrimitiveInstance): InstanceAnswer {
   const { clusterState, placement } = decision;
   const place = placement.places[instance.index];
-  const own = contributionsOf(decision, instance);
   const explained = explain(decision, instance.id)?.instances.find((one) => one.instance === instance.id);
-  const where = clusterState.nodes.map((node): PlaceAnswer => {
-    const placed = placement.nodes[node.index];
-    // Bans that placement adds last (no room, enough instances) are only in `allowed`, not in the contributions.
-    const isBanned = (place?.allowed[node.index]?.score ?? 0) <= -INFINITY;
-    const score = isBanned ? -INFINITY : lastScore(decision, instance.id, node.name);
-    const state = nodeReasons(node, placed);
-    const here = own.filter(({ node: on, score: added }) => (on === undefined || on === node) && added !== 0);
-    const reasons = here.map((contribution) => contributionText(contribution, placement));
-    return {
-      node: node.name,
-      isHere: instance.activeNodes.includes(node),
-      ...(score === undefined ? {} : { score }),
-      reasons: [...new Set([...state, ...reasons])],
-    };
-  });
+  const where = clusterState.nodes.map((node) => explainPlace(decision, instance, node));
   return {
     resource: instance.id,
     role: instance.role,
@@ -50,6 +35,26 @@ function explainInstance(decision: Decision, instance: PrimitiveInstance): Insta
   };
 }
 
+/** What one node scores for it, and why. */
+export function explainPlace(decision: Decision, instance: PrimitiveInstance, node: ClusterNode): PlaceAnswer {
+  const { placement } = decision;
+  const placed = placement.nodes[node.index];
+  // Bans that placement adds last (no room, enough instances) are only in `allowed`, not in the contributions.
+  const isBanned = (placement.places[instance.index]?.allowed[node.index]?.score ?? 0) <= -INFINITY;
+  const score = isBanned ? -INFINITY : lastScore(decision, instance.id, node.name);
+  const state = nodeReasons(node, placed);
+  const here = contributionsOf(decision, instance).filter(
+    ({ node: on, score: added }) => (on === undefined || on === node) && added !== 0,
+  );
+  const reasons = here.map((contribution) => contributionText(contribution, placement));
+  return {
+    node: node.name,
+    isHere: instance.activeNodes.includes(node),
+    ...(score === undefined ? {} : { score }),
+    reasons: [...new Set([...state, ...reasons])],
+  };
+}
+
 /** Its own, and those of what it is in. */
 function contributionsOf({ placement }: Decision, instance: PrimitiveInstance): readonly Contribution[] {
   const chain = new Set<Instance>();
@@ -57,8 +62,18 @@ function contributionsOf({ placement }: Decision, instance: PrimitiveInstance): 
   return placement.contributions.filter((contribution) => chain.has(contribution.instance));
 }
 
-const lastScore = ({ placement }: Decision, id: string, node: string): number | undefined =>
-  placement.scores.findLast((row) => row.rsc === id && row.node === node && row.stage === 'primitive')?.score;
+/** By node and resource: there is a row for each pair, and a node is explained by all resources. */
+const lastScores = new WeakMap<Decision['placement'], ReadonlyMap<string, number>>();
+
+function lastScore({ placement }: Decision, id: string, node: string): number | undefined {
+  const scores =
+    lastScores.get(placement) ??
+    new Map(
+      placement.scores.filter(({ stage }) => stage === 'primitive').map((row) => [`${row.node} ${row.rsc}`, row.score]),
+    );
+  lastScores.set(placement, scores);
+  return scores.get(`${node} ${id}`);
+}
 
 type ClusterNode = Decision['clusterState']['nodes'][number];
 type PlacedNode = Decision['placement']['nodes'][number];
