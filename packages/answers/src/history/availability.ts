@@ -4,6 +4,7 @@
  * users do not ask why. Nothing is known of the time before the oldest event.
  */
 import type { Availability, EventRow, Outage, ResourceRow } from '@systole/api';
+import { withoutOneSidedLosses } from './one-sided-losses.ts';
 
 export interface MeasureInput {
   readonly events: readonly EventRow[];
@@ -11,24 +12,28 @@ export interface MeasureInput {
   /** Milliseconds since 1970. */
   readonly now: number;
   readonly since?: number;
+  /** The end of the period, if that is before now. */
+  readonly until?: number;
 }
 
 const word = (field: unknown): string => (typeof field === 'string' ? field : '');
 
 const base = (id: string): string => id.replace(/:\d+$/, '');
 
-export function measure({ events, resources, now, since }: MeasureInput): readonly Availability[] {
+export function measure({ events, resources, now, since, until = Infinity }: MeasureInput): readonly Availability[] {
   const names = [...new Set(resources.map(({ id }) => base(id)))];
-  const all = withUnreportedLosses(events);
+  const all = withUnreportedLosses(withoutOneSidedLosses(events)).filter(({ at }) => at < until);
   // With many resources there are many events, and few concern one of them.
   const places = Map.groupBy(all.keys(), (place) => {
     const row = all[place] as EventRow;
     return isOfNode(row) ? nodes : base(word(row.fields['resource']));
   });
-  return names.map((name) => {
+  return names.flatMap((name) => {
     const own = [...(places.get(nodes) ?? []), ...(places.get(name) ?? [])].toSorted((a, b) => a - b);
     const concerned = own.map((place) => all[place] as EventRow);
-    return measureOne(name, concerned, now, since);
+    const measured = measureOne(name, concerned, Math.min(now, until), since);
+    // Of a period before its first start nothing is known.
+    return measured.since < until ? [measured] : [];
   });
 }
 
@@ -84,9 +89,13 @@ export const silenceOf = ({ event, fields }: EventRow): number =>
  * was down.
  */
 function withUnreportedLosses(events: readonly EventRow[]): readonly EventRow[] {
+  const reported = events.filter(({ event }) => event === 'node.lost');
   const losses = events.flatMap((row): readonly EventRow[] => {
     const { lastAlive, hasRebooted } = row.fields;
     if (row.event !== 'daemon.started' || hasRebooted !== true || typeof lastAlive !== 'number') return [];
+    // Who saw it go knows the time better: a node notes only now and then that it lives.
+    if (reported.some(({ at, fields }) => fields['node'] === row.fields['node'] && at >= lastAlive && at <= row.at))
+      return [];
     const text = `${word(row.fields['node'])} was lost without shutting down`;
     return [{ ...row, at: lastAlive, event: 'node.lost', text }];
   });

@@ -5,6 +5,7 @@
 import type { Failover, FailoverPhase, ResourceRow, TimelineRow } from '@systole/api';
 import { formatSpan } from '../text/time.ts';
 import { measure, silenceOf } from './availability.ts';
+import { withoutOneSidedLosses } from './one-sided-losses.ts';
 
 const word = (value: unknown): string => (typeof value === 'string' ? value : '');
 
@@ -19,7 +20,7 @@ export function failoversIn(
   const outages = measure({ events: rows, resources, now }).flatMap(({ resource, outages: own }) =>
     own.map((outage) => ({ ...outage, resource })),
   );
-  return groups(rows)
+  return groups(withoutOneSidedLosses(rows))
     .map((group): Failover => {
       const [first] = group as readonly [TimelineRow, ...TimelineRow[]];
       const from = first.at - silenceOf(first);
@@ -30,7 +31,8 @@ export function failoversIn(
         id: id === '' ? `${from}` : id,
         from,
         to,
-        cause: first.text,
+        // What had to be done about a loss is over by now.
+        cause: first.event === 'node.lost' ? first.text.replace(/\): .*/, ')') : first.text,
         phases: phasesOf(group, from, to),
         outages: outages
           .filter((outage) => outage.from >= from && outage.from <= to)
@@ -88,9 +90,13 @@ function phasesOf(group: readonly TimelineRow[], from: number, to: number): read
   return phases;
 }
 
+const startsNamedMax = 5;
+
 /** `address 0.1s, www 1.4s` */
 const startsText = (starts: readonly TimelineRow[]): string =>
+  (starts.length > startsNamedMax ? `${starts.length} starts, the last: ` : '') +
   starts
+    .slice(-startsNamedMax)
     .map(({ fields }) => {
       const { execMs } = fields;
       return `${word(fields['resource'])}${typeof execMs === 'number' ? ` ${formatSpan(execMs)}` : ''}`;

@@ -36,6 +36,35 @@ describe('availability', () => {
     expect(measure({ events, resources: [resource('web')], now })).toMatchObject([{ percent: 80, downMs: 20_000 }]);
   });
 
+  test('of a past period counts the part of an outage that lies in it, and nothing before the first start', () => {
+    const events = [done(100, 'start', 'n1'), done(60, 'stop', 'n1'), done(10, 'start', 'n1')];
+    const upTo = (until: number) => measure({ events, resources: [resource('web')], now, until });
+    expect(upTo(now - 50_000)).toMatchObject([{ percent: 80, downMs: 10_000 }]);
+    expect(upTo(now - 200_000)).toEqual([]);
+  });
+
+  test('stays the same when a node whose loss was seen boots again', () => {
+    const booted = event(10, 'daemon.started', { node: 'n1', hasRebooted: true, lastAlive: now - 80_000 });
+    const events = [done(100, 'start', 'n1'), event(50, 'node.lost', { node: 'n1' }), done(40, 'start', 'n2'), booted];
+    expect(measure({ events, resources: [resource('web')], now })).toMatchObject([{ downMs: 10_000 }]);
+  });
+
+  test.for([
+    ['node.joined', 0],
+    ['daemon.started', 50_000],
+  ] as const)(
+    'believes a node without quorum that another is lost only if that one did not go on: %s',
+    ([next, downMs]) => {
+      const events = [
+        done(100, 'start', 'n2'),
+        { ...event(50, 'node.lost', { node: 'n2' }), tellers: ['n1'] },
+        { ...event(50, 'quorum.lost', {}), tellers: ['n1'] },
+        { ...event(20, next, {}), tellers: ['n2'] },
+      ];
+      expect(measure({ events, resources: [resource('web')], now })).toMatchObject([{ downMs }]);
+    },
+  );
+
   test('looks no further back than asked', () => {
     const events = [done(100, 'start', 'n1'), done(90, 'stop', 'n1'), done(80, 'start', 'n1')];
     expect(measure({ events, resources: [resource('web')], now, since: now - 50_000 })).toMatchObject([
