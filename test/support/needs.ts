@@ -4,6 +4,7 @@ import { join } from 'node:path';
 
 /** Debian's packages, by program. */
 const packages = {
+  aiosmtpd: 'python3-aiosmtpd',
   bzip2: 'bzip2',
   chromium: 'chromium',
   fence_dummy: 'fence-agents',

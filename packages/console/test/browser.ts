@@ -1,10 +1,10 @@
 /** The page in Debian's Chromium, before a daemon that says what a test wants. */
 import { mkdtempSync, rmSync } from 'node:fs';
-import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { build } from 'rolldown';
+import { freePort } from '../../../test/support/free-port.ts';
 import { keptCertificate } from '../../daemon/src/host/console/certificate.ts';
 import { authorityKey } from '../../daemon/src/host/console/derived-secrets.ts';
 import { pageBuild } from '../page/build.ts';
@@ -91,13 +91,4 @@ export class PageTrial {
     await page.getByRole('banner').waitFor();
     return page;
   }
-}
-
-function freePort(): Promise<number> {
-  return new Promise((resolve) => {
-    const server = createServer().listen(0, host, () => {
-      const { port } = server.address() as AddressInfo;
-      server.close(() => resolve(port));
-    });
-  });
 }

@@ -1,9 +1,11 @@
 /** The program that sends messages to people, as the daemon starts it, to receivers on this machine. */
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import type { AlertMessage } from '../../../src/node/index.ts';
 import { postReceiver, webhookReceiver } from '../../../../../test/lab/message-receivers.ts';
+import { freePort } from '../../../../../test/support/free-port.ts';
+import { needs } from '../../../../../test/support/needs.ts';
 
 const program = join(import.meta.dirname, '../../../src/alert-sender.ts');
 
@@ -64,3 +66,23 @@ test('electronic post has a subject, a sender and all of the text', async () => 
   expect(text).toContain('n1 is lost: not heard any more');
   expect(text).toContain('Told by n2 of cluster web.');
 }, 30_000);
+
+const { areMissing, note } = needs('aiosmtpd');
+
+test.skipIf(areMissing)(
+  `an SMTP server of Debian takes the message whole, also a line that is only a dot${note}`,
+  async () => {
+    const server = `127.0.0.1:${await freePort()}`;
+    const child = spawn('aiosmtpd', ['--nosetuid', '--listen', server], {
+      env: { ...process.env, PYTHONUNBUFFERED: '1' },
+    });
+    onTestFinished(() => void child.kill());
+    let printed = '';
+    child.stdout.on('data', (part: Buffer) => (printed += part.toString()));
+    const settings = { by: 'systole:mail', to: 'ops@example.com', from: 'cluster@example.com', server };
+    await expect.poll(() => send(settings), { timeout: 30_000 }).toBe('');
+    await expect.poll(() => printed, { timeout: 30_000 }).toContain('END MESSAGE');
+    expect(printed).toMatch(/^To: ops@example.com$.*not heard any more\n\.\n.*Told by n2 of cluster web/ms);
+  },
+  90_000,
+);
