@@ -272,6 +272,14 @@ const files = {
 
 /** What all members are asked. The messages around it are made by `ClusterQueries`. */
 export const queries = {
+  console: {
+    what: 'console',
+    notice: {
+      node: 'n1',
+      url: 'https://n1:5417',
+      revocations: [{ at: 1, user: 'bob', session: { id: 'a', until: 2 } }],
+    },
+  },
   likeness: { what: 'likeness' },
   events: { what: 'events', since: 1 },
   files: { what: 'files', since: 1 },

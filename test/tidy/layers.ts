@@ -113,6 +113,7 @@ export const mayTouchNode: readonly string[] = [
   'packages/daemon/src/announcer.ts',
   'packages/daemon/src/alert-sender.ts',
   'packages/daemon/src/configuration/',
+  'packages/ra/src/installed.ts',
   'packages/cli/src/',
   'packages/console/src/',
   'packages/simulator/src/main.ts',

@@ -1,4 +1,5 @@
 /** The limits that operators are told are those of the code, and all of them. */
+import { revocationsMax } from '@systole/api';
 import { connectedNodesMax, INFINITY } from '@systole/cib';
 import { outputLimitBytes } from '@systole/lrm';
 import { messageBytesCeiling } from '@systole/messaging';
@@ -52,6 +53,7 @@ const limits: Readonly<Record<string, unknown>> = {
   [`attributes of a ticket, of ${inUnit(ticketValueMax)} each`]: ticketAttributesMax,
   'events that wait for a recipient of alerts': waitingMax,
   'requests that wait at one daemon': requestsMax,
+  'sign-outs from the console that are remembered': revocationsMax,
   'pages of the console that are open at one node': streamsMax,
   'of them with one signing in': streamsOfOneMax,
   'earlier configurations': earlierConfigurationsMax,

@@ -24,6 +24,7 @@ const elsewhere: Readonly<Record<string, readonly [file: string, words: string]>
   'metrics disable': ['test/netns/metrics.test.ts', "'metrics', 'disable'"],
   'console enable': ['test/netns/metrics.test.ts', "'console', 'enable'"],
   'console disable': ['test/netns/metrics.test.ts', "'console', 'disable'"],
+  'console end': ['test/netns/console.test.ts', "'console', 'end'"],
   'console link': ['test/netns/metrics.test.ts', "'console', 'link'"],
   'remote key': ['test/netns/guest-nodes.test.ts', "'remote', 'key'"],
   'remote add': ['test/netns/remote-nodes.test.ts', "'remote', 'add'"],

@@ -8,9 +8,11 @@ import type {
   ConsoleAccess,
   ConsoleLink,
   ConsoleRequest,
+  EndPassesRequest,
   LinkRequest,
   MetricsAccess,
   MetricsRequest,
+  PassesEnded,
 } from './console-settings.ts';
 import type { AttributesRequest, CleanUpRequest, DeviceRequest, FenceRequest, NetworkRequest } from './requests.ts';
 import type { ConfigurationRow } from './history.ts';
@@ -262,6 +264,10 @@ export class Client {
 
   consoleLink(request: LinkRequest): Promise<ConsoleLink> {
     return this.#post(routes.consoleLink, request);
+  }
+
+  endPasses(request: EndPassesRequest): Promise<PassesEnded> {
+    return this.#post(routes.endPasses, request);
   }
 
   async metrics(): Promise<string> {

@@ -3,6 +3,7 @@
  * file nor the folder of keys. The certificate and its key lie beside the settings.
  */
 import { Type } from 'typebox';
+import { revocationsMax } from './console-notice.ts';
 import type { ConsoleCeiling } from './console.ts';
 
 export const consoleFiles = {
@@ -83,7 +84,38 @@ export interface ConsoleLink extends ConsoleAccess {
   readonly until: number;
 }
 
+/** Whose passes end; without a field, those of the caller. */
+export interface EndPassesRequest {
+  readonly user?: string;
+  readonly all?: true;
+}
+
+export interface PassesEnded {
+  /** Absent: everybody's. */
+  readonly user?: string;
+  /** Nodes that have not confirmed it; they are told when they can be. */
+  readonly unreached: readonly string[];
+}
+
+const name = Type.String({ minLength: 1, maxLength: 256 });
+
 export const consoleSettingsSchemas = {
+  endPasses: Type.Object(
+    { user: Type.Optional(name), all: Type.Optional(Type.Literal(true)) },
+    { ...strict, maxProperties: 1 },
+  ),
+  consoleNotice: Type.Object({
+    node: name,
+    url: Type.Optional(Type.String({ pattern: '^https://', maxLength: 512 })),
+    revocations: Type.Array(
+      Type.Object({
+        at: Type.Number(),
+        user: Type.Optional(name),
+        session: Type.Optional(Type.Object({ id: name, until: Type.Number() })),
+      }),
+      { maxItems: revocationsMax },
+    ),
+  }),
   enableConsole: Type.Object(
     {
       listen: Type.Optional(Type.String({ minLength: 1, maxLength: 256 })),

@@ -23,7 +23,7 @@ export const consoleRoutes = {
   timeline: '/v1/console/timeline',
   /** `?since=` milliseconds since 1970. */
   failovers: '/v1/console/failovers',
-  /** `?since=` milliseconds since 1970. */
+  /** `?since=`, `&until=` milliseconds since 1970. */
   availability: '/v1/console/availability',
   changes: '/v1/console/changes',
   /** `?epoch=`: what that change made different. */
@@ -32,6 +32,8 @@ export const consoleRoutes = {
   configuration: '/v1/console/configuration',
   /** `?name=`; absent: the node that answers. */
   node: '/v1/console/node',
+  /** Their names; with `?name=` the form for one. */
+  agents: '/v1/console/agents',
 } as const;
 
 // --- who answers, who asks ---------------------------------------------------------------------------------------
@@ -53,7 +55,14 @@ export interface KnownHello {
   readonly mayDo: boolean;
   /** Until when it does; milliseconds since 1970. */
   readonly doUntil?: number;
-  readonly nodes: readonly { readonly name: string; readonly url?: string; readonly isMember: boolean }[];
+  readonly nodes: readonly NodeConsole[];
+}
+
+export interface NodeConsole {
+  readonly name: string;
+  /** Absent: its console is off. */
+  readonly url?: string;
+  readonly isMember: boolean;
 }
 
 /**
@@ -101,7 +110,7 @@ export interface StreamMessages {
   readonly rows: StatusRows;
   readonly event: EventRow;
   /** Every five seconds; milliseconds since 1970. */
-  readonly alive: { readonly at: number };
+  readonly alive: { readonly at: number; readonly nodes?: readonly NodeConsole[] };
 }
 
 /** What is different from the status before; `applyRows` puts it in. */
@@ -142,6 +151,8 @@ export interface Plan {
   readonly base: string;
   /** Of the configuration, as statements with `+` and `-`; empty: it stays as it is. */
   readonly difference: string;
+  /** What an action does by itself, in a sentence. */
+  readonly effect?: string;
   /** The same in a shell. */
   readonly command: string;
   /** `name`: it harms, so the name of what it harms is to be typed. */
@@ -164,6 +175,8 @@ export interface Plan {
 
 export interface PlanStep {
   readonly text: string;
+  /** Why the resource ends up there and not elsewhere, in the policy engine's sentences. */
+  readonly why?: readonly string[];
   /** Users of a service notice it. */
   readonly disturbs: boolean;
   /** Would happen without the draft, too. */
@@ -181,6 +194,8 @@ export interface Finding {
   readonly level: 'error' | 'warning';
   /** What it is about: an id, or nothing. */
   readonly id?: string;
+  /** The parameter of that resource that is at fault. */
+  readonly parameter?: string;
   readonly text: string;
   readonly advice: string;
 }
@@ -245,7 +260,44 @@ export interface ConfigurationText {
   /** `0.41.2`. */
   readonly version: string;
   /** Secrets are `******`. */
-  readonly items: readonly { readonly id: string; readonly kind: string; readonly text: string }[];
+  readonly items: readonly ConfigurationItem[];
+}
+
+export interface ConfigurationItem {
+  readonly id: string;
+  readonly kind: string;
+  readonly text: string;
+  /** Of a primitive that a form can show. */
+  readonly values?: PrimitiveValues;
+}
+
+export interface PrimitiveValues {
+  readonly agent: string;
+  readonly parameters: readonly (readonly [name: string, value: string])[];
+  /** A timeout that is not set is empty. */
+  readonly operations: readonly { readonly name: string; readonly interval: string; readonly timeout: string }[];
+}
+
+export interface AgentNames {
+  readonly names: readonly string[];
+}
+
+/** In the agent's own words. */
+export interface AgentForm {
+  readonly summary: string;
+  readonly parameters: readonly ParameterField[];
+  /** What it advises. */
+  readonly operations: PrimitiveValues['operations'];
+}
+
+export interface ParameterField {
+  readonly name: string;
+  readonly description: string;
+  /** Empty: any text. */
+  readonly options: readonly string[];
+  readonly default: string;
+  readonly isRequired: boolean;
+  readonly isSecret: boolean;
 }
 
 export interface NodeFacts {
@@ -262,4 +314,11 @@ export interface LinkFacts {
   readonly rttMs?: number;
   /** Share of heartbeats that were lost lately: 0 to 1. */
   readonly loss: number;
+}
+
+/** `2026-11` in the time zone of who asks, as milliseconds since 1970; undefined: that is no month. */
+export function monthOf(text: string): { readonly since: number; readonly until: number } | undefined {
+  const [, year, month] = /^(2\d{3})-(0[1-9]|1[0-2])$/.exec(text)?.map(Number) ?? [];
+  if (year === undefined || month === undefined) return undefined;
+  return { since: new Date(year, month - 1).getTime(), until: new Date(year, month).getTime() };
 }

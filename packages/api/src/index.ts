@@ -1,6 +1,7 @@
 /** The contract between the daemon and everyone else: paths, requests, answers, events, and a typed client. */
 export * from './client.ts';
 export * from './console.ts';
+export * from './console-notice.ts';
 export { draftLinesMax } from './console-requests.ts';
 export type * from './explanation.ts';
 export type * from './history.ts';

@@ -55,6 +55,7 @@ export const routes = {
   enableConsole: '/v1/console/enable',
   disableConsole: '/v1/console/disable',
   consoleLink: '/v1/console/link',
+  endPasses: '/v1/console/end',
 } as const;
 
 /** `code` of an error to the HTTP status it is sent with. */

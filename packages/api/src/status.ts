@@ -1,4 +1,5 @@
 /** `GET /v1/status`: the cluster as a person or a program asks for it, format `systole-status/1`. Fields are only ever added. */
+import type { ConsoleNotice } from './console-notice.ts';
 import type { InputRow, StoredInput } from './inputs.ts';
 import type { TakeoverFacts } from './takeover.ts';
 import type { Trouble } from './trouble.ts';
@@ -325,6 +326,7 @@ export interface GatheredPart {
   readonly likeness?: Readonly<Record<string, string>>;
   readonly takeover?: TakeoverFacts;
   readonly remote?: RemoteReach;
+  readonly console?: ConsoleNotice;
   /** Why it cannot tell what it has. */
   readonly problem?: string;
 }

@@ -4,6 +4,7 @@
  * else together, and most programs check nothing.
  */
 export { type AccessRequest, checkAccess, isAclEnabled, refusalText } from './acl/check-access.ts';
+export type { AclUser } from './acl/rights.ts';
 export { readableCib } from './acl/view.ts';
 export {
   applyChange,

@@ -64,7 +64,7 @@ export async function ask<T>(path: string, signal?: AbortSignal): Promise<T> {
 
 export const post = <T>(path: string, body: object): Promise<T> => json<T>(send(path, body));
 
-export const hello = (): Promise<Hello> => ask<Hello>(consoleRoutes.hello);
+export const hello = (signal: AbortSignal): Promise<Hello> => ask<Hello>(consoleRoutes.hello, signal);
 
 export async function signIn(request: SignInRequest): Promise<SignedIn> {
   const signedIn = await post<SignedIn>(consoleRoutes.signIn, request);
@@ -72,8 +72,8 @@ export async function signIn(request: SignInRequest): Promise<SignedIn> {
   return signedIn;
 }
 
-export async function signOut(): Promise<void> {
-  await send(consoleRoutes.signOut, {});
+export async function signOut(everywhere: boolean): Promise<void> {
+  await send(consoleRoutes.signOut, everywhere ? { everywhere } : {});
   forget();
 }
 

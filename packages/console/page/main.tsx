@@ -5,16 +5,18 @@ import { post } from './interface.ts';
 import { OpenDraft, type Proposal } from './open-draft.ts';
 import { type Place, usePlace } from './place.ts';
 import { type Known, Session } from './session.ts';
-import { exactTimeOf } from './times.ts';
 import { OpenDrafts } from './views/act.tsx';
 import { Availability } from './views/availability.tsx';
 import { Heading } from './views/common.tsx';
 import { Configuration } from './views/configuration.tsx';
 import { DraftDialog } from './views/draft.tsx';
+import { Edit } from './views/edit.tsx';
 import { Node } from './views/node.tsx';
+import { Notices } from './views/notices.tsx';
 import { Now } from './views/now.tsx';
 import { Resource } from './views/resource.tsx';
 import { SignIn } from './views/sign-in.tsx';
+import { Spoken } from './views/spoken.tsx';
 import { Timeline } from './views/timeline.tsx';
 import { Wall } from './views/wall.tsx';
 
@@ -65,10 +67,14 @@ function App(): JSX.Element {
   useEffect(() => {
     document.title = `${errors.length === 0 ? '' : `✖ ${errors.length} · `}${name}${status?.cluster ?? 'Systole'}`;
   });
+  useEffect(() => {
+    if (known.isOutdated === true && draft === undefined && place.page !== 'edit') location.reload();
+  });
   if (phase === 'signIn')
     return <SignIn ways={ways} done={() => session.signedIn()} {...(problem === undefined ? {} : { problem })} />;
   if (status === undefined || hello === undefined) return <Loading {...(problem === undefined ? {} : { problem })} />;
   if (place.page === 'now' && chosen.has('wall')) return <Wall status={status} silentSince={silentSince} />;
+  const configured = status.cibVersion.replace(/\.\d+$/, '');
   const online = status.nodes.filter(({ state }) => state === 'online').length;
   return (
     <OpenDrafts.Provider value={silentSince === undefined ? open : undefined}>
@@ -81,22 +87,20 @@ function App(): JSX.Element {
           {status.quorate ? 'quorum' : <strong class="bad">no quorum</strong>}
         </span>
         <Pages page={place.page} />
-        <details class="user">
-          <summary>{hello.user}</summary>
-          <button type="button" onClick={() => void session.leave()}>
-            Sign out
-          </button>
-        </details>
+        <User name={hello.user} />
       </header>
-      {silentSince !== undefined && <Silent since={silentSince} hello={hello} />}
-      <Spoken text={errors[0]?.text ?? 'Everything is as it should be'} />
+      <Notices {...known} hello={hello} status={status} urlAt={(url) => session.urlAt(url)} />
+      <Spoken troubles={status.troubles} />
       <main key={`${place.page} ${name}`}>
         {place.page === 'now' && <Now status={status} events={events} now={now} />}
         {place.page === 'resource' && <Resource name={place.name} status={status} now={now} />}
         {place.page === 'node' && <Node name={place.name} status={status} now={now} />}
         {place.page === 'timeline' && <Timeline chosen={chosen} status={status} events={events} />}
         {place.page === 'availability' && <Availability chosen={chosen} cluster={status.cluster} />}
-        {place.page === 'configuration' && <Configuration chosen={chosen} version={status.cibVersion} now={now} />}
+        {place.page === 'configuration' && (
+          <Configuration chosen={chosen} present={configured} mayConfigure={hello.may === 'configure'} now={now} />
+        )}
+        {place.page === 'edit' && <Edit chosen={chosen} version={configured} />}
         {place.page === 'unknown' && <Heading>There is no such page</Heading>}
       </main>
       {draft !== undefined && (
@@ -134,21 +138,9 @@ const Pages = ({ page }: Pick<Place, 'page'>): JSX.Element => (
 /** What stands before the name of the cluster in the title of the window. */
 function titleOf(place: Place): string {
   if (place.page === 'resource' || place.page === 'node') return `${place.name} · `;
-  return place.page === 'now' || place.page === 'unknown' ? '' : `${pages[place.page]} · `;
-}
-
-/** A new error is read out at once; nothing is, when the page opens. */
-function Spoken({ text }: { readonly text: string }): JSX.Element {
-  const [first] = useState(text);
-  const [isChanged, setIsChanged] = useState(false);
-  useEffect(() => {
-    if (text !== first) setIsChanged(true);
-  }, [text, first]);
-  return (
-    <p role="alert" class="hidden">
-      {isChanged ? text : ''}
-    </p>
-  );
+  return place.page === 'now' || place.page === 'unknown'
+    ? ''
+    : `${pages[place.page === 'edit' ? 'configuration' : place.page]} · `;
 }
 
 const Loading = ({ problem }: { readonly problem?: string }): JSX.Element => (
@@ -159,31 +151,27 @@ const Loading = ({ problem }: { readonly problem?: string }): JSX.Element => (
   </main>
 );
 
-/** What is on the screen is of then, and other nodes may know more. */
-function Silent({
-  since,
-  hello,
-}: {
-  readonly since: number;
-  readonly hello: NonNullable<Known['hello']>;
-}): JSX.Element {
-  const others = hello.nodes.filter(({ name, url }) => name !== hello.node && url !== undefined);
+function User({ name }: { readonly name: string }): JSX.Element {
+  const [problem, setProblem] = useState<string>();
+  const leave = (everywhere: boolean): void =>
+    void session.leave(everywhere).catch((error: unknown) => setProblem((error as Error).message));
   return (
-    <section class="silent" role="alert">
-      <p>
-        <strong>
-          {hello.node} has been silent since {exactTimeOf(since)}.
-        </strong>{' '}
-        What you see is of then.
-      </p>
-      <p>
-        {others.map(({ name, url = '' }) => (
-          <a key={name} class="button" href={session.urlAt(url)}>
-            Go on at {name}
-          </a>
-        ))}
-      </p>
-    </section>
+    <details class="user">
+      <summary>{name}</summary>
+      <div>
+        <button type="button" onClick={() => leave(false)}>
+          Sign out
+        </button>
+        <button type="button" onClick={() => leave(true)}>
+          Sign out everywhere
+        </button>
+        {problem !== undefined && (
+          <p role="alert" class="bad">
+            You may still be signed in elsewhere: {problem}
+          </p>
+        )}
+      </div>
+    </details>
   );
 }
 

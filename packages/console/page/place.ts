@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 
 export type Place =
-  | { readonly page: 'now' | 'timeline' | 'availability' | 'configuration' }
+  | { readonly page: 'now' | 'timeline' | 'availability' | 'configuration' | 'edit' }
   | { readonly page: 'resource' | 'node'; readonly name: string }
   | { readonly page: 'unknown' };
 
@@ -10,7 +10,7 @@ export type Chosen = Readonly<Record<string, string | number | undefined>>;
 
 export function placeOf(path: string): Place {
   if (path === '/') return { page: 'now' };
-  const plain = (['timeline', 'availability', 'configuration'] as const).find((page) => path === `/${page}`);
+  const plain = (['timeline', 'availability', 'configuration', 'edit'] as const).find((page) => path === `/${page}`);
   if (plain !== undefined) return { page: plain };
   const [, page, name] = /^\/(resource|node)\/([^/]+)$/.exec(path) ?? [];
   if (name === undefined) return { page: 'unknown' };

@@ -25,6 +25,10 @@ export interface Known {
   readonly events: readonly Event[];
   /** The node does not answer since then; milliseconds since 1970. */
   readonly silentSince?: number;
+  /** The node that answered at this address until a moment ago. */
+  readonly previousNode?: string | undefined;
+  /** The node has another release than this page. */
+  readonly isOutdated?: true;
   /** How one signs in here. */
   readonly ways: Hello['signIn'];
   /** Why signing in is needed, or why the node refuses. */
@@ -34,6 +38,7 @@ export interface Known {
 const eventsMax = 50;
 /** The node says each five seconds that it lives. */
 const silenceMs = 12_000;
+const previousNodeMs = 10_000;
 const retriesMs = [1000, 2000, 4000, 8000];
 const handoverEveryMs = 5 * 60_000;
 
@@ -44,6 +49,8 @@ export class Session {
   #handover = '';
   /** Ended where nobody sees the page. */
   #stream = new AbortController();
+  /** Ended where nothing comes: the connection to a machine that is off does not end by itself. */
+  #attempt = { at: Date.now(), end: new AbortController() };
 
   get known(): Known {
     return this.#known;
@@ -106,17 +113,23 @@ export class Session {
 
   /** Until the stream ends. @returns whether anything came. */
   async #follow(): Promise<boolean> {
-    const answer: Hello = await hello();
+    this.#attempt = { at: Date.now(), end: new AbortController() };
+    const signal = AbortSignal.any([this.#stream.signal, this.#attempt.end.signal]);
+    const answer: Hello = await hello(signal);
     this.#learn({ ways: answer.signIn });
     if (answer.known === undefined) {
-      this.#learn({ phase: 'signIn' });
+      this.#learn({ phase: 'signIn', ...(this.#known.phase === 'here' ? { problem: 'You were signed out.' } : {}) });
       return false;
     }
-    const { release } = this.#known.hello ?? answer.known;
-    if (release !== answer.known.release) location.reload();
+    const { release, node } = this.#known.hello ?? answer.known;
+    if (release !== answer.known.release) this.#learn({ isOutdated: true });
+    if (node !== answer.known.node) {
+      this.#learn({ previousNode: node, events: [] });
+      setTimeout(() => this.#learn({ previousNode: undefined }), previousNodeMs);
+    }
     this.#learn({ hello: answer.known });
     void this.#prepareHandover();
-    const response = await send(consoleRoutes.now, undefined, this.#stream.signal);
+    const response = await send(consoleRoutes.now, undefined, signal);
     const reader = new ServerEventReader();
     let hasHeard = false;
     for await (const text of (response.body as ReadableStream<Uint8Array<ArrayBuffer>>).pipeThrough(
@@ -132,11 +145,12 @@ export class Session {
   #take(event: string, data: StreamMessages[keyof StreamMessages]): void {
     const { silentSince: _silentSince, problem: _problem, ...rest } = this.#known;
     this.#known = rest;
-    const { status, events } = this.#known;
+    const { status, events, hello: known } = this.#known;
     if (event === 'status') this.#learn({ phase: 'here', status: data as ConsoleStatus });
     else if (event === 'rows' && status !== undefined) this.#learn({ status: applyRows(status, data as StatusRows) });
     else if (event === 'event') this.#learn({ events: [data as Event, ...events].slice(0, eventsMax) });
-    else this.#learn({});
+    else if (event === 'alive' && known !== undefined)
+      this.#learn({ hello: { ...known, nodes: (data as StreamMessages['alive']).nodes ?? known.nodes } });
   }
 
   #failed(error: unknown): false {
@@ -148,6 +162,7 @@ export class Session {
   }
 
   #watch(): void {
+    if (Date.now() - Math.max(this.#heardAt, this.#attempt.at) > silenceMs) this.#attempt.end.abort();
     if (this.#known.phase !== 'here' || this.#known.silentSince !== undefined || this.#stream.signal.aborted) return;
     if (Date.now() - this.#heardAt > silenceMs) this.#learn({ silentSince: this.#heardAt });
   }
@@ -162,8 +177,9 @@ export class Session {
     return `${url}${location.pathname}${location.search}${this.#handover === '' ? '' : `#go=${this.#handover}`}`;
   }
 
-  async leave(): Promise<void> {
-    await signOut().catch(() => forget());
+  /** @throws Refusal where other browsers are still signed in; this one can always leave. */
+  async leave(everywhere: boolean): Promise<void> {
+    await (everywhere ? signOut(true) : signOut(false).catch(forget));
     location.assign('/');
   }
 }

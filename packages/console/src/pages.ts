@@ -5,7 +5,7 @@
 import { X509Certificate } from 'node:crypto';
 import { request as ask } from 'node:http';
 import { isIP } from 'node:net';
-import { Readable } from 'node:stream';
+import { pipeline, Readable } from 'node:stream';
 import { constants, createBrotliCompress } from 'node:zlib';
 import { getConnInfo } from '@hono/node-server/conninfo';
 import { consoleRoutes } from '@systole/api/console';
@@ -175,7 +175,8 @@ async function forward(
       const answer = new Headers({ 'content-type': type, 'cache-control': 'no-store' });
       if (isPacked) answer.set('content-encoding', 'br');
       if (typeof given === 'string') answer.set('set-cookie', cookieOf(given));
-      const stream = isPacked ? incoming.pipe(compressed()) : incoming;
+      // Where the daemon dies the answer breaks off, too: the page asks again.
+      const stream = isPacked ? pipeline(incoming, compressed(), (error) => error && outgoing.destroy()) : incoming;
       stream.on('error', () => outgoing.destroy());
       resolve(
         new Response(Readable.toWeb(stream) as ReadableStream, { status: incoming.statusCode ?? 500, headers: answer }),

@@ -1,4 +1,5 @@
 /** Debian's Chromium, told to ask for nothing but the page. */
+import axe from 'axe-core';
 import { type Browser, type BrowserContext, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 
 const flags = [
@@ -43,4 +44,15 @@ export async function tabTo(page: Page, name: string | RegExp): Promise<void> {
     if (typeof name === 'string' ? text === name : name.test(text)) return;
   }
   throw new Error(`Tab does not lead to ${String(name)}`);
+}
+
+/** What axe finds, and what makes the page or its dialog wider than the screen. */
+export async function findings(page: Page): Promise<readonly string[]> {
+  if (await page.evaluate('window.axe === undefined')) await page.evaluate(axe.source);
+  const found = await page.evaluate<axe.AxeResults>('axe.run({ resultTypes: ["violations"] })');
+  const tooWide = await page.evaluate<string[]>(`[...document.querySelectorAll('body *')]
+    .filter((one) => one.checkVisibility() && one.closest('.hidden') === null)
+    .filter((one) => one.getBoundingClientRect().right > ${page.viewportSize()?.width ?? 0} + 1)
+    .map((one) => 'too wide: ' + one.outerHTML.slice(0, 80))`);
+  return [...found.violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(' ')}`), ...tooWide];
 }

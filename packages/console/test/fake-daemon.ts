@@ -191,6 +191,7 @@ export class FakeDaemon {
       await next();
     });
     app.get(consoleRoutes.timeline, ({ json }) => json(this.timeline));
+    app.get(consoleRoutes.failovers, ({ json }) => json({ failovers: this.timeline.failovers }));
     app.get(consoleRoutes.availability, ({ json }) => json(this.availability));
     app.get(consoleRoutes.configuration, ({ json }) => json(this.configuration));
     app.get(consoleRoutes.changes, ({ json }) => json({ changes: this.changes }));

@@ -1,6 +1,9 @@
+import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
+import { readText } from '../../answers/src/language/words.ts';
 import { ServerEventReader } from '../page/server-events.ts';
 import { csvOf } from '../page/csv.ts';
+import { linesOfText, quoted } from '../page/form-lines.ts';
 import { addressOf, placeOf } from '../page/place.ts';
 import { entriesOf } from '../page/story.ts';
 import { lengthOf, percentOf, spanOf } from '../page/times.ts';
@@ -73,4 +76,22 @@ test('signing in is tried so often in a minute, by one and by all', () => {
   expect([rate.take('b'), rate.take('c')]).toEqual([0, 40_000]);
   clock.now = 60_001;
   expect(rate.take('c')).toBe(0);
+});
+
+test.for(['plain', 'two words', '$HOME', `it's "$HOME" \\ #`, 'a=b;c', ''])(
+  'a value of a form is the same to the node and to a shell: %s',
+  (value) => {
+    expect(readText(`set ${quoted(value)}`, 'form').statements[0]?.words.map(({ text }) => text)).toEqual([
+      'set',
+      value,
+    ]);
+    expect(execFileSync('sh', ['-c', `printf %s ${quoted(value)}`], { encoding: 'utf8' })).toBe(value);
+  },
+);
+
+test('text is cut into statements, each with its comments and continued lines', () => {
+  expect(linesOfText('# it\'s ours\nprimitive a Dummy \\\n\tparams x="1\n2"\n\ngroup g a\n')).toEqual([
+    '# it\'s ours\nconfigure primitive a Dummy \\\n\tparams x="1\n2"',
+    'configure group g a',
+  ]);
 });

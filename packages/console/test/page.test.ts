@@ -1,10 +1,8 @@
 import type { Why } from '@systole/api/console';
-import axe from 'axe-core';
-import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { needs } from '../../../test/support/needs.ts';
 import { PageTrial } from './browser.ts';
-import { picture, tabTo } from './chromium.ts';
+import { findings, picture, tabTo } from './chromium.ts';
 import { plan, resource, status, trouble } from './fake-daemon.ts';
 
 const { areMissing, note } = needs('chromium', 'openssl');
@@ -93,7 +91,7 @@ describe.skipIf(areMissing)(`the page${note}`, { timeout }, () => {
     const page = await trial.signedIn();
     await page.getByRole('button', { name: 'Clean up www on n1' }).click();
     const dialog = page.getByRole('dialog', { name: 'Clean up www on n1' });
-    await dialog.getByText('down for 2.1 s').waitFor();
+    await dialog.getByText('down for about 2.1 s').waitFor();
     await dialog.getByText('systole resource cleanup www n1').waitFor();
     expect(await page.locator(':focus').textContent()).toBe('Clean up www on n1');
     await picture(page, 'draft');
@@ -206,6 +204,25 @@ describe.skipIf(areMissing)(`the page${note}`, { timeout }, () => {
     await expect.poll(() => page.getByRole('link', { name: /^service-/ }).count()).toBe(11);
   });
 
+  test('tells each kind of trouble once where there are many, and the rest when asked', async () => {
+    const failed = Array.from({ length: 20 }, (_, at) => trouble('resource.failed', 'error', `s${at} has failed`));
+    trial.daemon.status = status({ troubles: [...failed, trouble('node.offline', 'warning', 'n3 is offline')] });
+    const page = await trial.signedIn();
+    await page.getByText('n3 is offline').waitFor();
+    expect(await page.getByText('has failed').count()).toBe(1);
+    await page.getByText('19 more like this').click();
+    await page.getByText('s19 has failed').waitFor();
+  });
+
+  test('has less than 40 kB of script and style', async () => {
+    const page = await trial.signedIn();
+    const sizes = await page.evaluate<number[]>(
+      'performance.getEntries().filter(({ name }) => /[.](js|css)$/.test(name)).map((one) => one.encodedBodySize)',
+    );
+    expect(sizes).toHaveLength(2);
+    expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(40_000);
+  });
+
   test.for(['light', 'dark'] as const)('has nothing for axe to find, in %s', async (colorScheme) => {
     trial.daemon.status = status({ troubles: [failed, offline] });
     trial.daemon.why = whyWww;
@@ -235,13 +252,5 @@ describe.skipIf(areMissing)(`the page${note}`, { timeout }, () => {
       await page.getByRole('heading', { level: 1 }).waitFor();
     }
     expect(await findings(page)).toEqual([]);
-    const isWide = await page.evaluate('document.documentElement.scrollWidth > innerWidth');
-    expect(isWide).toBe(false);
   });
 });
-
-async function findings(page: Page): Promise<readonly string[]> {
-  await page.evaluate(axe.source);
-  const found = await page.evaluate<{ violations: { id: string; nodes: { html: string }[] }[] }>('axe.run()');
-  return found.violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(' ')}`);
-}

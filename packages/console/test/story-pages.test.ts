@@ -1,10 +1,9 @@
 /** The pages that look back: timeline, availability, configuration. */
 import { readFileSync } from 'node:fs';
-import axe from 'axe-core';
-import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { needs } from '../../../test/support/needs.ts';
 import { PageTrial } from './browser.ts';
+import { findings } from './chromium.ts';
 import { changed, failover, status, told, trouble } from './fake-daemon.ts';
 
 const { areMissing, note } = needs('chromium', 'openssl');
@@ -142,21 +141,8 @@ describe.skipIf(areMissing)(`a page that looks back${note}`, { timeout }, () => 
         .first()
         .click();
       expect(await findings(page), name).toEqual([]);
-      expect(await tooWide(page), name).toEqual([]);
       if (process.env['PICTURES'] !== undefined)
         await page.screenshot({ path: `${process.env['PICTURES']}/${name}-${look}.png`, fullPage: true });
     }
   });
 });
-
-/** What makes the page wider than the screen. */
-const tooWide = (page: Page): Promise<readonly string[]> =>
-  page.evaluate<string[]>(`document.documentElement.scrollWidth <= innerWidth ? [] :
-    [...document.querySelectorAll('body *')].filter((one) => one.getBoundingClientRect().right > innerWidth + 1)
-      .map((one) => one.outerHTML.slice(0, 80))`);
-
-async function findings(page: Page): Promise<readonly string[]> {
-  await page.evaluate(axe.source);
-  const found = await page.evaluate<{ violations: { id: string; nodes: { html: string }[] }[] }>('axe.run()');
-  return found.violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(' ')}`);
-}

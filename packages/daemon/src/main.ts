@@ -26,6 +26,8 @@ import { systemClock } from './host/system/clock.ts';
 import { strongRandom } from './host/system/random.ts';
 import { refuseBesidePacemaker } from './host/system/pacemaker.ts';
 import { ConsoleHost } from './host/console/console-host.ts';
+import type { ConsolePeers } from './host/console/console-peers.ts';
+import { openConsolePeers, readKnownConsoles } from './host/console/open-console-peers.ts';
 import { Passwords } from './host/console/passwords.ts';
 import { Daemon } from './host/daemon.ts';
 import { collect } from './host/cluster-query/collector.ts';
@@ -60,7 +62,7 @@ import { createApp } from './http/app.ts';
 import { answerRemote } from './http/routes/agents.ts';
 import type { Backend } from './http/request/backend.ts';
 import { configuredPrimitives } from './status/configured-resources.ts';
-import { nodeAddresses } from './status/membership.ts';
+import { memberNames, nodeAddresses } from './status/membership.ts';
 import { Answers } from './host/answers/answers.ts';
 import { SharedStatus } from './status/shared-status.ts';
 import { diskProblemAttribute, diskProblemOf, quorumOn } from './status/disk-problems.ts';
@@ -154,6 +156,7 @@ async function run(configuration: DaemonConfiguration, path: string): Promise<nu
       ),
   );
   const known = await readStoredState({ folder: configuration.state, store, note, complain });
+  const knownConsoles = await readKnownConsoles(store, systemClock.wall(), log);
   const memory = MemoryFolder.open(resolve(path));
   const previousRun = new PreviousRun(configuration.run, memory?.path);
   const { resources, survivors, problems } = previousRun.read();
@@ -269,6 +272,7 @@ async function run(configuration: DaemonConfiguration, path: string): Promise<nu
         now: systemClock.now,
         metrics: () => metrics.metrics(),
         takeover,
+        answerConsole: (notice) => consolePeers.answer(notice),
         lookAtRemote: (wanted) => dialer.look(wanted),
       }),
     store,
@@ -293,6 +297,7 @@ async function run(configuration: DaemonConfiguration, path: string): Promise<nu
     kernelEvents: events,
   });
   later.daemon = daemon;
+  const consolePeers: ConsolePeers = openConsolePeers(daemon, knownConsoles, store, log);
   const metrics = ownMetrics({
     node,
     now: () => daemon.now(),
@@ -303,6 +308,8 @@ async function run(configuration: DaemonConfiguration, path: string): Promise<nu
   const exitCode = await serveAndRun(configuration, {
     takeover,
     daemon,
+    consolePeers,
+    answers: new Answers(places),
     timeZone,
     messaging,
     networkFile,
@@ -331,7 +338,11 @@ async function serveAndRun(
     log,
     takeover,
     dialer,
+    consolePeers,
+    answers,
   }: {
+    readonly answers: Answers;
+    readonly consolePeers: ConsolePeers;
     readonly daemon: Daemon;
     readonly timeZone: string;
     readonly messaging: MessagingClient;
@@ -377,7 +388,6 @@ async function serveAndRun(
       record: (...told) => record('sites', ...told),
     }));
   if (site !== undefined) daemon.afterTurn(() => site.look());
-  const answers = new Answers();
   const backend: Backend = {
     get cluster() {
       return networkFile.clusterName;
@@ -414,10 +424,14 @@ async function serveAndRun(
       enableConsole: (request) => consoleHost.enableConsole(request),
       disableConsole: () => consoleHost.disableConsole(),
       consoleAccess: () => consoleHost.consoleAccess(),
+      consoles: () => consoleHost.consoles(memberNames(backend)),
     },
+    certificateProblem: () => consoleHost.certificateProblem,
+    passes: consolePeers,
     signIn: new SignIn({
       keys: () => readKeys(configuration.key),
       now: () => daemon.wall(),
+      revocations: () => consolePeers.revocations,
       random: () => randomBytes(16).toString('base64url'),
       byPassword: (user, password) => passwords.guest({ user, password }),
     }),
@@ -441,12 +455,12 @@ async function serveAndRun(
         release: packageVersion(),
         takesPasswords: () => passwords.areTaken,
         may: () => consoleHost.may,
-        urlOf: (host: string) => consoleHost.urlOf(host),
       };
       const served = await serve(createConsoleApp(backend, facts), socket);
       return () => served.close();
     },
     nodes: () => nodeAddresses(backend),
+    peers: consolePeers,
     log,
   });
   daemon.answerRemote = (remote, call) => answerRemote(backend, remote, call);
@@ -488,6 +502,7 @@ async function serveAndRun(
   server.close();
   answers.close();
   consoleHost.close();
+  consolePeers.close();
   await daemon.close();
   await history.close();
   return exitCode;

@@ -3,7 +3,7 @@ import type { Cure, Draft } from '@systole/api';
 
 /** What does in a shell what a draft does. */
 export function commandOf(draft: Draft): string {
-  if ('lines' in draft) return draft.lines.map((line) => `systole ${line}`).join('\n');
+  if ('lines' in draft) return draft.lines.map((line) => line.replace(/^(?:\s*#.*\n)*/, '$&systole ')).join('\n');
   if ('undo' in draft) return `systole history restore ${draft.undo}`;
   if ('whatIf' in draft) return whatIfCommand(draft.whatIf);
   switch (draft.act) {
@@ -17,6 +17,24 @@ export function commandOf(draft: Draft): string {
       return `systole node clearstate ${draft.node}`;
     case 'forgetFencing':
       return `systole stonith cleanup ${draft.node}`;
+  }
+}
+
+/** What an action is for: it has no difference that would say so. */
+export function effectOf(draft: Extract<Draft, { act: string }>): string {
+  switch (draft.act) {
+    case 'cleanUp':
+      return `The cluster forgets the failures of ${draft.resource}${draft.node === undefined ? '' : ` on ${draft.node}`}: they no longer keep it from a node.`;
+    case 'testDevice':
+      return `${draft.device} is asked whether it works. No node is fenced.`;
+    case 'fence':
+      return draft.action === 'on'
+        ? `A fence device switches ${draft.node} on. It joins when its daemon starts.`
+        : `A fence device ${draft.action === 'off' ? 'switches off' : 'resets'} ${draft.node}. Its services are not stopped first.`;
+    case 'confirmDown':
+      return `The cluster takes your word that ${draft.node} is off. If it is not, its services run twice and may damage their data.`;
+    case 'forgetFencing':
+      return `The status no longer tells of the fencing of ${draft.node}.`;
   }
 }
 

@@ -6,6 +6,7 @@ import { definitionWords } from '../language/parse.ts';
 import { LanguageProblem } from '../language/problem.ts';
 import { completeWord, Session } from '../language/session.ts';
 import { didYouMean } from '../language/suggest.ts';
+import { hasField, withValue } from '../language/values.ts';
 import { type Statement, readText } from '../language/words.ts';
 import { setMaintenance, setNodeAttribute, setResourceMeta, setRole } from './edits.ts';
 import { findResource } from './find.ts';
@@ -59,7 +60,7 @@ function execute(session: Session, statement: Statement, line: string, facts: Li
     const [id = ''] = args;
     // A page shows a statement to be changed, and gets it back changed.
     if (isDefinition(word) && session.draft.find(id) !== undefined)
-      session.load(line.replace(/^\s*configure\s+/, ''), statement.source.name, 'update');
+      session.load(line.replace(/^[ \t]*configure\s+/m, ''), statement.source.name, 'update');
     else session.execute({ ...statement, words: statement.words.slice(1) });
     return;
   }
@@ -141,6 +142,17 @@ const commands: Readonly<Record<string, LineCommand>> = {
       if (state !== 'on' && state !== 'off')
         throw new SystoleError('invalid', `maintenance is on or off, not "${state}"`);
       setResourceMeta(draft, [id], 'maintenance', state === 'on' ? 'true' : undefined);
+    },
+  },
+  'resource param': {
+    usage: 'RESOURCE set NAME VALUE | RESOURCE delete NAME',
+    count: [3, 4],
+    edit: (draft, [id = '', verb, name = '', value]) => {
+      if (verb !== (value === undefined ? 'delete' : 'set'))
+        throw new SystoleError('invalid', 'a parameter is changed by "set NAME VALUE" or "delete NAME"');
+      const item = findResource(draft, id);
+      if (!hasField(item, 'parameters')) throw new SystoleError('invalid', `${id} has no parameters`);
+      draft.update(withValue(item, 'parameters', name, value));
     },
   },
   'resource move': {

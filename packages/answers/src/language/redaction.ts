@@ -7,12 +7,12 @@ import { fromConfiguration } from './items.ts';
 import { mapSets } from './walk.ts';
 
 const secretName = String.raw`[\w.-]*(?:passw|passphrase|secret|token|community|private_?key|api_?key|access_?key|credential|authorization)[\w-]*`;
-const hidden = '******';
+export const hidden = '******';
 
 /** Shorter values are in too many words. */
 const KNOWN_LENGTH = 4;
 
-const isSecretName = (name: string): boolean => new RegExp(`^${secretName}$`, 'i').test(name);
+export const isSecretName = (name: string): boolean => new RegExp(`^${secretName}$`, 'i').test(name);
 
 export function withoutSecrets(text: string, known: readonly string[] = []): string {
   const guessed = text
@@ -27,7 +27,13 @@ export function withoutSecrets(text: string, known: readonly string[] = []): str
     )
     .replace(new RegExp(`("${secretName}":\\s*")(?:[^"\\\\]|\\\\.)*`, 'gi'), `$1${hidden}`)
     // `resource param db set passwd VALUE`, `configure set db.passwd VALUE`
-    .replace(new RegExp(`(\\bset ${secretName} )("(?:[^"\\\\]|\\\\.)*"|[^\\s"\\\\]+)`, 'gi'), `$1${hidden}`)
+    .replace(
+      new RegExp(
+        `(\\bset ${secretName} )((?:"(?:[^"\\\\]|\\\\.)*"'[^']*')*"(?:[^"\\\\]|\\\\.)*"|'[^']*'|[^\\s"\\\\]+)`,
+        'gi',
+      ),
+      `$1${hidden}`,
+    )
     .replace(
       new RegExp(`(\\b${secretName}=)(\\\\?"(?:[^"\\\\]|\\\\[^"]|\\\\"(?=[^\\s,}]))*"?|'[^']*'|[^\\s"\\\\]+)`, 'gi'),
       `$1${hidden}`,

@@ -4,10 +4,10 @@
  * resource may have, such as an address, would run twice.
  */
 import type { AgentName, Configuration } from '@systole/cib';
-import { type AgentDescription, formatAgentName } from '@systole/ra';
+import { type AgentDescription, formatAgentName, type ParameterDescription } from '@systole/ra';
 import { fromConfiguration, templatesOf } from '../language/items.ts';
 import { didYouMean } from '../language/suggest.ts';
-import type { Finding } from './finding.ts';
+import { type Finding, isNo, isYes } from './finding.ts';
 
 /** Taken by the functions that all of resource-agents share, so no agent names them. */
 const common: ReadonlySet<string> = new Set(['OCF_CHECK_LEVEL', 'ignore_deprecation', 'trace_file', 'trace_ra']);
@@ -65,6 +65,17 @@ function twins(described: readonly Described[]): readonly Finding[] {
   });
 }
 
+/** Undefined where the value fits. Agents take more than they declare, such as a unit after a number. */
+function expectedInstead(
+  value: string,
+  { type, options, default: fallback }: ParameterDescription,
+): string | undefined {
+  if (value === '' || value === fallback || value.startsWith('lrm://')) return undefined;
+  if (type === 'integer') return /^[-+]?\d/.test(value) ? undefined : 'a number';
+  if (type === 'boolean') return isYes(value) || isNo(value) ? undefined : 'true or false';
+  return options.length === 0 || options.includes(value) ? undefined : `one of ${options.join(', ')}`;
+}
+
 function findings({ id, agent, description: { parameters }, given }: Described): readonly Finding[] {
   const known = parameters.map(({ name }) => name);
   const missing = parameters.filter(
@@ -74,7 +85,15 @@ function findings({ id, agent, description: { parameters }, given }: Described):
   return [
     ...missing.map(({ name }): Finding => {
       const text = `${id}: ${agent} cannot do without ${name}`;
-      return { level: 'error', id, text, advice: `systole resource param ${id} set ${name} VALUE` };
+      return { level: 'error', id, parameter: name, text, advice: `systole resource param ${id} set ${name} VALUE` };
+    }),
+    ...parameters.flatMap((parameter): readonly Finding[] => {
+      const { name } = parameter;
+      const value = given.get(name) ?? '';
+      const expected = expectedInstead(value, parameter);
+      if (expected === undefined) return [];
+      const text = `${id}: ${name} is "${value}", and ${agent} expects ${expected}`;
+      return [{ level: 'warning', id, parameter: name, text, advice: `systole ra info ${agent}` }];
     }),
     ...unknown.map((name): Finding => {
       const text = `${id}: ${agent} has no parameter ${name}${didYouMean(name, known)}`;

@@ -1,6 +1,6 @@
 /** Questions that need the whole CIB and the policy engine: asked of a process of its own, so that they cost the daemon nothing. */
-import type { ConfigurationText, Draft, Why } from '@systole/api';
-import type { Cib, Configuration } from '@systole/cib';
+import type { AgentForm, AgentNames, ConfigurationText, Draft, Why } from '@systole/api';
+import type { AclUser, Cib, Configuration } from '@systole/cib';
 import { type ErrorCode, SystoleError } from '@systole/kernel';
 import type { Present } from '../decision/plan.ts';
 import { diffItems } from '../decision/diff.ts';
@@ -10,17 +10,28 @@ import { printItems } from '../language/print.ts';
 import { formatProblem, LanguageProblem, LanguageProblems } from '../language/problem.ts';
 import { secretsIn, withoutSecrets } from '../language/redaction.ts';
 import type { LintFacts } from '../lint/lint.ts';
+import { type AgentCatalog, agentForm, primitiveValues } from './agent-forms.ts';
 import { type DraftPlan, planDraft } from './plan-draft.ts';
 
 export type Question =
   | ({ readonly type: 'why' } & WhyQuestion)
-  | { readonly type: 'plan'; readonly draft: Draft; readonly facts: LintFacts; readonly earlier?: Configuration }
+  | {
+      readonly type: 'plan';
+      readonly draft: Draft;
+      readonly facts: LintFacts;
+      readonly earlier?: Configuration;
+      /** Agents may be run to describe themselves. */
+      readonly asksAgents: boolean;
+      readonly reader?: AclUser;
+    }
+  | { readonly type: 'agents'; readonly name: string | undefined }
   | { readonly type: 'difference'; readonly before: Configuration; readonly after: Configuration }
   | { readonly type: 'print' };
 
 interface Answers {
   readonly why: Why;
   readonly plan: DraftPlan;
+  readonly agents: AgentNames | AgentForm;
   /** Without secrets. */
   readonly difference: string;
   readonly print: ConfigurationText['items'];
@@ -42,15 +53,21 @@ export async function answerQuestion<Asked extends Question>(
   question: Asked,
   cib: Cib,
   present: Present,
+  agents: AgentCatalog,
 ): Promise<QuestionOutcome<AnswerTo<Asked>>> {
   try {
-    return { ok: true, value: (await answer(question, cib, present)) as AnswerTo<Asked> };
+    return { ok: true, value: (await answer(question, cib, present, agents)) as AnswerTo<Asked> };
   } catch (error) {
     return refusal(error);
   }
 }
 
-async function answer(question: Question, cib: Cib, present: Present): Promise<Answers[Question['type']]> {
+async function answer(
+  question: Question,
+  cib: Cib,
+  present: Present,
+  agents: AgentCatalog,
+): Promise<Answers[Question['type']]> {
   switch (question.type) {
     case 'why': {
       const found = why(cib, question, present);
@@ -58,9 +75,11 @@ async function answer(question: Question, cib: Cib, present: Present): Promise<A
       throw new SystoleError('notFound', found.error);
     }
     case 'plan': {
-      const { draft, facts, earlier } = question;
-      return await planDraft(draft, { cib, present, facts, ...(earlier === undefined ? {} : { earlier }) });
+      const { draft, asksAgents, ...more } = question;
+      return await planDraft(draft, { cib, present, ...more, ...(asksAgents ? { agents } : {}) });
     }
+    case 'agents':
+      return question.name === undefined ? { names: agents.names() } : agentForm(agents, question.name);
     case 'difference': {
       const { before, after } = question;
       const difference = diffItems(fromConfiguration(before), fromConfiguration(after));
@@ -69,11 +88,15 @@ async function answer(question: Question, cib: Cib, present: Present): Promise<A
     case 'print': {
       const items = fromConfiguration(cib.configuration);
       const secrets = secretsIn(cib.configuration);
-      return items.map((item) => ({
-        id: item.kind === 'fencing' ? FENCING : item.id,
-        kind: kindWords[item.kind],
-        text: withoutSecrets(printItems([item], items).trimEnd(), secrets),
-      }));
+      return items.map((item) => {
+        const values = primitiveValues(item, secrets);
+        return {
+          id: item.kind === 'fencing' ? FENCING : item.id,
+          kind: kindWords[item.kind],
+          text: withoutSecrets(printItems([item], items).trimEnd(), secrets),
+          ...(values === undefined ? {} : { values }),
+        };
+      });
     }
   }
 }

@@ -14,7 +14,7 @@ export type StoryQuestion =
       readonly limit: number;
     }
   | { readonly type: 'failovers'; readonly since: number }
-  | { readonly type: 'availability'; readonly since?: number };
+  | { readonly type: 'availability'; readonly since?: number; readonly until?: number };
 
 export interface Story {
   /** Oldest first. */
@@ -48,8 +48,8 @@ export function answerStory(question: StoryQuestion, story: Story): StoryAnswers
     case 'failovers':
       return { failovers: failoversIn(story.rows, resources, now).filter(({ to }) => to >= question.since) };
     case 'availability': {
-      const { since } = question;
-      return { resources: measure({ events: story.rows, resources, now, ...(since === undefined ? {} : { since }) }) };
+      const { type: _type, ...period } = question;
+      return { resources: measure({ events: story.rows, resources, now, ...period }) };
     }
   }
 }

@@ -1,19 +1,35 @@
 /** What a draft would change, what the cluster would do about it, and which traps it brings: shown before anything is done. */
-import type { Draft, Plan, PlanStep } from '@systole/api';
-import { type Change, type Cib, type Configuration, diff } from '@systole/cib';
+import type { Draft, Finding, Plan, PlanStep } from '@systole/api';
+import {
+  type AclUser,
+  type AgentName,
+  allPrimitives,
+  type Change,
+  type Cib,
+  type Configuration,
+  diff,
+  readableCib,
+  withClusterFacts,
+} from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { type Change as PlannedChange, inject, readClusterState } from '@systole/pe';
+import { type Change as PlannedChange, explain, inject, readClusterState, schedule, summarize } from '@systole/pe';
+import { type AgentDescription, formatAgentName } from '@systole/ra';
 import { diffItems } from '../decision/diff.ts';
 import { changeText, isDisturbing, plannedChanges, type Present } from '../decision/plan.ts';
-import { commandOf } from '../drafts/cures.ts';
+import { commandOf, effectOf } from '../drafts/cures.ts';
 import { finishOf } from '../drafts/finish.ts';
 import { editByLines, type LineFacts } from '../drafts/line.ts';
 import { beyondOperating } from '../drafts/operating.ts';
 import { refuseSecondNames } from '../drafts/renamed-resources.ts';
 import { fromConfiguration, type Item, keyOf, toConfiguration } from '../language/items.ts';
 import { mapSets } from '../language/walk.ts';
-import { secretsIn, withoutSecrets } from '../language/redaction.ts';
+import { hidden, secretsIn, withoutSecrets } from '../language/redaction.ts';
+import { addedFindings } from '../lint/finding.ts';
 import { type LintFacts, newFindings } from '../lint/lint.ts';
+import { lintParameters } from '../lint/parameters.ts';
+import { lintTimeouts } from '../lint/timeouts.ts';
+import { baseOf } from '../troubles/names.ts';
+import type { AgentCatalog } from './agent-forms.ts';
 
 export interface PlanInput {
   readonly cib: Cib;
@@ -21,6 +37,10 @@ export interface PlanInput {
   readonly facts: LintFacts;
   /** Of the epoch that an `undo` names. */
   readonly earlier?: Configuration;
+  /** Absent: no agent is asked about its parameters. */
+  readonly agents?: AgentCatalog;
+  /** Who asks, where his roles hide a part of the configuration. */
+  readonly reader?: AclUser;
 }
 
 export interface DraftPlan {
@@ -35,15 +55,20 @@ export interface DraftPlan {
 
 /** @throws SystoleError, LanguageProblem or LanguageProblems where the draft is wrong. */
 export async function planDraft(draft: Draft, input: PlanInput): Promise<DraftPlan> {
-  const { cib, present, facts } = input;
+  const { cib, present, facts, agents, reader } = input;
   const known = lineFacts(cib, present);
   const after = afterDraft(draft, input, known);
   const { configuration } = after;
   if (configuration !== cib.configuration) await refuseSecondNames(cib, after);
   const secrets = [...secretsIn(cib.configuration), ...secretsIn(configuration)];
+  const readable = (whole: Configuration): Configuration =>
+    reader === undefined
+      ? whole
+      : readableCib({ ...cib, configuration: whole }, reader, cib.configuration.acls).configuration;
+  const [seen, seenAfter] = [readable(cib.configuration), readable(configuration)];
   const differenceTo = (other: Configuration): string =>
-    withoutSecrets(diffItems(fromConfiguration(cib.configuration), fromConfiguration(other)), secrets);
-  const difference = differenceTo(configuration);
+    withoutSecrets(diffItems(fromConfiguration(seen), fromConfiguration(other)), secrets);
+  const difference = differenceTo(seenAfter);
   const steps = stepsOf(cib, after, present, isRestart(draft));
   const change = configuration === cib.configuration ? undefined : diff(cib, { ...cib, configuration });
   const beyond = beyondOperating(cib.configuration, configuration);
@@ -54,21 +79,48 @@ export async function planDraft(draft: Draft, input: PlanInput): Promise<DraftPl
       base: `${adminEpoch}.${epoch}.${updates}`,
       difference,
       command: withoutSecrets(commandOf(draft), secrets),
+      ...('act' in draft ? { effect: effectOf(draft) } : {}),
       asks: name === undefined ? 'yes' : 'name',
       ...(name === undefined ? {} : { name }),
-      findings: newFindings(cib.configuration, configuration, present.now, { ...facts, timeZone: present.timeZone }),
+      findings: [
+        ...(agents === undefined || beyond === undefined ? [] : agentFindings(seen, seenAfter, agents)),
+        ...newFindings(cib.configuration, configuration, present.now, { ...facts, timeZone: present.timeZone }),
+      ].map((finding) => ({ ...finding, text: withoutSecrets(finding.text, secrets) })),
       steps,
       ...finishOf(draft, known.placesOf),
     },
     sameness: JSON.stringify([
       draft,
       // What ends a while from now ends later with each plan, and is the same.
-      isDated(difference) ? differenceTo(afterDraft(draft, input, { ...known, now: 0 }).configuration) : difference,
+      isDated(difference)
+        ? differenceTo(readable(afterDraft(draft, input, { ...known, now: 0 }).configuration))
+        : difference,
       steps.filter(({ disturbs, isAnyway }) => disturbs && !isAnyway).map(({ text }) => text),
     ]),
     ...(change === undefined || change.edits.length === 0 ? {} : { change }),
     ...(beyond === undefined ? {} : { beyondOperating: beyond }),
   };
+}
+
+/** What the agents of changed resources say against the change. */
+function agentFindings(before: Configuration, after: Configuration, agents: AgentCatalog): readonly Finding[] {
+  const same = new Set(allPrimitives(before.resources).map((primitive) => JSON.stringify(primitive)));
+  const changed = allPrimitives(after.resources).filter((primitive) => !same.has(JSON.stringify(primitive)));
+  const names = new Set(changed.flatMap(({ agent }) => (agent?.class === 'ocf' ? [formatAgentName(agent)] : [])));
+  const described = new Map([...names].map((name) => [name, agents.describe(name)]));
+  const describe = (agent: AgentName): AgentDescription | undefined => {
+    const found = described.get(formatAgentName(agent));
+    return found?.ok === true ? found.value : undefined;
+  };
+  const lint = (one: Configuration): readonly Finding[] => [
+    ...lintParameters(one, describe),
+    ...lintTimeouts(one, describe),
+  ];
+  const advice = 'it is needed on each node that may run the resource';
+  const absent = [...described.values()].flatMap((one): Finding[] =>
+    one.ok ? [] : [{ level: 'warning', text: one.error, advice }],
+  );
+  return [...absent, ...addedFindings(lint(before), lint(after))];
 }
 
 const isDated = (difference: string): boolean => /\d{4}-\d\d-\d\dT/.test(difference);
@@ -132,7 +184,7 @@ function lineFacts(cib: Cib, present: Present): LineFacts {
   return {
     now: present.now,
     nodes: () => read().nodes.map(({ name }) => name),
-    stopMs: (resource) => lastTook(cib, resource, 'stop'),
+    stopMs: (resource) => durationsIn(cib)(resource, 'stop'),
     placesOf: (resource) => {
       const found = read().instances.filter((instance) => {
         for (let at: typeof instance | undefined = instance; at !== undefined; at = at.parent)
@@ -144,24 +196,48 @@ function lineFacts(cib: Cib, present: Present): LineFacts {
   };
 }
 
-/** How long the last operation of that kind took anywhere. */
-const lastTook = (cib: Cib, resource: string, operation: string): number | undefined =>
-  cib.status.nodes
-    .flatMap(({ history }) => history.filter(({ id }) => id.replace(/:\d+$/, '') === resource))
-    .flatMap(({ operations }) => operations.filter((record) => record.operation === operation))
-    .toSorted((a, b) => (a.lastChange ?? 0) - (b.lastChange ?? 0))
-    .at(-1)?.execMs;
+/** How long the last operation of a kind took anywhere. */
+function durationsIn({ status }: Cib): (resource: string, operation: string) => number | undefined {
+  const histories = Map.groupBy(
+    status.nodes.flatMap(({ history }) => history),
+    ({ id }) => baseOf(id),
+  );
+  return (resource, operation) =>
+    histories
+      .get(resource)
+      ?.flatMap(({ operations }) => operations.filter((record) => record.operation === operation))
+      .toSorted((a, b) => (a.lastChange ?? 0) - (b.lastChange ?? 0))
+      .at(-1)?.execMs;
+}
+
+/** Each explanation searches the whole decision, and nobody opens more. */
+const explainedMax = 50;
 
 function stepsOf(before: Cib, after: Cib, present: Present, isRestart: boolean): readonly PlanStep[] {
   const anyway = new Set(plannedChanges(before, present).map((change) => changeText(change, before)));
-  return plannedChanges(after, present).map((planned): PlanStep => {
+  const lastTook = durationsIn(after);
+  let explained = 0;
+  const decision = schedule(withClusterFacts(after), { ...present, explains: true });
+  return summarize(decision).map((planned): PlanStep => {
     const change = isRestart ? asRestart(planned) : planned;
     const text = changeText(change, after);
     const resource = (change.rsc ?? '').replace(/:\d+$/, '');
     const isAway = ['move', 'restart', 'recover'].includes(change.change);
-    const took = ['stop', 'start'].flatMap((operation) => lastTook(after, resource, operation) ?? []);
+    const why =
+      isRestart || anyway.has(text) || explained++ >= explainedMax
+        ? undefined
+        : explain(decision, change.rsc ?? '', change.from ?? change.to)?.instances;
+    const took = ['stop', 'start'].flatMap((operation) => lastTook(resource, operation) ?? []);
     return {
       text,
+      ...(why === undefined
+        ? {}
+        : {
+            why: why.flatMap(({ sentence, nodes }) => [
+              ...nodes.filter(({ isChosen }) => !isChosen).map((left) => `${left.node}: ${left.sentence}`),
+              sentence,
+            ]),
+          }),
       disturbs: isDisturbing(change),
       isAnyway: anyway.has(text),
       ...(isAway && took.length > 0 ? { outageMs: took.reduce((sum, ms) => sum + ms, 0) } : {}),
@@ -193,19 +269,24 @@ function harmed(draft: Draft, cib: Cib, after: Configuration, { now, timeZone }:
   return gone.find(({ id }) => instances.some((one) => one.configId === id && one.activeNodes.length > 0))?.id;
 }
 
-const hidden = '******';
-
 /** `******` stands for the value that this parameter has now: who edits a text was shown no other. */
 function withKnownSecrets(before: Configuration, after: Configuration): Configuration {
   if (!JSON.stringify(after).includes(hidden)) return after;
+  const secrets = secretsIn(before);
   const known = new Map(fromConfiguration(before).map((item) => [keyOf(item.kind, item.id), valuesOf(item)]));
   const items = fromConfiguration(after).map((item) =>
     mapSets(item, (set, kind, owner) => ({
       ...set,
       pairs: set.pairs.map((pair) => {
-        if (pair.value !== hidden) return pair;
+        if (pair.value?.includes(hidden) !== true) return pair;
         const value = known.get(keyOf(item.kind, item.id))?.get(`${kind} ${owner} ${pair.name}`);
-        if (value !== undefined) return { ...pair, value };
+        if (value !== undefined && [hidden, value, withoutSecrets(value, secrets)].includes(pair.value))
+          return { ...pair, value };
+        if (value !== undefined)
+          throw new SystoleError(
+            'invalid',
+            `a part of ${pair.name ?? 'a value'} of ${item.id} is hidden: write all of it, without ${hidden}`,
+          );
         throw new SystoleError(
           'invalid',
           `${item.id} has no ${pair.name ?? 'value'} yet that ${hidden} could stand for`,
@@ -213,7 +294,11 @@ function withKnownSecrets(before: Configuration, after: Configuration): Configur
       }),
     })),
   );
-  return toConfiguration(items, after);
+  const restored = toConfiguration(items, after);
+  const count = (configuration: Configuration): number => JSON.stringify(configuration).split(hidden).length;
+  if (count(restored) > count(before))
+    throw new SystoleError('invalid', `${hidden} can only stand for the value of a parameter: write out what it hides`);
+  return restored;
 }
 
 function valuesOf(item: Item): ReadonlyMap<string, string> {

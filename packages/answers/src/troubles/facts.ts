@@ -8,6 +8,8 @@ export interface TroubleFacts {
   readonly quorumLostAt?: number;
   /** Nodes speak through Corosync, and it does not run on this one. */
   readonly isWithoutCorosync?: boolean;
+  /** The certificate that this node shows to the network ends soon, or its successor cannot be used. */
+  readonly certificateProblem?: string;
   /** When each resource that runs nowhere ended; milliseconds since 1970. */
   readonly endings: ReadonlyMap<string, number>;
   /** Who gave a setting the value that it has. */

@@ -96,7 +96,7 @@ export function fencingTroubles(report: StatusReport, now: number): readonly Tro
     .flatMap((row): readonly Trouble[] => {
       const { target, action, startedAt, state, reason, cause, setbacks = [], devices } = row;
       const rest = { since: startedAt, about: { node: target } };
-      const because = cause === undefined ? {} : { cause };
+      const because = cause === undefined ? {} : { cause: afterwards(cause) };
       const tests = devices.slice(0, 1).map(testDevice);
       if (state !== 'ok') {
         if (isBack(target)) return [];
@@ -115,7 +115,16 @@ export function fencingTroubles(report: StatusReport, now: number): readonly Tro
       if (setbacks.length === 0 && (cause === undefined || startedAt < now - causeToldMs)) return [];
       if (setbacks.length === 0) {
         const text = `${target} was fenced (${action})`;
-        return [{ ...rest, ...because, code: 'fencing.done', level: 'note', text, cures: [forgetFencing(target)] }];
+        return [
+          {
+            ...rest,
+            ...because,
+            code: 'fencing.done',
+            level: 'note',
+            text,
+            cures: [forgetFencing(target)],
+          },
+        ];
       }
       // Each begins with the device that failed.
       const failed = /^([^\s:]+): /.exec(setbacks[0] ?? '')?.[1];
@@ -132,3 +141,6 @@ export function fencingTroubles(report: StatusReport, now: number): readonly Tro
       ];
     });
 }
+
+/** The cause was noted before the fencing, which has ended that doubt. */
+const afterwards = (cause: string): string => cause.replace(', and its resources may still run', '');

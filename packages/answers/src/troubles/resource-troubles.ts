@@ -101,7 +101,10 @@ function failureTrouble(resource: ResourceRow, failure: FailureRow, instances: r
     others.length === 0 || others.includes(node) || id === resource.inside
       ? ''
       : `it runs on ${[...new Set(others)].join(', ')} now`;
-  const cause = [reason, now].filter((part) => part !== undefined && part !== '').join('; ');
+  const isBack = instances.some(({ nodes, failed, role }) => nodes.includes(node) && !failed && !role.endsWith('ing'));
+  const cause = [reason, isBack ? 'it runs there again' : now]
+    .filter((part) => part !== undefined && part !== '')
+    .join('; ');
   return {
     code: 'resource.failures',
     level: isOver ? 'error' : 'warning',

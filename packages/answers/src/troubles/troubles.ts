@@ -33,6 +33,7 @@ export function troubles(report: StatusReport, now = Date.now(), facts: TroubleF
     ...clockTroubles(report, facts),
     ...diskTroubles(report),
     ...alertTroubles(report),
+    ...certificateTroubles(report, facts),
     ...siteTroubles(report),
     ...outdatedTroubles(report),
     ...lockWaits(report.lockspaces),
@@ -82,6 +83,13 @@ const corosyncTroubles = ({ node }: StatusReport, { isWithoutCorosync = false }:
         },
       ]
     : [];
+
+function certificateTroubles({ node }: StatusReport, { certificateProblem: cause }: TroubleFacts): readonly Trouble[] {
+  if (cause === undefined) return [];
+  const text = `the certificate that ${node} shows to browsers and monitoring has to be renewed`;
+  const advice = 'replace the files that console.certificate and console.key name there; they are read each minute';
+  return [{ code: 'console.certificate', level: 'warning', text, cause, advice, about: { node }, cures: [] }];
+}
 
 /** Changes of the configuration that cannot be made, or are not in force. */
 function changeTroubles({ changesRefused, gaveWay }: StatusReport): readonly Trouble[] {

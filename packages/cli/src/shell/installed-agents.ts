@@ -1,24 +1,20 @@
 /** The agents of this machine: where they are, which there are, what they say of themselves. */
-import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { SystoleError } from '@systole/kernel';
 import {
-  type AgentCommand,
   type AgentDescription,
   type AgentName,
   type AgentPlaces,
-  describeCommand,
-  describeLsb,
   formatAgentName,
   hasUnit,
   type LocatedAgent,
   locateAgent,
-  parseDescription,
   searchedFirst,
   standardPlaces,
 } from '@systole/ra';
+import { agentsIn, describeLocated } from '@systole/ra/installed';
 import { didYouMean } from '@systole/answers/language/suggest';
 import { agentFolders } from './agent-folders.ts';
 
@@ -31,53 +27,8 @@ export const agentPlaces = (): AgentPlaces =>
   searchedFirst(agentFolders(), standardPlaces({ ra: join(packages, 'ra'), stonith: join(packages, 'stonith') }));
 const places = agentPlaces;
 
-/** Describing takes this long at most, as for the daemon. */
-const DESCRIBE_MS = 30_000;
-
-/** In the folder of fence agents, and none: it is what an administrator types. */
-const notAgents: ReadonlySet<string> = new Set(['fence_ack_manual']);
-
-const filesIn = (folder: string): readonly string[] => {
-  try {
-    return readdirSync(folder).toSorted();
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT' || code === 'EACCES' || code === 'ENOTDIR') return [];
-    throw error;
-  }
-};
-
-const many = (folders: string | readonly string[]): readonly string[] =>
-  typeof folders === 'string' ? [folders] : folders;
-
 /** All agents of this machine. */
-export function installedAgents(): readonly AgentName[] {
-  const { own, ocf, lsb, systemdUnits, fence } = places();
-  const agents: AgentName[] = filesIn(own)
-    .filter((name) => existsSync(join(own, name, name)))
-    .map((type) => ({ class: 'ocf', provider: 'systole', type }));
-  for (const folder of ocf) {
-    for (const provider of filesIn(folder)) {
-      for (const type of filesIn(join(folder, provider)))
-        if (!type.startsWith('.') && !type.endsWith('.sh')) agents.push({ class: 'ocf', provider, type });
-    }
-  }
-  for (const folder of many(lsb))
-    for (const type of filesIn(folder))
-      if (!/^(?:README|skeleton|rc.*|functions)$/.test(type)) agents.push({ class: 'lsb', type });
-  for (const folder of systemdUnits) {
-    for (const file of filesIn(folder))
-      if (file.endsWith('.service')) agents.push({ class: 'systemd', type: file.slice(0, -'.service'.length) });
-  }
-  for (const folder of fence)
-    for (const type of filesIn(folder))
-      if (type.startsWith('fence_') && !notAgents.has(type)) agents.push({ class: 'stonith', type });
-  const seen = new Set<string>();
-  return agents.filter((agent) => {
-    const name = formatAgentName(agent);
-    return !seen.has(name) && seen.add(name);
-  });
-}
+export const installedAgents = (): readonly AgentName[] => agentsIn(places());
 
 export const noAgent = (name: string): SystoleError => {
   const installed = installedAgents();
@@ -145,33 +96,4 @@ export function findAgent(text: string): Found {
 /** @throws SystoleError if there is no such agent, or it does not describe itself. */
 export const describeAgent = (agent: AgentName): AgentDescription => describeFound(findAgent(formatAgentName(agent)));
 
-export function describeFound({ agent, located }: Found): AgentDescription {
-  const command = describeCommand(agent, located, places());
-  // An init script says in a comment what it is.
-  if (command === undefined) return describeLsb(agent.type, readFileSync(located.path, 'utf8'));
-  const { stdout, stderr } = run(command, DESCRIBE_MS);
-  const description = parseDescription(stdout);
-  if (description.ok) return description.value;
-  const last = stderr.trim().split('\n').at(-1) ?? '';
-  throw new SystoleError(
-    'failed',
-    `${formatAgentName(agent)} (${located.path}): ${description.error}${last === '' ? '' : `; it said: ${last}`}`,
-  );
-}
-
-export function run(
-  command: AgentCommand,
-  timeoutMs: number,
-): { readonly code: number; readonly stdout: string; readonly stderr: string } {
-  const [program = '', ...args] = command.argv;
-  const { status, stdout, stderr, error } = spawnSync(program, args, {
-    env: { ...command.environment },
-    input: command.stdin,
-    encoding: 'utf8',
-    timeout: timeoutMs,
-    maxBuffer: 4 * 1024 * 1024,
-  });
-  if (error !== undefined)
-    throw new SystoleError('failed', `cannot run ${program}: ${error.message}`, { cause: error });
-  return { code: status ?? 1, stdout, stderr };
-}
+export const describeFound = ({ agent, located }: Found): AgentDescription => describeLocated(agent, located, places());

@@ -59,5 +59,15 @@ export const webConsole: Level = {
       isRaw: true,
       run: async (context, args) => (await consoleCommands()).link(context, args),
     },
+    {
+      word: 'end',
+      summary: 'sign yourself, a user or everybody out, in all browsers',
+      details:
+        'usage: console end [USER | --all]\n' +
+        'Holds on all nodes, and for links that were not used yet. Whoever may sign in can do so again.',
+      arguments: [any('USER', 'text')],
+      isRaw: true,
+      run: async (context, args) => (await consoleCommands()).endPasses(context, args),
+    },
   ],
 };

@@ -100,7 +100,7 @@ export const root: Level = {
     {
       word: 'availability',
       summary: 'time up, outages, mean time to repair',
-      details: 'usage: availability [RESOURCE] [--since DURATION] [--target 99.99]',
+      details: 'usage: availability [RESOURCE] [--since DURATION | --month 2026-11] [--target 99.99]',
       arguments: [any('RESOURCE', 'resource')],
       isRaw: true,
       run: async (context, args) => (await import('../commands/history/availability.ts')).availability(context, args),

@@ -1,6 +1,6 @@
 /** How long each resource was up, against a target, with its outages; the numbers are those of `systole availability`. */
 import type { Availability as Measured } from '@systole/api';
-import { type Availabilities, consoleRoutes } from '@systole/api/console';
+import { type Availabilities, consoleRoutes, monthOf } from '@systole/api/console';
 import { Fragment, type JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { csvOf } from '../csv.ts';
@@ -17,6 +17,15 @@ const spans = {
   all: 'all that is remembered',
 } as const;
 const usual = '30d';
+const monthName = new Intl.DateTimeFormat('en-GB', { month: 'long', year: 'numeric' });
+
+/** This one and the eleven before it. */
+function months(today: Date): Readonly<Record<string, string>> {
+  const firsts = Array.from({ length: 12 }, (_, back) => new Date(today.getFullYear(), today.getMonth() - back));
+  return Object.fromEntries(
+    firsts.map((day) => [`${day.getFullYear()}-${String(day.getMonth() + 1).padStart(2, '0')}`, monthName.format(day)]),
+  );
+}
 
 interface Row extends Measured {
   /** Until when it was measured; milliseconds since 1970. */
@@ -40,11 +49,16 @@ export function Availability({
   const now = useMemo(() => Date.now(), [since]);
   const days = /^(\d+)d$/.exec(since)?.[1];
   const from = days === undefined ? undefined : now - Number(days) * dayMs;
-  const { answer, problem } = useAnswer<Availabilities>(addressOf(consoleRoutes.availability, { since: from }));
+  const month = monthOf(since);
+  const until = Math.min(now, month?.until ?? now);
+  const period = month !== undefined ? ` --month ${since}` : days === undefined ? '' : ` --since ${since}`;
+  const { answer, problem } = useAnswer<Availabilities>(
+    addressOf(consoleRoutes.availability, month ?? { since: from }),
+  );
   const rows = (answer?.resources ?? [])
     .map((row): Row => {
-      const allowed = isTarget ? { allowedMs: ((now - row.since) * (100 - target)) / 100 } : {};
-      return { ...row, until: now, ...allowed, isMissed: isTarget && row.percent < target };
+      const allowed = isTarget ? { allowedMs: ((until - row.since) * (100 - target)) / 100 } : {};
+      return { ...row, until, ...allowed, isMissed: isTarget && row.percent < target };
     })
     .toSorted((a, b) => b.downMs - a.downMs);
   const missed = rows.filter(({ isMissed }) => isMissed).length;
@@ -55,11 +69,11 @@ export function Availability({
         <Choice
           label="Over"
           value={since}
-          options={spans}
+          options={{ ...spans, ...months(new Date(now)) }}
           onChange={(span) => choose({ since: span, target: wanted })}
         />
         <label>
-          Target{' '}
+          Target in %
           <input
             class="short"
             inputMode="decimal"
@@ -67,14 +81,19 @@ export function Availability({
             value={wanted}
             aria-invalid={wanted !== '' && !isTarget}
             onInput={(event) => choose({ since, target: event.currentTarget.value.trim().replace(',', '.') })}
-          />{' '}
-          %
+          />
         </label>
       </form>
       {wanted !== '' && !isTarget && <p role="status">A target is a percentage such as 99.9, not “{wanted}”.</p>}
       {problem !== undefined && <p>{problem}</p>}
       {answer === undefined && problem === undefined && <p class="quiet">The nodes are asked…</p>}
-      {answer !== undefined && rows.length === 0 && <p>No resources are configured.</p>}
+      {answer !== undefined && rows.length === 0 && (
+        <p>
+          {month === undefined
+            ? 'No resources are configured.'
+            : 'The nodes remember no resource that ran in that month.'}
+        </p>
+      )}
       {isTarget && rows.length > 0 && (
         <p class="state">
           <Sign tone={missed === 0 ? 'good' : 'bad'} />{' '}
@@ -101,9 +120,7 @@ export function Availability({
           </p>
           <p class="quiet">
             What was stopped on purpose counts as down, too. In a shell:{' '}
-            <Command
-              text={`systole availability${days === undefined ? '' : ` --since ${since}`}${isTarget ? ` --target ${target}` : ''}`}
-            />
+            <Command text={`systole availability${period}${isTarget ? ` --target ${target}` : ''}`} />
           </p>
         </>
       )}
@@ -113,7 +130,7 @@ export function Availability({
 
 function One({ row }: { readonly row: Row }): JSX.Element {
   const [isOpen, setIsOpen] = useState(false);
-  const { resource, percent, downMs, outages, allowedMs, isMissed, since, until } = row;
+  const { resource, percent, downMs, outages, allowedMs, isMissed, since } = row;
   const times = outages.length === 1 ? '1 outage' : `${outages.length} outages`;
   return (
     <Fragment>
@@ -128,7 +145,7 @@ function One({ row }: { readonly row: Row }): JSX.Element {
               <span class="hidden">{isMissed ? 'missed: ' : 'met: '}</span>
             </>
           )}
-          {percentOf(percent)}
+          <span class="number">{percentOf(percent)}</span>
         </td>
         <td>
           {outages.length === 0 ? (
@@ -144,15 +161,17 @@ function One({ row }: { readonly row: Row }): JSX.Element {
       {isOpen && (
         <tr>
           <td colSpan={3}>
-            <ul class="plain">
+            <ul class="events">
               {outages.toReversed().map(({ from, to, cause }) => (
                 <li key={from}>
-                  <a href={addressOf('/timeline', { about: resource, at: Math.round(from) })}>{timeOf(from, until)}</a>{' '}
+                  <a href={addressOf('/timeline', { about: resource, at: Math.round(from) })}>
+                    {timeOf(from, Date.now())}
+                  </a>{' '}
                   <strong>{lengthOf(to - from)}</strong> {cause}
                 </li>
               ))}
             </ul>
-            <p class="quiet">Measured since {timeOf(since, until)}.</p>
+            <p class="quiet">Measured since {timeOf(since, Date.now())}.</p>
           </td>
         </tr>
       )}

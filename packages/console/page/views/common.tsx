@@ -1,4 +1,5 @@
 /** Small parts that several pages are made of. */
+import type { ConsoleStatus } from '@systole/api/console';
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { Refusal, ask } from '../interface.ts';
@@ -48,7 +49,7 @@ export function Command({ text }: { readonly text: string }): JSX.Element {
 /** Where more is told about a resource or node. */
 export const More = ({ name }: { readonly name: string }): JSX.Element => (
   <>
-    <p>
+    <p class="links">
       <a href={addressOf('/timeline', { about: name })}>What happened?</a>{' '}
       <a href={addressOf('/configuration', { find: name })}>How is it configured?</a>
     </p>
@@ -70,6 +71,24 @@ export const Columns = ({ names }: { readonly names: readonly string[] }): JSX.E
     </tr>
   </thead>
 );
+
+const unfoldedMax = 8;
+
+/** A list of which the first items are in sight: what stands below it must be in reach, too. */
+export const Folded = ({ children }: { readonly children: readonly JSX.Element[] }): JSX.Element => (
+  <>
+    <ul class="plain">{children.slice(0, unfoldedMax)}</ul>
+    {children.length > unfoldedMax && (
+      <details>
+        <summary>{children.length - unfoldedMax} more</summary>
+        <ul class="plain">{children.slice(unfoldedMax)}</ul>
+      </details>
+    )}
+  </>
+);
+
+/** Of a field whose text a phone must leave as it is typed. */
+export const verbatim = { autocomplete: 'off', autocapitalize: 'off', spellcheck: false } as const;
 
 export interface Asked<T> {
   readonly answer?: T;
@@ -129,3 +148,7 @@ export function useRested<T>(value: T, restMs: number): T {
   }, [value, taken, restMs]);
   return taken.value;
 }
+
+/** Another configuration or state, another answer; a question that is replaced all the time would never get one. */
+export const useStateVersion = ({ cibVersion, transition }: ConsoleStatus): string =>
+  useRested(`${cibVersion} ${transition.state}`, 1500);

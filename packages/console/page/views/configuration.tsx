@@ -12,7 +12,7 @@ import { memo } from '../memo.ts';
 import { addressOf, choose } from '../place.ts';
 import { timeOf } from '../times.ts';
 import { Act } from './act.tsx';
-import { Heading, useAnswer } from './common.tsx';
+import { Command, Heading, useAnswer } from './common.tsx';
 import { Difference } from './difference.tsx';
 
 /** Of the changes, before others are asked for. */
@@ -20,26 +20,42 @@ const shownMax = 5;
 
 interface Properties {
   readonly chosen: URLSearchParams;
-  /** Of the CIB: the configuration is asked for again when its epoch is another. */
-  readonly version: string;
+  /** The version of the configuration. */
+  readonly present: string;
+  readonly mayConfigure: boolean;
   readonly now: number;
 }
 
-export function Configuration({ chosen, version, now }: Properties): JSX.Element {
-  const [admin, epoch] = version.split('.');
-  const present = `${admin}.${epoch}`;
+export function Configuration({ chosen, present, mayConfigure, now }: Properties): JSX.Element {
+  // Who comes for one statement sees that first.
+  const [isSearched] = useState(chosen.has('find'));
+  const changes = <Changes present={present} wanted={chosen.get('change') ?? undefined} now={now} />;
   return (
     <>
       <Heading>Configuration</Heading>
+      {mayConfigure ? (
+        <a class="button" href="/edit">
+          Add…
+        </a>
+      ) : (
+        <p class="quiet">
+          To change it from here: <Command text="systole console enable --may configure" />
+        </p>
+      )}
       <div class="columns">
-        <Changes present={present} wanted={chosen.get('change') ?? undefined} now={now} />
-        <Statements present={present} wanted={chosen.get('find') ?? ''} />
+        {!isSearched && changes}
+        <Statements present={present} mayConfigure={mayConfigure} wanted={chosen.get('find') ?? ''} />
+        {isSearched && changes}
       </div>
     </>
   );
 }
 
-function Statements({ present, wanted }: { readonly present: string; readonly wanted: string }): JSX.Element {
+function Statements({
+  present,
+  wanted,
+  mayConfigure,
+}: Pick<Properties, 'present' | 'mayConfigure'> & { readonly wanted: string }): JSX.Element {
   const { answer, problem } = useAnswer<ConfigurationText>(consoleRoutes.configuration, present);
   const words = wanted.toLowerCase().split(/\s+/);
   const found = (answer?.items ?? []).filter(({ text }) => words.every((word) => text.toLowerCase().includes(word)));
@@ -61,7 +77,12 @@ function Statements({ present, wanted }: { readonly present: string; readonly wa
       {answer === undefined && problem === undefined && <p class="quiet">The node is asked…</p>}
       <ul class="statements">
         {found.map(({ id, kind, text }) => (
-          <Statement key={`${kind} ${id}`} text={text} />
+          <Statement
+            key={`${kind} ${id}`}
+            id={id}
+            text={text}
+            editAt={mayConfigure ? addressOf('/edit', { kind, id }) : ''}
+          />
         ))}
       </ul>
       {answer !== undefined && found.length === 0 && (
@@ -72,9 +93,14 @@ function Statements({ present, wanted }: { readonly present: string; readonly wa
 }
 
 /** A thousand of them stand there while somebody types. */
-const Statement = memo(({ text }: { readonly text: string }) => (
+const Statement = memo(({ id, text, editAt }: Readonly<Record<'id' | 'text' | 'editAt', string>>) => (
   <li>
     <code>{text}</code>
+    {editAt !== '' && (
+      <a href={editAt} aria-label={`Change ${id}`}>
+        Change
+      </a>
+    )}
   </li>
 ));
 

@@ -5,7 +5,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Ending, OpenDraft, Proposal } from '../open-draft.ts';
 import { onSignedInElsewhere } from '../interface.ts';
 import { lengthOf } from '../times.ts';
-import { Sign } from './common.tsx';
+import { Sign, verbatim } from './common.tsx';
 import { PlanView, Steps } from './plan.tsx';
 import { SignInForm } from './sign-in-form.tsx';
 
@@ -29,7 +29,8 @@ export function DraftDialog({ draft, status, ways, isSilent, open, close }: Prop
     // Never on what acts: a key that was meant for the page before must not do it.
     heading.current?.focus();
   }, []);
-  const isPlan = stage.at === 'shown' || stage.at === 'signIn';
+  const isQuestion = 'whatIf' in proposal.draft;
+  const isPlan = !isQuestion && (stage.at === 'shown' || stage.at === 'signIn');
   const end = (): void => dialog.current?.close();
   return (
     <dialog
@@ -54,17 +55,19 @@ export function DraftDialog({ draft, status, ways, isSilent, open, close }: Prop
       {stage.at === 'refused' && <Problem text={stage.problem} />}
       {stage.at === 'shown' && (
         <>
-          <p class="quiet">Nothing has changed yet.</p>
+          <p class="quiet">{isQuestion ? 'Only a question: nothing is changed.' : 'Nothing has changed yet.'}</p>
           {stage.notice !== undefined && <Problem text={stage.notice} />}
           <PlanView plan={stage.plan} />
-          <Decide
-            key={stage.plan.name}
-            plan={stage.plan}
-            refusal={isSilent ? `${status.node} is silent` : stage.plan.refusal}
-            again={() => void draft.plan()}
-            act={() => void draft.act()}
-            drop={end}
-          />
+          {!isQuestion && (
+            <Decide
+              key={stage.plan.name}
+              plan={stage.plan}
+              refusal={isSilent ? `${status.node} is silent` : stage.plan.refusal}
+              again={() => void draft.plan()}
+              act={() => void draft.act()}
+              drop={end}
+            />
+          )}
         </>
       )}
       {stage.at === 'signIn' && (
@@ -83,7 +86,7 @@ export function DraftDialog({ draft, status, ways, isSilent, open, close }: Prop
       {stage.at === 'working' && <Working plan={stage.plan} status={status} />}
       {stage.at === 'over' && <Over plan={stage.plan} ending={stage.ending} open={open} />}
       {isEscaped && isPlan && <p role="status">Nothing has changed yet. Escape once more drops this.</p>}
-      {stage.at !== 'shown' && (
+      {(stage.at !== 'shown' || isQuestion) && (
         <p class="acts">
           <button type="button" onClick={end}>
             {stage.at === 'signIn' || stage.at === 'planning' ? 'Drop it' : 'Close'}
@@ -128,13 +131,7 @@ function Decide({ plan: { name }, refusal, again, act, drop }: Decision): JSX.El
       {name !== undefined && refusal === undefined && (
         <label>
           This does harm. To go on, type the name <strong>{name}</strong>
-          <input
-            value={typed}
-            autocomplete="off"
-            autocapitalize="off"
-            spellcheck={false}
-            onInput={(event) => setTyped(event.currentTarget.value)}
-          />
+          <input value={typed} {...verbatim} onInput={(event) => setTyped(event.currentTarget.value)} />
         </label>
       )}
       <p class="acts">

@@ -4,7 +4,7 @@ import { type ConsoleStatus, consoleRoutes, type NodeFacts, type Why } from '@sy
 import type { JSX } from 'preact';
 import { pathTo } from '../place.ts';
 import { Act, ActByLine } from './act.tsx';
-import { Columns, Heading, More, Sign, useAnswer } from './common.tsx';
+import { Columns, Folded, Heading, More, Sign, useAnswer, useStateVersion } from './common.tsx';
 import { nameOf, nodeState, stateOf, toneOf } from './resources.tsx';
 import { Troubles } from './troubles.tsx';
 
@@ -18,7 +18,7 @@ export function Node({ name, status, now }: Properties): JSX.Element {
   const row = status.nodes.find((node) => node.name === name);
   const here = status.resources.filter(({ nodes }) => nodes.includes(name));
   const own = status.troubles.filter(({ about }) => about.node === name);
-  const version = `${status.cibVersion} ${status.transition.state}`;
+  const version = useStateVersion(status);
   const why = useAnswer<Why>(`${consoleRoutes.why}?about=${encodeURIComponent(name)}`, version);
   const facts = useAnswer<NodeFacts>(`${consoleRoutes.node}?name=${encodeURIComponent(name)}`, version);
   const away = (why.answer?.node?.resources ?? []).filter(
@@ -34,33 +34,34 @@ export function Node({ name, status, now }: Properties): JSX.Element {
           <p class="state">
             <Sign tone={nodeState(row).tone} /> {nodeState(row).text}
           </p>
+          {own.length > 0 && <Troubles troubles={own} now={now} here={name} />}
           <Actions row={row} />
         </>
       )}
-      {own.length > 0 && <Troubles troubles={own} now={now} here={name} />}
       <h2>Runs here</h2>
       {here.length === 0 ? (
         <p>Nothing.</p>
       ) : (
-        <ul class="plain">
+        <Folded>
           {here.map((resource) => (
             <li key={resource.id}>
               <Sign tone={toneOf(resource)} /> <a href={pathTo('resource', nameOf(resource.id))}>{resource.id}</a>{' '}
               <span class="quiet">{stateOf(resource)}</span>
             </li>
           ))}
-        </ul>
+        </Folded>
       )}
       {away.length > 0 && (
         <>
           <h2>Not here</h2>
-          <ul class="plain">
-            {away.map(([resource = '', ...more]) => (
+          <Folded>
+            {away.map(([resource = '', place, ...more]) => (
               <li key={resource}>
-                <a href={pathTo('resource', nameOf(resource))}>{resource}</a> {more.join(' ')}
+                <a href={pathTo('resource', nameOf(resource))}>{resource}</a> {place}
+                <div class="quiet">{more.join('; ')}</div>
               </li>
             ))}
-          </ul>
+          </Folded>
         </>
       )}
       {why.problem !== undefined && <p class="quiet">{why.problem}</p>}
@@ -119,5 +120,6 @@ const Actions = ({ row: { name, state, standby, maintenance } }: { readonly row:
     ) : (
       <Act label={`Fence ${name}…`} draft={{ act: 'fence', node: name, action: 'reboot' }} />
     )}
+    {state === 'online' && <Act label={`What if ${name} dies?`} draft={{ whatIf: { nodesFailed: [name] } }} />}
   </p>
 );

@@ -1,12 +1,16 @@
 /** The first page: what is wrong and what to do; below it what runs, and what happened just now. */
-import type { ConsoleStatus } from '@systole/api/console';
+import { type ConsoleStatus, consoleRoutes, type Failovers } from '@systole/api/console';
 import type { JSX } from 'preact';
-import { pathTo } from '../place.ts';
+import { addressOf, pathTo } from '../place.ts';
 import type { Known } from '../session.ts';
-import { exactTimeOf } from '../times.ts';
-import { Columns, Heading, Sign } from './common.tsx';
+import { exactTimeOf, timeOf } from '../times.ts';
+import { Columns, Heading, Sign, useAnswer } from './common.tsx';
+import { withoutWhat } from './failover.tsx';
 import { nodeState, Resources } from './resources.tsx';
 import { Troubles } from './troubles.tsx';
+
+/** Behind more resources the nodes are far away, for a thumb and for Tab. */
+const inSightMax = 20;
 
 export const Now = ({
   status,
@@ -18,7 +22,13 @@ export const Now = ({
       <span class="hidden">Cluster {status.cluster} now</span>
     </Heading>
     <Troubles troubles={status.troubles} now={now} />
+    {status.isPartial !== true && status.troubles.every(({ level }) => level === 'note') && <LastFailover now={now} />}
     <AtWork transition={status.transition} />
+    {status.resources.length > inSightMax && (
+      <p class="links">
+        <a href="#nodes">Skip to the nodes</a>
+      </p>
+    )}
     <div class="columns">
       <Resources resources={status.resources} />
       <div>
@@ -28,6 +38,17 @@ export const Now = ({
     </div>
   </>
 );
+
+function LastFailover({ now }: { readonly now: number }): JSX.Element | null {
+  const [last] = useAnswer<Failovers>(consoleRoutes.failovers).answer?.failovers ?? [];
+  if (last === undefined) return null;
+  return (
+    <p class="quiet">
+      Last failover: <a href={addressOf('/timeline', { at: Math.round(last.from) })}>{timeOf(last.from, now)}</a>{' '}
+      {last.cause}; {withoutWhat(last)}
+    </p>
+  );
+}
 
 function AtWork({ transition }: Pick<ConsoleStatus, 'transition'>): JSX.Element | null {
   const { state, done = 0, pending, running = [], waitsFor } = transition;

@@ -3,7 +3,7 @@ import type { ConsoleStatus, Plan, PlanStep } from '@systole/api/console';
 import type { ComponentChildren, JSX } from 'preact';
 import { progressOf } from '../open-draft.ts';
 import { lengthOf } from '../times.ts';
-import { Command, Sign, type Tone } from './common.tsx';
+import { Command, Folded, Sign, type Tone } from './common.tsx';
 import { Difference } from './difference.tsx';
 
 export const PlanView = ({ plan }: { readonly plan: Plan }): JSX.Element => {
@@ -11,18 +11,13 @@ export const PlanView = ({ plan }: { readonly plan: Plan }): JSX.Element => {
   const others = plan.steps.filter(({ isAnyway }) => isAnyway);
   return (
     <>
-      <Part name="Would happen">
-        {own.length === 0 ? <p>The cluster would start, stop and move nothing.</p> : <Steps steps={own} />}
+      <Part name={own.length > 1 ? `Would happen: ${own.length} steps` : 'Would happen'}>
+        {plan.effect !== undefined && <p>{plan.effect}</p>}
+        {own.length === 0 ? <p>No service would be started, stopped or moved.</p> : <Steps steps={own} />}
       </Part>
       {plan.findings.length > 0 && (
         <Part name="Beware">
-          <ul class="plain">
-            {plan.findings.map(({ level, text, advice }) => (
-              <li key={text}>
-                <Sign tone={level === 'error' ? 'bad' : 'warn'} /> {text}. {advice}
-              </li>
-            ))}
-          </ul>
+          <Findings findings={plan.findings} />
         </Part>
       )}
       {plan.difference !== '' && (
@@ -43,6 +38,16 @@ export const PlanView = ({ plan }: { readonly plan: Plan }): JSX.Element => {
   );
 };
 
+export const Findings = ({ findings }: Pick<Plan, 'findings'>): JSX.Element => (
+  <ul class="plain">
+    {findings.map(({ level, text, advice }) => (
+      <li key={text}>
+        <Sign tone={level === 'error' ? 'bad' : 'warn'} /> {text}. <span class="quiet">{advice}</span>
+      </li>
+    ))}
+  </ul>
+);
+
 const Part = ({ name, children }: { readonly name: string; readonly children: ComponentChildren }): JSX.Element => (
   <section>
     <h3>{name}</h3>
@@ -61,17 +66,25 @@ export const Steps = ({
   readonly steps: readonly PlanStep[];
   readonly status?: ConsoleStatus;
 }): JSX.Element => (
-  <ul class="plain">
+  <Folded>
     {steps.map((step) => {
       const progress = status === undefined ? undefined : progressOf(step, status);
       return (
         <li key={step.text}>
           <Sign tone={progress === undefined ? (step.disturbs ? 'warn' : 'note') : tones[progress]} /> {step.text}
           {progress === undefined
-            ? step.outageMs !== undefined && <span class="quiet"> down for {lengthOf(step.outageMs)}</span>
+            ? step.outageMs !== undefined && <div class="quiet why">down for about {lengthOf(step.outageMs)}</div>
             : words[progress] !== '' && <span class="quiet"> {words[progress]}</span>}
+          {progress === undefined && step.why !== undefined && (
+            <details class="why">
+              <summary>Why?</summary>
+              {step.why.map((sentence) => (
+                <p key={sentence}>{sentence}</p>
+              ))}
+            </details>
+          )}
         </li>
       );
     })}
-  </ul>
+  </Folded>
 );

@@ -4,7 +4,7 @@ import { type ConsoleStatus, consoleRoutes, type Why } from '@systole/api/consol
 import type { JSX } from 'preact';
 import { pathTo } from '../place.ts';
 import { Act, ActByLine, Cures } from './act.tsx';
-import { Columns, Heading, More, Sign, useAnswer } from './common.tsx';
+import { Columns, Heading, More, Sign, useAnswer, useStateVersion } from './common.tsx';
 import { nameOf, stateOf, toneOf } from './resources.tsx';
 import { Troubles } from './troubles.tsx';
 
@@ -17,8 +17,8 @@ interface Properties {
 export function Resource({ name, status, now }: Properties): JSX.Element {
   const rows = status.resources.filter(({ id, within }) => nameOf(id) === name || within === name);
   const own = status.troubles.filter(({ about }) => about.resource === name);
-  // Another configuration or state, another answer.
-  const version = `${status.cibVersion} ${status.transition.state}`;
+  const offered = new Set(own.flatMap(({ cures }) => cures.map(({ label }) => label)));
+  const version = useStateVersion(status);
   const { answer, problem } = useAnswer<Why>(`${consoleRoutes.why}?about=${encodeURIComponent(name)}`, version);
   return (
     <>
@@ -31,15 +31,15 @@ export function Resource({ name, status, now }: Properties): JSX.Element {
           {row.agent !== undefined && <span class="quiet"> {row.agent}</span>}
         </p>
       ))}
-      {rows.length > 0 && <Actions name={name} rows={rows} status={status} />}
       {own.length > 0 && <Troubles troubles={own} now={now} here={name} />}
+      {rows.length > 0 && <Actions name={name} rows={rows} status={status} />}
       <h2>Why?</h2>
       {problem !== undefined && <p>{problem}</p>}
       {answer === undefined && problem === undefined && <p class="quiet">The policy engine is asked…</p>}
       {answer?.answers.map((one) => (
         <Instance
           key={`${one.resource} ${one.nodes.join()}`}
-          answer={one}
+          answer={{ ...one, cures: one.cures?.filter(({ label }) => !offered.has(label)) ?? [] }}
           hasSeveral={answer.answers.length > 1}
           moved={movedWith(rows)}
         />
@@ -129,7 +129,9 @@ function Instance({
                 </th>
                 <td class="score">{scoreText(score)}</td>
                 <td>
-                  {reasons.join('; ')}
+                  {reasons.map((reason) => (
+                    <div key={reason}>{reason}</div>
+                  ))}
                   {moved !== undefined && !isHere && score !== undefined && score > -infinity && (
                     <p>
                       <ActByLine label={`Move ${moved} to ${node}…`} line={`resource move ${moved} ${node}`} />

@@ -1,6 +1,7 @@
 /** What is wrong, since when, why, and what to do. */
 import type { Trouble } from '@systole/api';
 import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
 import { addressOf, pathTo } from '../place.ts';
 import { spanOf, timeOf } from '../times.ts';
 import { Cures } from './act.tsx';
@@ -9,7 +10,7 @@ import { Sign, type Tone } from './common.tsx';
 const tones: Readonly<Record<Trouble['level'], Tone>> = { error: 'bad', warning: 'warn', note: 'note' };
 const words: Readonly<Record<Trouble['level'], string>> = { error: 'Error', warning: 'Warning', note: 'Note' };
 
-/** More errors than these are one thing that went wrong: the first ones say what. */
+/** With more than these, each kind is told once and the rest of it folded: one kind must not push another out of sight. */
 const shownMax = 8;
 
 interface Properties {
@@ -20,7 +21,7 @@ interface Properties {
 }
 
 export function Troubles({ troubles, now, here = '' }: Properties): JSX.Element {
-  if (!troubles.some(({ level }) => level !== 'note')) {
+  if (here === '' && !troubles.some(({ level }) => level !== 'note')) {
     return (
       <>
         <p class="calm">
@@ -30,14 +31,25 @@ export function Troubles({ troubles, now, here = '' }: Properties): JSX.Element 
       </>
     );
   }
-  const more = troubles.length - shownMax;
+  if (troubles.length <= shownMax) return <List troubles={troubles} now={now} here={here} />;
   return (
     <>
-      <List troubles={troubles.slice(0, shownMax)} now={now} here={here} />
-      {more > 0 && (
-        <details>
-          <summary>{more} more</summary>
-          <List troubles={troubles.slice(shownMax)} now={now} here={here} />
+      {[...Map.groupBy(troubles, ({ level, code }) => `${level} ${code}`)].map(([kind, alike]) => (
+        <Alike key={kind} troubles={alike} now={now} here={here} />
+      ))}
+    </>
+  );
+}
+
+function Alike({ troubles, ...rest }: Required<Properties>): JSX.Element {
+  const [isOpen, setIsOpen] = useState(false);
+  return (
+    <>
+      <List troubles={troubles.slice(0, 1)} {...rest} />
+      {troubles.length > 1 && (
+        <details class="alike" onToggle={(event) => setIsOpen(event.currentTarget.open)}>
+          <summary>{troubles.length - 1} more like this</summary>
+          {isOpen && <List troubles={troubles.slice(1)} {...rest} />}
         </details>
       )}
     </>

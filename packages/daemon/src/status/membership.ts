@@ -86,3 +86,6 @@ export function nodeAddresses(sources: StatusSources): readonly { readonly name:
   }));
   return [{ name: sources.node.self, ...(own === undefined ? {} : { address: own }) }, ...others];
 }
+
+export const memberNames = (sources: Pick<StatusSources, 'node' | 'now'>): readonly string[] =>
+  sources.node.messagingStatus(sources.now()).view.members.flatMap(({ node }) => sources.node.nodeName(node) ?? []);

@@ -128,10 +128,12 @@ export class SharedStatus {
 
   #facts(): TroubleFacts {
     const { node, now, isOverCorosync = false } = this.#sources;
+    const certificateProblem = this.#sources.certificateProblem?.();
     const messaging = node.messagingStatus(now());
     return {
       ...this.#beginnings.facts,
       ...this.#configuration.read(this.#sources),
+      ...(certificateProblem === undefined ? {} : { certificateProblem }),
       ...memberFacts(messaging, (id) => node.nodeName(id)),
       ...(isOverCorosync && messaging.links.every(({ up }) => !up) ? { isWithoutCorosync: true } : {}),
     };

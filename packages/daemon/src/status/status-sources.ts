@@ -15,6 +15,8 @@ export interface StatusSources {
   readonly selfFencing?: () => SelfFencingReport;
   /** Absent where the node's file says nothing of other sites. */
   readonly site?: () => SiteReport;
+  /** Of the console and the port for monitoring. */
+  readonly certificateProblem?: () => string | undefined;
   /** Corosync carries what nodes say to each other. */
   readonly isOverCorosync?: boolean;
   /** This node's address on a link; undefined while it has none. */

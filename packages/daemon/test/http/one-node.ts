@@ -4,10 +4,12 @@ import { createConsoleApp } from '../../src/http/console-app.ts';
 import { SignIn } from '../../src/http/passes/sign-in.ts';
 import type { Backend } from '../../src/http/request/backend.ts';
 import { collect } from '../../src/host/cluster-query/collector.ts';
+import { ConsolePeers } from '../../src/host/console/console-peers.ts';
 import { Takeover } from '../../src/host/takeover/takeover.ts';
 import { EventLog } from '../../src/host/storage/event-log.ts';
 import { createNode, type ClusterNode, type NodeEffect, type NodeInput } from '../../src/node/index.ts';
 import { SharedStatus } from '../../src/status/shared-status.ts';
+import { agentCatalog } from '../../src/host/answers/agent-catalog.ts';
 import { ToldStory } from '../../src/host/answers/told-story.ts';
 import { answerQuestion } from '@systole/answers/questions/answer-question';
 import { answerStory, type StoryAnswerTo } from '@systole/answers/questions/answer-story';
@@ -18,6 +20,7 @@ import { identitySeal, timingProfiles } from '@systole/messaging';
 import { schedule } from '@systole/pe';
 import { standardPlaces } from '@systole/ra';
 
+const agents = agentCatalog(standardPlaces({ ra: `${import.meta.dirname}/../../../ra`, stonith: '/nowhere' }));
 const access = { node: 'n1', url: 'https://10.0.0.1:5417', isUp: true };
 
 export class OneNode {
@@ -28,6 +31,8 @@ export class OneNode {
   /** What anybody may do over the network. */
   may: ConsoleCeiling = 'operate';
   #codes = 0;
+  /** The time of day is set forward by so much. */
+  clockAheadMs = 0;
   /** What the network may ask. */
   readonly consoleApp: ReturnType<typeof createConsoleApp>;
   #now = 1000;
@@ -47,7 +52,7 @@ export class OneNode {
   stopped: Extract<NodeEffect, { type: 'stop' }> | undefined;
 
   constructor() {
-    const wallClock = () => epoch(1_800_000_000_000 + this.#now);
+    const wallClock = () => epoch(1_800_000_000_000 + this.#now + this.clockAheadMs);
     this.node = createNode({
       configuration: {
         self: 'n1',
@@ -69,13 +74,24 @@ export class OneNode {
       saved: { resources: [], survivors: [], hasRebooted: true },
       now: this.#instant(),
     });
+    const passes = new ConsolePeers({
+      self: 'n1',
+      known: { urls: {}, revocations: [] },
+      now: wallClock,
+      members: () => ['n1'],
+      ask: () => Promise.resolve([]),
+      save: () => Promise.resolve(),
+      complain: (error) => {
+        throw error;
+      },
+    });
     this.backend = {
       cluster: 'test',
       get status() {
         return status;
       },
       answers: {
-        ask: (question, cib, present) => answerQuestion(question, cib, present),
+        ask: (question, cib, present) => answerQuestion(question, cib, present, agents),
         askStory: async (question, told, now) => {
           const value = answerStory(question, await new ToldStory(told).upTo(now));
           return { ok: true, value: value as StoryAnswerTo<typeof question> };
@@ -117,10 +133,16 @@ export class OneNode {
         enableConsole: () => Promise.resolve(access),
         disableConsole: () => Promise.resolve(),
         consoleAccess: () => Promise.resolve(access),
+        consoles: () => [
+          { name: 'n1', url: access.url, isMember: true },
+          { name: 'n2', isMember: false },
+        ],
       },
+      passes,
       signIn: new SignIn({
         keys: () => Promise.resolve([{ id: 0, key: new Uint8Array(32), primary: true }]),
         now: () => wallClock(),
+        revocations: () => passes.revocations,
         random: () => `code${(this.#codes += 1)}`,
         byPassword: (user, password) =>
           Promise.resolve(
@@ -135,7 +157,6 @@ export class OneNode {
       release: '0.1.0',
       takesPasswords: () => Promise.resolve(true),
       may: () => this.may,
-      urlOf: (host) => `https://${host}:5417`,
     });
     this.run(2000);
   }
@@ -179,6 +200,7 @@ export class OneNode {
           now: () => this.#instant(),
           metrics: () => Promise.resolve('systole_quorate 1\n'),
           inputs: this.inputs,
+          answerConsole: (notice) => Promise.resolve(notice),
           lookAtRemote: () => Promise.resolve({ durationMs: 1, holder: 'n1', heardMs: 5 }),
           profile: { version: '0', path: '/nonexistent', places: standardPlaces({ ra: '/ra', stonith: '/stonith' }) },
           takeover: new Takeover(this.state, '/nowhere/systole.yaml', { hasWatchdog: false, hasDisks: false }),

@@ -1,5 +1,6 @@
 /** What pages are told, and what they can have done: on a cluster of one node, with real decisions. */
 import {
+  type AgentForm,
   applyRows,
   type Availabilities,
   type Changes,
@@ -185,6 +186,33 @@ describe('a draft', () => {
     const { items } = await page.get<{ readonly items: readonly object[] }>(consoleRoutes.configuration);
     expect(JSON.stringify(items)).toContain('passwd=******');
     expect(JSON.stringify(items)).not.toContain('geheim');
+  });
+
+  test('never writes the stars that hide a secret', async () => {
+    const page = new Page();
+    const define = (params: string) => ({ lines: [`configure primitive db ocf:systole:dummy params ${params}`] });
+    await page.does(define('passwd=postgres state=/run/postgres/a'));
+    await page.does(define('passwd=****** state=/run/******/a fake=1'));
+    expect(JSON.stringify(page.one.node.cib.configuration)).toContain('/run/postgres/a');
+    expect(JSON.stringify(await page.get(consoleRoutes.configuration))).not.toContain('postgres');
+    for (const draft of [
+      define('passwd=****** state=/run/******/b'),
+      { lines: ['configure alert a systole:webhook to ******'] },
+    ])
+      expect((await page.post(consoleRoutes.plan, draft)).status).toBe(400);
+    const { body } = await page.post<Plan>(consoleRoutes.plan, { lines: ["resource param db set passwd 'two words'"] });
+    expect(body.command).toBe('systole resource param db set passwd ******');
+  });
+
+  test('is measured against what the agent says of itself, which also makes its form', async () => {
+    const page = new Page();
+    const lines = ['configure primitive address ocf:systole:vip'];
+    const { findings } = (await page.post<Plan>(consoleRoutes.plan, { lines })).body;
+    expect(findings).toContainEqual(expect.objectContaining({ parameter: 'ip', level: 'error' }));
+    const { parameters } = await page.get<AgentForm>(`${consoleRoutes.agents}?name=ocf:systole:vip`);
+    expect(parameters).toContainEqual(expect.objectContaining({ name: 'ip', isRequired: true }));
+    for (const name of ['ocf:systole:vipp', 'ocf:systole:../agents/vip', ''])
+      expect(await page.get(`${consoleRoutes.agents}?name=${name}`)).toMatchObject({ error: { code: 'notFound' } });
   });
 
   test('that harms wants the name', async () => {

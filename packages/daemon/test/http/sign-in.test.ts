@@ -1,4 +1,4 @@
-import { consoleRoutes, type Hello, type SignedIn } from '@systole/api';
+import { consoleRoutes, type Hello, type SignedIn, statusOfCode } from '@systole/api';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { OneNode } from './one-node.ts';
 
@@ -12,7 +12,7 @@ interface Visitor {
   readonly page: string;
 }
 
-async function ask(path: string, visitor: Partial<Visitor> = {}, body?: object) {
+async function send(path: string, visitor: Partial<Visitor>, body?: object): Promise<Response> {
   const headers = {
     'x-systole-pass': visitor.pass ?? '',
     'x-systole-page': visitor.page ?? '',
@@ -20,7 +20,11 @@ async function ask(path: string, visitor: Partial<Visitor> = {}, body?: object) 
     'content-type': 'application/json',
   };
   const sent = body === undefined ? {} : { method: 'POST', body: JSON.stringify(body) };
-  const response = await one.consoleApp.request(path, { headers, ...sent });
+  return await one.consoleApp.request(path, { headers, ...sent });
+}
+
+async function ask(path: string, visitor: Partial<Visitor> = {}, body?: object) {
+  const response = await send(path, visitor, body);
   const pass = response.headers.get('x-systole-pass');
   return { status: response.status, pass, body: (await response.json()) as Record<string, unknown> };
 }
@@ -138,10 +142,125 @@ describe('a pass', () => {
     expect(await known({ pass: next.pass ?? '', page })).toMatchObject({ user: 'bob', mayDo: false });
   });
 
-  test('goes when its user signs out', async () => {
-    expect(await ask(consoleRoutes.signOut, await signedIn(), {})).toMatchObject({ status: 200, pass: '' });
+  test('ends when its user signs out, with those made from it, and no other', async () => {
+    const [phone, laptop] = [await signedIn(), await signedIn()];
+    const { body } = await ask(consoleRoutes.handover, phone, {});
+    expect(await ask(consoleRoutes.signOut, phone, {})).toMatchObject({ status: 200, pass: '' });
+    expect(await known(phone)).toBeUndefined();
+    expect((await ask(consoleRoutes.signIn, {}, { pass: body['pass'] })).status).toBe(401);
+    expect(await known(laptop)).toMatchObject({ user: 'bob' });
+  });
+
+  test('ends when its user signs out everywhere, with his open links; he can sign in at once', async () => {
+    const [phone, laptop, ann] = [await signedIn(), await signedIn(), await signedIn('ann')];
+    const { url } = await one.client('bob').consoleLink({});
+    await ask(consoleRoutes.signOut, laptop, { everywhere: true });
+    expect(await known(phone)).toBeUndefined();
+    expect((await ask(consoleRoutes.signIn, {}, { code: url.split('#in=')[1] })).status).toBe(401);
+    expect(await known(ann)).toMatchObject({ user: 'ann' });
+    expect(await known(await signedIn())).toMatchObject({ user: 'bob' });
+  });
+
+  test('is ended from a shell by its user, or by who may write all; its stream ends with it', async () => {
+    await withRoles();
+    const [bob, carol] = [await signedIn(), await signedIn('carol')];
+    const stream = await send(consoleRoutes.now, bob);
+    for (const request of [{ user: 'bob' }, { all: true } as const])
+      await expect(one.client('carol').endPasses(request)).rejects.toThrow('carol may not sign');
+    expect(await one.client('carol').endPasses({})).toEqual({ user: 'carol', unreached: ['n2'] });
+    expect([await known(carol), await known(bob)]).toMatchObject([undefined, { user: 'bob' }]);
+    await one.client('root').endPasses({ all: true });
+    expect(await stream.text()).not.toContain('root: sign everybody out');
   });
 });
+
+/** Carol may read `web`, and start and stop it. */
+async function withRoles(): Promise<void> {
+  one.may = 'configure';
+  const lines = [
+    'primitive web ocf:systole:dummy',
+    'primitive payroll ocf:systole:dummy params state=/srv/salaries',
+    'order first Mandatory: web payroll',
+    'role owner read ref:web write meta:web:target-role',
+    'acl_target carol owner',
+    'property fencing-enabled=false enable-acl=true',
+  ];
+  expect(
+    await does(
+      await signedIn(),
+      lines.map((line) => `configure ${line}`),
+    ),
+  ).toBe(200);
+  one.run(2000);
+  one.bound.add('carol');
+}
+
+async function does(visitor: Partial<Visitor>, lines: readonly string[]): Promise<number> {
+  const { body } = await ask(consoleRoutes.plan, visitor, { lines });
+  return (await ask(consoleRoutes.do, visitor, { draft: { lines }, shown: body['shown'] ?? 'none' })).status;
+}
+
+test('a plan tells nothing of what the roles hide', async () => {
+  await withRoles();
+  const carol = await signedIn('carol');
+  const { body: own } = await ask(consoleRoutes.plan, carol, { lines: ['resource stop web'] });
+  expect(JSON.stringify(own)).toContain('stop another resource');
+  expect(JSON.stringify(own)).not.toContain('payroll');
+  const { body: other } = await ask(consoleRoutes.plan, carol, { lines: ['configure delete payroll'] });
+  expect(other).toMatchObject({ difference: '', steps: [], refusal: expect.stringContaining('carol may not') });
+});
+
+test.for(['look', 'operate', 'configure'] as const)(
+  'each route answers each pass by this table, where pages may %s',
+  async (may) => {
+    await withRoles();
+    one.may = may;
+    const old = await signedIn();
+    one.clockAheadMs = 2 * 3_600_000;
+    const ended = await signedIn();
+    await ask(consoleRoutes.signOut, ended, {});
+    const visitors = [{}, ended, await signedIn('bob', { look: true }), old, await signedIn('carol'), await signedIn()];
+    const refused = statusOfCode.refused;
+    const [operates, configures] = [may === 'look' ? refused : 200, may === 'configure' ? 200 : refused];
+    // No pass, ended, only looks, proof too old, bound by a role, free.
+    const everybody = [200, 200, 200, 200, 200, 200];
+    const anyPass = [401, 401, 200, 200, 200, 200];
+    const readsAll = [401, 401, 200, 200, 403, 200];
+    const table: Record<Exclude<keyof typeof consoleRoutes, 'do'>, readonly [readonly number[], (string | object)?]> = {
+      hello: [everybody],
+      signIn: [everybody, { user: 'bob', password: 'right' }],
+      handover: [anyPass, {}],
+      now: [anyPass],
+      why: [anyPass, '?about=web'],
+      configuration: [anyPass],
+      plan: [anyPass, { lines: ['resource stop web'] }],
+      timeline: [readsAll],
+      failovers: [readsAll],
+      availability: [readsAll],
+      changes: [readsAll],
+      difference: [readsAll, `?epoch=${one.node.cib.version.epoch}`],
+      node: [readsAll],
+      agents: [[401, 401, configures, configures, configures, configures]],
+      signOut: [anyPass, {}],
+    };
+    const actions = {
+      'resource stop web': [401, 401, 401, 401, operates, operates],
+      'node standby n1': [401, 401, 401, 401, refused, operates],
+      'resource param web set state /run/web': [401, 401, 401, 401, refused, configures],
+    };
+    for (const [line, expected] of Object.entries(actions))
+      for (const [place, visitor] of visitors.entries())
+        expect(await does(visitor, [line]), `${line}, column ${place}`).toBe(expected[place]);
+    for (const [name, [expected, more = '']] of Object.entries(table)) {
+      const path = consoleRoutes[name as keyof typeof table];
+      for (const [place, visitor] of visitors.entries()) {
+        const response = await (typeof more === 'string' ? send(path + more, visitor) : send(path, visitor, more));
+        await response.body?.cancel();
+        expect(response.status, `${name}, column ${place}`).toBe(expected[place]);
+      }
+    }
+  },
+);
 
 test('what has no route for the network is out of its reach', async () => {
   const visitor = await signedIn();
@@ -150,6 +269,7 @@ test('what has no route for the network is out of its reach', async () => {
     '/v1/keys',
     '/v1/quorum/force',
     '/v1/console/link',
+    '/v1/console/end',
     '/v1/metrics/enable',
     '/metrics/..',
   ])

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { exitCodeWord, SystoleError } from '@systole/kernel';
 import { agentCommand, type AgentDescription, type AgentName, formatAgentName, locateAgent } from '@systole/ra';
+import { run } from '@systole/ra/installed';
 import { Draft } from '@systole/answers/language/draft';
 import { table } from '../../render/table.ts';
 import type { Context } from '../../shell/context.ts';
@@ -15,7 +16,6 @@ import {
   findAgent,
   installedAgents,
   noAgent,
-  run,
 } from '../../shell/installed-agents.ts';
 
 /** One action by hand takes so long at most. */

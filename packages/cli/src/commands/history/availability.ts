@@ -1,4 +1,5 @@
 /** `systole availability`: how long resources were up, and their outages, from what the nodes remember. */
+import { monthOf } from '@systole/api/console';
 import { parseDuration, SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/answers/language/suggest';
 import { measure } from '@systole/answers/history/availability';
@@ -9,7 +10,7 @@ import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
 import { timeline } from './timeline.ts';
 
-const options = { since: { type: 'string' }, target: { type: 'string' } } as const;
+const options = { since: { type: 'string' }, month: { type: 'string' }, target: { type: 'string' } } as const;
 
 export async function availability(context: Context, args: readonly string[]): Promise<number> {
   const { values, positionals } = readCommandOptions(args, { options, allowPositionals: true });
@@ -18,8 +19,20 @@ export async function availability(context: Context, args: readonly string[]): P
     throw new UsageError(`--target is a percentage such as 99.99, not "${values.target ?? ''}"`);
   const now = Date.now();
   const since = values.since === undefined ? undefined : now - span(values.since);
+  const month = values.month === undefined ? undefined : monthOf(values.month);
+  if (values.month !== undefined && (month === undefined || month.since > now))
+    throw new UsageError(`--month is one that has begun, written like 2026-11, not "${values.month}"`);
+  if (month !== undefined && since !== undefined) throw new UsageError('say --since or --month, not both');
   const [status, events] = await Promise.all([context.client.status(), timeline(context)]);
-  const measured = measure({ events, resources: status.resources, now, ...(since === undefined ? {} : { since }) });
+  const measured = measure({
+    events,
+    resources: status.resources,
+    now,
+    ...(since === undefined ? {} : { since }),
+    ...month,
+  });
+  if (month !== undefined && measured.length === 0)
+    throw new SystoleError('notFound', `the nodes remember no resource that ran in ${values.month ?? ''}`);
   const [wanted] = positionals;
   // Of a group or clone: what is in it.
   const inside = new Set(
@@ -29,7 +42,7 @@ export async function availability(context: Context, args: readonly string[]): P
   if (rows.length === 0 && wanted !== undefined)
     throw new SystoleError(
       'notFound',
-      `there is no resource "${wanted}"${didYouMean(
+      `there is no resource "${wanted}"${month === undefined ? '' : ' that ran in that month'}${didYouMean(
         wanted,
         measured.map(({ resource }) => resource),
       )}`,

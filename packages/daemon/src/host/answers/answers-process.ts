@@ -6,9 +6,12 @@ import process from 'node:process';
 import { answerQuestion, type QuestionOutcome } from '@systole/answers/questions/answer-question';
 import { answerStory } from '@systole/answers/questions/answer-story';
 import type { Cib } from '@systole/cib';
+import type { AgentPlaces } from '@systole/ra';
+import { agentCatalog } from './agent-catalog.ts';
 import type { AnswerMessage, QuestionMessage } from './messages.ts';
 import { ToldStory } from './told-story.ts';
 
+const agents = agentCatalog(JSON.parse(process.argv[2] ?? '') as AgentPlaces);
 let knownCib: Cib | undefined;
 let knownStory: ToldStory | undefined;
 
@@ -26,7 +29,7 @@ async function answer(message: QuestionMessage): Promise<QuestionOutcome> {
   const { question, present, cib } = message;
   knownCib = cib ?? knownCib;
   if (knownCib === undefined) throw new Error('there is no CIB');
-  return await answerQuestion(question, knownCib, present);
+  return await answerQuestion(question, knownCib, present, agents);
 }
 
 process.on('message', (received) => {

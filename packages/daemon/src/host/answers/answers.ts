@@ -1,11 +1,14 @@
 /** Asks the answering process, one question after the other. It starts with the first, and ends when nobody has asked for a while. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { setPriority } from 'node:os';
+import process from 'node:process';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { Present } from '@systole/answers/decision/plan';
 import type { AnswerTo, Question, QuestionOutcome } from '@systole/answers/questions/answer-question';
 import type { StoryAnswerTo, StoryQuestion } from '@systole/answers/questions/answer-story';
 import type { Cib } from '@systole/cib';
+import type { AgentPlaces } from '@systole/ra';
 import { endProtection } from '../processes/memory-killer.ts';
 import type { AnswerMessage, PackedStory, QuestionMessage, StoryNow } from './messages.ts';
 
@@ -15,6 +18,8 @@ const memoryMaxMb = 768;
 const answerMs = 10_000;
 const waitingMax = 8;
 const idleMs = 5 * 60_000;
+/** Handing over a large CIB holds the daemon's main thread: that may take a tenth of the time. */
+const handOverShare = 10;
 /** Services come first. */
 const nice = 10;
 
@@ -22,14 +27,20 @@ const nice = 10;
 type Unnumbered<Message> = Message extends unknown ? Omit<Message, 'id'> : never;
 
 export class Answers {
+  readonly #places: AgentPlaces;
   #child: ChildProcess | undefined;
   /** What the process has. */
   #cib: Cib | undefined;
   #told: PackedStory | undefined;
   #next = 1;
+  #restUntil = 0;
   #waiting = 0;
   #turn: Promise<unknown> = Promise.resolve();
   #idle: NodeJS.Timeout | undefined;
+
+  constructor(places: AgentPlaces) {
+    this.#places = places;
+  }
 
   /** `shell`: the command that answers the same without a limit. */
   async ask<Asked extends Question>(
@@ -68,7 +79,11 @@ export class Answers {
       return { ok: false, code: 'tooMany', message, details: { retryMs: 1000 } };
     }
     this.#waiting += 1;
-    const answered = this.#turn.then(() => this.#askNow(prepare, shell));
+    const answered = this.#turn.then(async () => {
+      const restMs = this.#restUntil - performance.now();
+      if (restMs > 0) await sleep(restMs);
+      return await this.#askNow(prepare, shell);
+    });
     this.#turn = answered.catch(() => undefined);
     try {
       return await answered;
@@ -110,14 +125,17 @@ export class Answers {
       const late = setTimeout(giveUp, answerMs);
       child.on('message', heard);
       child.once('exit', died);
+      const begin = process.threadCpuUsage();
       child.send(message, (error) => {
         if (error !== null) giveUp();
       });
+      const { user, system } = process.threadCpuUsage(begin);
+      this.#restUntil = performance.now() + (handOverShare * (user + system)) / 1000;
     });
   }
 
   #start(): ChildProcess {
-    const child = fork(fileURLToPath(program), [], {
+    const child = fork(fileURLToPath(program), [JSON.stringify(this.#places)], {
       execArgv: [`--max-old-space-size=${memoryMaxMb}`],
       serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],

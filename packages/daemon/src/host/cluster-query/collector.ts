@@ -6,7 +6,7 @@ import { execFile } from 'node:child_process';
 import { hostname, release } from 'node:os';
 import { promisify } from 'node:util';
 import { zstdCompress } from 'node:zlib';
-import type { GatheredPart, RemoteReach, TakeoverAct, TakeoverOrder } from '@systole/api';
+import type { ConsoleNotice, GatheredPart, RemoteReach, TakeoverAct, TakeoverOrder } from '@systole/api';
 import { type Instant } from '@systole/kernel';
 import { type ClusterNode, partCharactersMax, type ClusterQuery } from '../../node/index.ts';
 import type { EventLog } from '../storage/event-log.ts';
@@ -39,6 +39,7 @@ interface CollectorParts {
   readonly inputs: string;
   readonly profile: NodeProfileParts;
   readonly takeover: Takeover;
+  readonly answerConsole: (notice: ConsoleNotice) => Promise<ConsoleNotice>;
   readonly lookAtRemote: (wanted: Extract<ClusterQuery, { what: 'remote' }>) => Promise<RemoteReach>;
 }
 
@@ -56,6 +57,8 @@ export async function collect(question: ClusterQuery, parts: CollectorParts): Pr
     }
     case 'likeness':
       return await pack({ likeness: nodeProfile(parts.profile, parts.node.cib.configuration) });
+    case 'console':
+      return await pack({ console: await parts.answerConsole(question.notice) });
     case 'remote':
       return await pack({ remote: await parts.lookAtRemote(question) });
     case 'takeover':

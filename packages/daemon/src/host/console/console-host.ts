@@ -13,6 +13,7 @@ import type {
   ListenAddress,
   MetricsAccess,
   MetricsRequest,
+  NodeConsole,
 } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import type { ClusterKey } from '@systole/messaging';
@@ -24,6 +25,7 @@ import type { Logger } from '../system/log.ts';
 import { type Certificate, keptCertificate } from './certificate.ts';
 import { readCertificateFiles } from './certificate-files.ts';
 import { ConsoleFolder } from './console-folder.ts';
+import type { ConsolePeers } from './console-peers.ts';
 import { checkListenAddress, isAnswering, startConsole } from './console-process.ts';
 import { authorityKey, metricsToken, tokenDigest } from './derived-secrets.ts';
 
@@ -46,10 +48,19 @@ interface ConsoleHostOptions {
   readonly serve: (socket: { readonly path: string; readonly group?: string }) => Promise<() => void>;
   /** This node first, with their addresses where they are known. */
   readonly nodes: () => readonly { readonly name: string; readonly address?: string }[];
+  readonly peers: Pick<ConsolePeers, 'announce' | 'urlOf'>;
   readonly log: Logger;
 }
 
 const isOn = ({ listen, metrics }: ConsoleConfiguration): boolean => listen !== undefined || metrics !== undefined;
+
+/** Programs that renew certificates do so 30 days before their end; the node renews its own. */
+const endsSoonMs = 14 * 86_400_000;
+
+function endingSoon({ certificate }: Certificate): string | undefined {
+  const end = new X509Certificate(certificate).validToDate;
+  return end.getTime() - Date.now() < endsSoonMs ? `it ends on ${end.toISOString().slice(0, 10)}` : undefined;
+}
 
 export class ConsoleHost {
   readonly #options: ConsoleHostOptions;
@@ -145,9 +156,32 @@ export class ConsoleHost {
     return this.#wanted.may;
   }
 
-  /** Where the console of a node at that address is taken to be. */
-  urlOf(host: string): string {
-    return `https://${hostAndPort(host, this.#wanted.listen?.port ?? consolePort)}`;
+  /** A member that does not say where its console is has an earlier release: it is taken to have this one's port. */
+  consoles(members: readonly string[]): readonly NodeConsole[] {
+    const { nodes, peers } = this.#options;
+    return nodes().map(({ name, address }) => {
+      const isMember = members.includes(name);
+      const told = peers.urlOf(name);
+      const isGuessed = told === undefined && isMember && address !== undefined;
+      const url = isGuessed ? `https://${hostAndPort(address, this.#wanted.listen?.port ?? consolePort)}` : told;
+      return { name, ...(typeof url === 'string' ? { url } : {}), isMember };
+    });
+  }
+
+  /** Why the certificate in use needs somebody's care. */
+  get certificateProblem(): string | undefined {
+    return isOn(this.#wanted) ? this.#problem : undefined;
+  }
+
+  #urlAt({ host, port }: ListenAddress): string {
+    const { nodes, configuration } = this.#options;
+    const own = host === '0.0.0.0' || host === '::' ? undefined : host;
+    return `https://${hostAndPort(own ?? this.#wanted.names[0] ?? nodes()[0]?.address ?? configuration.node, port)}`;
+  }
+
+  #announce(): void {
+    const { listen } = this.#wanted;
+    void this.#options.peers.announce(listen === undefined ? undefined : this.#urlAt(listen));
   }
 
   get #folder(): string {
@@ -171,6 +205,8 @@ export class ConsoleHost {
     this.#watch ??= setInterval(() => void this.#inTurn(() => this.#renew()), lookMs).unref();
     this.#wanted = wanted;
     this.#certificate = certificate;
+    this.#problem = endingSoon(certificate);
+    this.#announce();
   }
 
   /** The address that was asked for, or the present one, or all with the usual port. @throws SystoleError if it is not to be had. */
@@ -198,13 +234,12 @@ export class ConsoleHost {
   }
 
   async #accessTo(listen: ListenAddress, certificate: Certificate): Promise<ConsoleAccess> {
-    const { configuration, nodes } = this.#options;
+    const { configuration } = this.#options;
     const start = await startConsole(this.#folder);
     const isUp = await isAnswering(listen, start === undefined ? startPatienceMs : changePatienceMs);
-    const host = listen.host ?? this.#wanted.names[0] ?? nodes()[0]?.address ?? configuration.node;
     return {
       node: configuration.node,
-      url: `https://${hostAndPort(host, listen.port)}`,
+      url: this.#urlAt(listen),
       ...(certificate.authority === undefined
         ? {}
         : { print: new X509Certificate(certificate.certificate).fingerprint256 }),
@@ -237,6 +272,7 @@ export class ConsoleHost {
     await ConsoleFolder.clear(this.#folder);
     this.close();
     this.#wanted = wanted;
+    this.#announce();
   }
 
   /** A file that was written by hand names no token: then it is the one that all nodes derive. */
@@ -249,15 +285,15 @@ export class ConsoleHost {
   async #renew(): Promise<void> {
     try {
       const certificate = await this.#readCertificate(this.#wanted);
-      this.#problem = undefined;
       if (certificate.certificate !== this.#certificate?.certificate) await this.#publish(this.#wanted, certificate);
+      this.#problem = endingSoon(certificate);
     } catch (error) {
-      const problem = (error as Error).message;
-      if (problem !== this.#problem) {
-        this.#options.log.warn({ event: 'console.certificate' }, `the certificate before stays in use: ${problem}`);
-      }
+      const problem = `the certificate before stays in use: ${(error as Error).message}`;
+      if (problem !== this.#problem) this.#options.log.warn({ event: 'console.certificate' }, problem);
       this.#problem = problem;
     }
+    // This node's address may not have been known before.
+    this.#announce();
   }
 
   async #readCertificate({ certificate: files, names, metrics, listen }: ConsoleConfiguration): Promise<Certificate> {

@@ -19,6 +19,10 @@ export interface Pass {
   readonly provedAt: number;
   readonly doneAt: number;
   readonly until: number;
+  /** The id of the pass that signing in gave, where this one was made from it. */
+  readonly session?: string;
+  /** The last revocation of all the user's passes before this one (`revocations.ts`). */
+  readonly after?: number;
   /** Only good for being exchanged at another node, for a pass that looks until then. */
   readonly lookUntil?: number;
 }

@@ -1,14 +1,17 @@
 /** Who signs in over the network, how, and what his pass allows. Of the world it has only what it is given. */
-import type { Handover, SignedIn, SignInRequest } from '@systole/api';
+import type { Handover, Revocation, SignedIn, SignInRequest } from '@systole/api';
 import { fail, ok, type Result } from '@systole/kernel';
 import type { ClusterKey } from '@systole/messaging';
 import { Links } from './links.ts';
 import { doUntil, openPass, pageMark, type Pass, sealPass } from './pass.ts';
+import { isRevoked, lastEnd } from './revocations.ts';
 
 const day = 86_400_000;
 /** Looking lasts so long unless a link says otherwise; walls have no hands. */
 const lookMs = 30 * day;
 const handoverMs = 10 * 60_000;
+
+const signedOut = 'you were signed out; sign in again';
 
 /** Whom a link is for. */
 export interface Guest {
@@ -22,6 +25,7 @@ export interface Guest {
 interface Options {
   readonly keys: () => Promise<readonly ClusterKey[]>;
   readonly now: () => number;
+  readonly revocations: () => readonly Revocation[];
   /** 128 bits that nobody can guess. */
   readonly random: () => string;
   /** Whom a right password signs in; fails with what the user is told. Absent: no passwords are taken. */
@@ -41,7 +45,7 @@ export interface Given {
 
 export class SignIn {
   readonly #options: Options;
-  readonly #links = new Links<Guest>();
+  readonly #links = new Links<Guest & Pick<Pass, 'after'>>();
   readonly #failures = new Map<string, { readonly count: number; readonly until: number }>();
 
   constructor(options: Options) {
@@ -51,7 +55,7 @@ export class SignIn {
   /** A code that signs the guest in. */
   link(guest: Guest): Result<{ readonly code: string; readonly until: number }, string> {
     const code = this.#options.random();
-    const opened = this.#links.open(code, guest, this.#options.now());
+    const opened = this.#links.open(code, this.#dated(guest), this.#options.now());
     return opened.ok ? ok({ code, until: opened.value.until }) : opened;
   }
 
@@ -63,18 +67,33 @@ export class SignIn {
       const guest = this.#links.use(request.code, from, at);
       if (!guest.ok) return guest;
       const { forMs = lookMs, ...who } = guest.value;
-      return ok(await this.#give({ id: random(), ...who, provedAt: at, doneAt: at, until: at + forMs }));
+      return await this.#give({ id: random(), ...who, provedAt: at, doneAt: at, until: at + forMs });
     }
     if ('pass' in request) {
       const pass = openPass(request.pass, await keys(), at);
       if (!pass.ok) return pass;
       const { lookUntil, ...same } = pass.value;
       if (lookUntil === undefined) return fail('this pass is not for another node');
-      return ok(await this.#give({ ...same, id: random(), until: lookUntil }));
+      return await this.#give({ ...same, id: random(), until: lookUntil });
     }
     const guest = await this.#byPassword(request, from);
     if (!guest.ok) return guest;
-    return ok(await this.#give({ id: random(), ...guest.value, provedAt: at, doneAt: at, until: at + lookMs }));
+    return await this.#give({
+      id: random(),
+      ...this.#dated(guest.value),
+      provedAt: at,
+      doneAt: at,
+      until: at + lookMs,
+    });
+  }
+
+  #dated(guest: Guest): Guest & Pick<Pass, 'after'> {
+    return { ...guest, after: lastEnd(this.#options.revocations(), guest.user) };
+  }
+
+  /** It is neither over nor ended. */
+  holds(pass: Pass): boolean {
+    return pass.until > this.#options.now() && !isRevoked(this.#options.revocations(), pass);
   }
 
   /** Others from elsewhere are not locked out by who guesses. */
@@ -103,7 +122,14 @@ export class SignIn {
   /** For the case that this node dies: another one makes of it a pass that looks as long as the present one. */
   async handover(pass: Pass): Promise<Handover> {
     const until = this.#options.now() + handoverMs;
-    const only: Pass = { ...pass, id: this.#options.random(), mayDo: false, until, lookUntil: pass.until };
+    const only: Pass = {
+      session: pass.id,
+      ...pass,
+      id: this.#options.random(),
+      mayDo: false,
+      until,
+      lookUntil: pass.until,
+    };
     return { pass: sealPass(only, await this.#options.keys()), until };
   }
 
@@ -113,6 +139,7 @@ export class SignIn {
     const pass = openPass(sealed, keys, this.#options.now());
     if (!pass.ok) return pass;
     if (pass.value.lookUntil !== undefined) return fail('this pass is for another node');
+    if (!this.holds(pass.value)) return fail(signedOut);
     return pageMark(pass.value, keys) === mark ? pass : fail('this request does not come from the console’s page');
   }
 
@@ -126,13 +153,14 @@ export class SignIn {
     return doUntil(pass, this.#options.now());
   }
 
-  async #give(pass: Pass): Promise<Given> {
+  async #give(pass: Pass): Promise<Result<Given, string>> {
+    if (!this.holds(pass)) return fail(signedOut);
     const keys = await this.#options.keys();
     const end = this.doUntil(pass);
     const { user, until } = pass;
-    return {
+    return ok({
       sealed: sealPass(pass, keys),
       signedIn: { user, page: pageMark(pass, keys), until, ...(end === undefined ? {} : { doUntil: end }) },
-    };
+    });
   }
 }

@@ -1,6 +1,14 @@
 /** What the routes need of the daemon, as an interface: so they are tested without sockets or a cluster. */
 import type { IncomingMessage } from 'node:http';
-import type { ConsoleAccess, ConsoleRequest, MetricsAccess, MetricsRequest, RemoteKey } from '@systole/api';
+import type {
+  ConsoleAccess,
+  ConsoleRequest,
+  MetricsAccess,
+  MetricsRequest,
+  NodeConsole,
+  RemoteKey,
+  Revocation,
+} from '@systole/api';
 import type { Answer } from '@systole/crm';
 import type { Answers } from '../../host/answers/answers.ts';
 import type { NodeRequest } from '../../node/index.ts';
@@ -45,6 +53,12 @@ export interface Backend extends StatusSources {
   readonly metrics: () => Promise<string>;
   /** Who may ask over the network. */
   readonly signIn: SignIn;
+  readonly passes: {
+    /** Fulfilled when it is on this node's disk. `after`: that of the pass that is meant. */
+    readonly revoke: (what: Omit<Revocation, 'at'>, after?: number) => Promise<void>;
+    /** Answers with the nodes that know of all revocations. */
+    readonly spread: () => Promise<readonly string[]>;
+  };
   /** The same with those of the cluster, as the network reads them. */
   readonly clusterMetrics: () => Promise<string>;
   /** Opens and closes this node to the network. @throws SystoleError saying why it cannot. */
@@ -54,6 +68,8 @@ export interface Backend extends StatusSources {
     readonly enableConsole: (request: ConsoleRequest) => Promise<ConsoleAccess>;
     readonly disableConsole: () => Promise<void>;
     readonly consoleAccess: () => Promise<ConsoleAccess>;
+    /** Of all nodes, this one first. */
+    readonly consoles: () => readonly NodeConsole[];
   };
   /** Writes down what messaging did lately; answers with the file. */
   readonly recordMessaging: () => Promise<string>;

@@ -176,7 +176,8 @@ export class CallerAccess {
         };
       }
       case 'gather':
-        if (request.question.what === 'takeover') return { type: 'all', right: 'write', what: wordsOf(request) };
+        if (request.question.what === 'takeover' || request.question.what === 'console')
+          return { type: 'all', right: 'write', what: wordsOf(request) };
         return { type: 'all', right: 'read', what: wordsOf(request) };
       case 'findDevices':
         return { type: 'all', right: 'read', what: wordsOf(request) };
@@ -211,6 +212,7 @@ const gatheredInWords: Readonly<Record<ClusterQuery['what'], string>> = {
   files: 'read the files of all nodes',
   inputs: 'read which inputs of decisions all nodes keep',
   input: 'read what a transition was decided from',
+  console: 'end passes of the console',
   likeness: 'compare the nodes',
   remote: 'look whether the members reach a remote node',
   takeover: 'take over the cluster of Pacemaker',

@@ -12,6 +12,7 @@ import type { NodeRequest } from '../../node/index.ts';
 import type { Backend } from './backend.ts';
 import type { CallerAccess } from './caller-access.ts';
 import { presentOf } from './present.ts';
+import { withoutNames } from './without-names.ts';
 
 type Refusal = Extract<Answer, { ok: false }>;
 
@@ -138,6 +139,8 @@ export class DraftActions {
         type: 'plan',
         draft,
         facts: quorumFacts(report),
+        asksAgents: may === 'configure',
+        ...(access.readsAll ? {} : { reader: access.caller }),
         ...(earlier === undefined ? {} : { earlier: earlier.value }),
       },
       cib,
@@ -146,13 +149,19 @@ export class DraftActions {
     );
     if (!outcome.ok) return outcome;
     const planned = outcome.value;
+    const byRoles = this.#refusedByRoles(draft, planned, access);
     const why =
       beyondCeiling(draft, planned, may) ??
       (report.quorate ? undefined : 'without quorum nothing can be changed from here') ??
-      this.#refusedByRoles(draft, planned, access);
+      byRoles;
+    const { steps, findings } = planned.plan;
     this.#number += 1;
     const plan: Plan = {
       ...planned.plan,
+      // What he may not do could bring what is hidden from him into view.
+      ...(byRoles === undefined || access.readsAll
+        ? withoutNames({ steps, findings }, access.hiddenNames())
+        : { difference: '', steps: [], findings: [] }),
       shown: [
         digestOf(planned.sameness),
         this.#run,

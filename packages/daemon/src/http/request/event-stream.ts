@@ -16,8 +16,11 @@ const encoder = new TextEncoder();
 const bytesOf = ({ event, data, id }: SentEvent): Uint8Array =>
   encoder.encode(`event: ${event}\n${id === undefined ? '' : `id: ${id}\n`}data: ${JSON.stringify(data)}\n\n`);
 
-/** `begin` is given how to send, and returns what ends it; that is called once, however the stream ends. */
-export function eventStream(begin: (send: Send) => () => void): Response {
+/**
+ * `begin` is given how to send, and returns what ends it; that is called once, however the stream ends. `mayRead` is asked before
+ * each event.
+ */
+export function eventStream(begin: (send: Send) => () => void, mayRead = (): boolean => true): Response {
   let stop: (() => void) | undefined;
   let isOver = false;
   const end = (): void => {
@@ -32,7 +35,7 @@ export function eventStream(begin: (send: Send) => () => void): Response {
         const send: Send = (event) => {
           if (isOver) return;
           const waiting = waitingBytesMax - (controller.desiredSize ?? 0);
-          if (waiting > waitingBytesMax + (firstBytes ?? 0)) {
+          if (waiting > waitingBytesMax + (firstBytes ?? 0) || !mayRead()) {
             end();
             controller.close();
             return;

@@ -57,8 +57,14 @@ export class StatusStream {
     const key = isPrivileged ? '' : JSON.stringify([user, groups]);
     const audience = this.#audiences.get(key) ?? { access, readers: new Set<Send>() };
     this.#audiences.set(key, audience);
-    // The others first: what a new one is given is what they have.
-    this.#update([audience]);
+    // The others first: what a new one is given is what they have. Meanwhile the last of them may go.
+    const reserved: Send = () => undefined;
+    audience.readers.add(reserved);
+    try {
+      this.#update([audience]);
+    } finally {
+      audience.readers.delete(reserved);
+    }
     audience.readers.add(send);
     if (audience.last !== undefined) tell([send], 'status', audience.last);
     return () => {
@@ -72,7 +78,8 @@ export class StatusStream {
     const alive = setInterval(() => {
       // Time alone changes things, too: failures expire, rules begin to hold.
       this.#soon();
-      for (const { readers } of this.#audiences.values()) tell(readers, 'alive', { at: this.#backend.wall() });
+      const sign = { at: this.#backend.wall(), nodes: this.#backend.network.consoles() };
+      for (const { readers } of this.#audiences.values()) tell(readers, 'alive', sign);
     }, aliveMs);
     this.#ends = [
       () => clearInterval(alive),

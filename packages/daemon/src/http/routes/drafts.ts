@@ -2,11 +2,26 @@
 import { consoleRoutes, type DoRequest, type Draft } from '@systole/api';
 import type { Backend } from '../request/backend.ts';
 import { DraftActions, type DraftRights } from '../request/draft-actions.ts';
-import { type App, type AppContext, withBody } from '../request/respond.ts';
+import { presentOf } from '../request/present.ts';
+import { type App, type AppContext, refuse, withBody } from '../request/respond.ts';
 
 /** `rightsOf`: what the pass of who asks lets him do. */
 export function draftRoutes(app: App, backend: Backend, rightsOf: (context: AppContext) => DraftRights): void {
   const drafts = new DraftActions(backend);
+  app.get(consoleRoutes.agents, async (context) => {
+    if (rightsOf(context).may !== 'configure') {
+      const message = `${backend.node.self} does not let pages configure: systole console enable --may configure`;
+      return refuse(context, { ok: false, code: 'refused', message });
+    }
+    const { cib, present } = presentOf(backend);
+    const outcome = await backend.answers.ask(
+      { type: 'agents', name: context.req.query('name') },
+      cib,
+      present,
+      'systole ra info',
+    );
+    return outcome.ok ? context.json(outcome.value) : refuse(context, outcome);
+  });
   app.post(consoleRoutes.plan, (context) =>
     withBody<Draft>(context, 'plan', (draft, access) => drafts.plan(draft, access, rightsOf(context))),
   );

@@ -1,12 +1,20 @@
 /** Opens this node to the network, and closes it: for the shell. What the network may ask then: `console-app.ts`. */
-import { type ConsoleLink, type ConsoleRequest, type LinkRequest, type MetricsRequest, routes } from '@systole/api';
+import {
+  type ConsoleLink,
+  type ConsoleRequest,
+  type EndPassesRequest,
+  type LinkRequest,
+  type MetricsRequest,
+  type PassesEnded,
+  routes,
+} from '@systole/api';
 import type { Answer } from '@systole/crm';
 import type { Backend } from '../request/backend.ts';
 import type { CallerAccess } from '../request/caller-access.ts';
 import { type App, withBody } from '../request/respond.ts';
 
 export function networkRoutes(app: App, backend: Backend): void {
-  const { network, node, record, signIn } = backend;
+  const { network, node, passes, record, signIn } = backend;
 
   /** Only who may do everything: what is opened here shows the whole cluster. */
   async function act(access: CallerAccess, what: string, done: () => Promise<unknown>): Promise<Answer> {
@@ -42,6 +50,20 @@ export function networkRoutes(app: App, backend: Backend): void {
         return {};
       }),
     ),
+  );
+  app.post(routes.endPasses, (context) =>
+    withBody<EndPassesRequest>(context, 'endPasses', async (request, access) => {
+      const { user: caller } = access.caller;
+      const whose = request.all === true ? {} : { user: request.user ?? caller };
+      const what = `sign ${whose.user ?? 'everybody'} out of the console`;
+      const refused = whose.user === caller ? undefined : access.refusal({ type: 'all', right: 'write', what });
+      if (refused !== undefined) return refused;
+      await passes.revoke(whose);
+      record('info', 'access.ended', `${caller}: ${what}`, { user: caller });
+      const told = await passes.spread();
+      const unreached = network.consoles().flatMap(({ name }) => (told.includes(name) ? [] : [name]));
+      return { ok: true, value: { ...whose, unreached } satisfies PassesEnded };
+    }),
   );
   // Everybody who may use the shell: the pass has his own rights, and no more.
   app.post(routes.consoleLink, (context) =>

@@ -12,13 +12,16 @@ const readersMax = 64;
 export function nowRoutes(app: App, backend: Backend): void {
   const stream = new StatusStream(backend);
   app.get(consoleRoutes.now, async (context) => {
-    const { access } = context.var;
+    const { access, pass } = context.var;
     // Many come at once after a failover.
     await backend.status.ready();
     if (stream.readers >= readersMax) {
       const message = `${readersMax} pages are open on ${backend.node.self} already: close some, or open another node`;
       return refuse(context, { ok: false, code: 'tooMany', message, details: { retryMs: 10_000 } });
     }
-    return eventStream((send) => stream.join(access, send));
+    return eventStream(
+      (send) => stream.join(access, send),
+      () => pass === undefined || backend.signIn.holds(pass),
+    );
   });
 }

@@ -7,10 +7,8 @@ import {
   type SignInRequest,
   type SignOutRequest,
 } from '@systole/api';
-import { SystoleError } from '@systole/kernel';
 import type { Pass } from '../passes/pass.ts';
 import type { DraftRights } from '../request/draft-actions.ts';
-import { nodeAddresses } from '../../status/membership.ts';
 import type { Backend } from '../request/backend.ts';
 import { CallerAccess } from '../request/caller-access.ts';
 import { type App, type AppContext, refuse, withJson } from '../request/respond.ts';
@@ -21,8 +19,6 @@ export interface ConsoleFacts {
   readonly release: string;
   readonly takesPasswords: () => Promise<boolean>;
   readonly may: () => ConsoleCeiling;
-  /** Of an address of another node: its console is taken to be where this one's is. */
-  readonly urlOf: (host: string) => string;
 }
 
 /** Set by `systole-console`: the cookie, the mark of the page, and who is at the other end. */
@@ -44,14 +40,18 @@ export function signInRoutes(app: App, backend: Backend, facts: ConsoleFacts): v
   app.post(consoleRoutes.signIn, (context) =>
     withJson<SignInRequest>(context, 'signIn', async (request) => {
       const from = context.req.header(headers.from) ?? 'nowhere';
+      const way = 'code' in request ? 'link' : 'pass' in request ? 'handover' : 'password';
       const given = await signIn.signIn(request, from);
       if (!given.ok) {
-        backend.record('warn', 'access.refused', `somebody at ${from} could not sign in: ${given.error}`, { from });
+        backend.record('warn', 'access.refused', `somebody at ${from} could not sign in: ${given.error}`, {
+          from,
+          way,
+        });
         return needsPass(context, given.error);
       }
       const { sealed, signedIn } = given.value;
       const { user } = signedIn;
-      backend.record('info', 'access.signedIn', `${user} signed in from ${from}`, { user, from });
+      backend.record('info', 'access.signedIn', `${user} signed in from ${from}, by ${way}`, { user, from, way });
       context.header(headers.pass, sealed);
       return context.json(signedIn);
     }),
@@ -76,9 +76,13 @@ export function signInRoutes(app: App, backend: Backend, facts: ConsoleFacts): v
     return undefined;
   });
   app.post(consoleRoutes.signOut, (context) =>
-    withJson<SignOutRequest>(context, 'signOut', ({ everywhere = false }) => {
-      if (everywhere)
-        throw new SystoleError('refused', 'all passes end when the cluster key is changed: systole key rotate');
+    withJson<SignOutRequest>(context, 'signOut', async ({ everywhere = false }) => {
+      if (context.var.pass === undefined) return needsPass(context, 'nobody is signed in');
+      const { user, id, session = id, until, after } = context.var.pass;
+      await backend.passes.revoke(everywhere ? { user } : { user, session: { id: session, until } }, after);
+      const from = context.req.header(headers.from) ?? 'nowhere';
+      const text = `${user} signed out${everywhere ? ' everywhere,' : ''} from ${from}`;
+      backend.record('info', 'access.signedOut', text, { user, from, everywhere });
       context.header(headers.pass, '');
       return context.json({});
     }),
@@ -91,8 +95,6 @@ export function signInRoutes(app: App, backend: Backend, facts: ConsoleFacts): v
   function known(pass: Pass): KnownHello {
     const end = signIn.doUntil(pass);
     const may = facts.may();
-    const members = new Set(backend.node.messagingStatus(backend.now()).view.members.map(({ node }) => node));
-    const isMember = (name: string): boolean => [...members].some((id) => backend.node.nodeName(id) === name);
     return {
       cluster: backend.cluster,
       node: backend.node.self,
@@ -101,11 +103,7 @@ export function signInRoutes(app: App, backend: Backend, facts: ConsoleFacts): v
       may,
       mayDo: end !== undefined && may !== 'look',
       ...(end === undefined ? {} : { doUntil: end }),
-      nodes: nodeAddresses(backend).map(({ name, address }) => ({
-        name,
-        ...(address === undefined ? {} : { url: facts.urlOf(address) }),
-        isMember: isMember(name),
-      })),
+      nodes: backend.network.consoles(),
     };
   }
 }

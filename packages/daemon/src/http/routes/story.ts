@@ -55,7 +55,12 @@ export function storyRoutes(app: App, backend: Backend): void {
     consoleRoutes.availability,
     readers('read what happened', async (context) => {
       const since = numberIn(context.req.query(), 'since');
-      const question = { type: 'availability', ...(since === undefined ? {} : { since }) } as const;
+      const until = numberIn(context.req.query(), 'until');
+      const question = {
+        type: 'availability',
+        ...(since === undefined ? {} : { since }),
+        ...(until === undefined ? {} : { until }),
+      } as const;
       return context.json(await timeline.answer(question, 'systole availability'));
     }),
   );

@@ -6,7 +6,7 @@
  * preceding `saveMembership` is on disk: what this node promises its peers must survive a crash. Other saves hold nothing back;
  * their `saved` does.
  */
-import type { NetworkChange, TakeoverOrder } from '@systole/api';
+import type { ConsoleNotice, NetworkChange, TakeoverOrder } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import type { Answer, ClientRequest, KeepInput, Report, ScheduleOutcome } from '@systole/crm';
 import type { Epoch, KillProcess, ProcessEnded, StartProcess } from '@systole/kernel';
@@ -98,6 +98,7 @@ export type NodeRequest =
  */
 export type ClusterQuery =
   | { readonly what: 'likeness' }
+  | { readonly what: 'console'; readonly notice: ConsoleNotice }
   | { readonly what: 'remote'; readonly node: string; readonly server: string; readonly port: number }
   | { readonly what: 'events' | 'files' | 'inputs'; readonly since: number }
   | { readonly what: 'input'; readonly transition: string }

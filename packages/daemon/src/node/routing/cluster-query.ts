@@ -5,14 +5,16 @@
  * comes back the same way, for the node that asked. Members that do not answer in time are named as missing. Nothing is
  * decided on the answers: one that is late, lost or too large costs a part of a report.
  */
-import { checkRequest, type TakeoverRequest } from '@systole/api';
+import { checkRequest, type ConsoleNotice, type TakeoverRequest } from '@systole/api';
 import type { Answer } from '@systole/crm';
 import type { ClusterQuery, Collect } from '../context/contract.ts';
 import type { Envelope } from './submissions.ts';
 
 /** Undefined: another release, or a stranger, asks something that this one does not know. */
 export function readClusterQuery(question: unknown): ClusterQuery | undefined {
-  const { what, since, transition, orders, node, server, port } = (question ?? {}) as Partial<Record<string, unknown>>;
+  const { what, since, transition, orders, notice, node, server, port } = (question ?? {}) as Partial<
+    Record<string, unknown>
+  >;
   if (what === 'input')
     return typeof transition === 'string' && /^tr_[\w-]{1,64}$/.test(transition) ? { what, transition } : undefined;
   if (what === 'likeness') return { what };
@@ -23,6 +25,10 @@ export function readClusterQuery(question: unknown): ClusterQuery | undefined {
   if (what === 'takeover') {
     const checked = checkRequest<TakeoverRequest>('takeover', { orders });
     return checked.ok ? { what, orders: checked.value.orders } : undefined;
+  }
+  if (what === 'console') {
+    const checked = checkRequest<ConsoleNotice>('consoleNotice', notice);
+    return checked.ok ? { what, notice: checked.value } : undefined;
   }
   const isKnown = what === 'events' || what === 'files' || what === 'inputs';
   return isKnown && typeof since === 'number' ? { what, since } : undefined;

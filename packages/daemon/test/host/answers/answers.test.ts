@@ -1,9 +1,10 @@
 import { emptyCib } from '@systole/cib';
+import { standardPlaces } from '@systole/ra';
 import { expect, onTestFinished, test } from 'vitest';
 import { Answers } from '../../../src/host/answers/answers.ts';
 
 test('questions are answered by a process of their own, one after the other, and not without an end', async () => {
-  const answers = new Answers();
+  const answers = new Answers(standardPlaces({ ra: '/nowhere', stonith: '/nowhere' }));
   onTestFinished(() => answers.close());
   const present = { now: 0, timeZone: 'UTC' };
   const ask = () => answers.ask({ type: 'why', about: 'web' }, emptyCib, present, 'systole explain web');

@@ -19,6 +19,7 @@ test('the statuses of several users together cost a tenth of the time', async ()
   const stream = new StatusStream({
     now: () => instant(clock),
     wall: () => clock,
+    network: { consoles: () => [] },
     status: { ready: () => Promise.resolve() },
     events: { from: () => [], listen: () => () => undefined },
     afterTurn: (listener: () => void) => {
