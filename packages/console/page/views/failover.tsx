@@ -46,7 +46,7 @@ export function OneFailover({
   );
 }
 
-export function withoutWhat({ outages, from, to }: Failover): string {
+function withoutWhat({ outages, from, to }: Failover): string {
   const [longest] = outages.toSorted((a, b) => b.ms - a.ms);
   if (longest === undefined) return `over in ${lengthOf(to - from)}`;
   const more = outages.length === 1 ? '' : ` and ${outages.length - 1} more`;

@@ -3,9 +3,8 @@ import { type ConsoleStatus, consoleRoutes, type Failovers } from '@systole/api/
 import type { JSX } from 'preact';
 import { addressOf, pathTo } from '../place.ts';
 import type { Known } from '../session.ts';
-import { exactTimeOf, timeOf } from '../times.ts';
+import { exactTimeOf, lengthOf, timeOf } from '../times.ts';
 import { Columns, Heading, Sign, useAnswer } from './common.tsx';
-import { withoutWhat } from './failover.tsx';
 import { nodeState, Resources } from './resources.tsx';
 import { Troubles } from './troubles.tsx';
 
@@ -39,13 +38,20 @@ export const Now = ({
   </>
 );
 
-function LastFailover({ now }: { readonly now: number }): JSX.Element | null {
-  const [last] = useAnswer<Failovers>(consoleRoutes.failovers).answer?.failovers ?? [];
-  if (last === undefined) return null;
+/** One line, also before the answer is there: nothing below it moves under a finger. */
+function LastFailover({ now }: { readonly now: number }): JSX.Element {
+  const { answer, problem } = useAnswer<Failovers>(consoleRoutes.failovers);
+  const [last] = answer?.failovers ?? [];
   return (
     <p class="quiet">
-      Last failover: <a href={addressOf('/timeline', { at: Math.round(last.from) })}>{timeOf(last.from, now)}</a>{' '}
-      {last.cause}; {withoutWhat(last)}
+      Last failover:{' '}
+      {last === undefined ? (
+        (problem ?? (answer === undefined ? '…' : 'none remembered'))
+      ) : (
+        <a href={addressOf('/timeline', { at: Math.round(last.from) })}>
+          {timeOf(last.from, now)}, {lengthOf(last.to - last.from)}
+        </a>
+      )}
     </p>
   );
 }

@@ -13,7 +13,11 @@ export const PlanView = ({ plan }: { readonly plan: Plan }): JSX.Element => {
     <>
       <Part name={own.length > 1 ? `Would happen: ${own.length} steps` : 'Would happen'}>
         {plan.effect !== undefined && <p>{plan.effect}</p>}
-        {own.length === 0 ? <p>No service would be started, stopped or moved.</p> : <Steps steps={own} />}
+        {own.length === 0 ? (
+          <p>{plan.refusal === undefined ? 'No service would be started, stopped or moved.' : 'No steps are shown.'}</p>
+        ) : (
+          <Steps steps={own} />
+        )}
       </Part>
       {plan.findings.length > 0 && (
         <Part name="Beware">
