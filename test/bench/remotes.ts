@@ -37,13 +37,17 @@ async function startTogether(lab: Lab, names: readonly string[]): Promise<readon
       await writeRemoteFile(lab, name, { port: portOf(index), run, state: `${run}/state`, socket: `${run}/socket` }),
     );
   }
+  // Each executor waits for the kernel's events in a thread of Node's pool.
+  const environment = { ...process.env, UV_THREADPOOL_SIZE: String(names.length + 4) };
   let listening = 0;
-  lab
-    .machine('remotes')
-    .start([process.execPath, join(import.meta.dirname, 'remotes', 'executors.ts'), ...files], (line) => {
+  lab.machine('remotes').start(
+    [process.execPath, join(import.meta.dirname, 'remotes', 'executors.ts'), ...files],
+    (line) => {
       if (line === 'listens') listening += 1;
       else console.error(line);
-    });
+    },
+    environment,
+  );
   await lab.until('all executors listen', () => listening === names.length, patienceMs);
   const server = lab.address('remotes');
   return names.map(

@@ -7,6 +7,7 @@ import { type Image, Podman } from '../lab/podman.ts';
 import { address, notHere, openCluster } from './cluster.ts';
 
 const agents = '/usr/lib/ocf/resource.d/heartbeat';
+const helpers = '/usr/lib/systole-container/packages/ra/helpers';
 const programs = ['/usr/bin/podman', '/usr/sbin/runc', '/usr/sbin/iptables', '/bin/busybox', '/usr/sbin/nginx'];
 const missing = notHere ?? [...programs, `${agents}/podman`].find((path) => !existsSync(path));
 const isThorough = process.env['LAB_BUNDLES'] === '1';
@@ -83,7 +84,11 @@ describe.skipIf(missing !== undefined)('a bundle', () => {
     expect(await lab.systole('n1', 'remote', 'check', 'web-0')).toMatch(new RegExp(`^web-0 +from ${host} +reached`));
     const container = await containers(lab, host);
 
-    await lab.machine(host).run('podman', 'exec', 'web-podman-0', 'nginx', '-s', 'stop');
+    const inside = (...words: readonly string[]): Promise<string> =>
+      lab.machine(host).run('podman', 'exec', 'web-podman-0', ...words);
+    expect(await inside(`${helpers}/crm_resource`, '--locate', '--quiet', '-r', 'www')).toBe('web-0\nweb-1\n');
+
+    await inside('nginx', '-s', 'stop');
     expect(await page(lab, address, first)).toMatch(/^web-0 /);
     expect(await containers(lab, host)).toBe(container);
 
@@ -130,21 +135,30 @@ describe.skipIf(missing !== undefined)('a bundle', () => {
     expect((await lab.trySystole('n1', ['status'])).stdout).toContain('it needs /bin/sh');
   });
 
-  test.runIf(isThorough)('promotes another Redis when the host of the primary dies', async () => {
-    await using podman = await Podman.with({ redis });
-    await using cluster = await openCluster(store, { prepare: podman.prepare });
-    const { lab } = cluster;
-    const ask = (...words: readonly string[]): Promise<string> => lab.client.run('redis-cli', '-h', address, ...words);
-    const primary = await cluster.runsOn('address');
-    expect(await ask('set', 'colour', 'green')).toBe('OK\n');
-    for (const node of ['n1', 'n2', 'n3']) {
-      const hasIt = async (): Promise<boolean> =>
-        (await lab.machine(node).run('redis-cli', 'get', 'colour')) === 'green\n';
-      await lab.until(`${node} has the value`, hasIt, 60_000, 200);
-    }
+  test.runIf(isThorough)(
+    'promotes another Redis when the host of the primary dies, and where it is told to',
+    async () => {
+      await using podman = await Podman.with({ redis });
+      await using cluster = await openCluster(store, { prepare: podman.prepare });
+      const { lab } = cluster;
+      const ask = (...words: readonly string[]): Promise<string> =>
+        lab.client.run('redis-cli', '-h', address, ...words);
+      const primary = await cluster.runsOn('address');
+      expect(await ask('set', 'colour', 'green')).toBe('OK\n');
+      for (const node of ['n1', 'n2', 'n3']) {
+        const hasIt = async (): Promise<boolean> =>
+          (await lab.machine(node).run('redis-cli', 'get', 'colour')) === 'green\n';
+        await lab.until(`${node} has the value`, hasIt, 60_000, 200);
+      }
 
-    await lab.powerOff(primary);
-    await cluster.runsOn('address', otherThan(primary), primary);
-    expect(await ask('getset', 'colour', 'blue')).toBe('green\n');
-  });
+      await lab.powerOff(primary);
+      await cluster.runsOn('address', otherThan(primary), primary);
+      expect(await ask('getset', 'colour', 'blue')).toBe('green\n');
+
+      const second = await cluster.runsOn('address', otherThan(primary));
+      const third = ['n1', 'n2', 'n3'].find((node) => node !== primary && node !== second) ?? '';
+      await lab.systole(third, '--wait', 'resource', 'move', 'store', third);
+      expect(await cluster.runsOn('address', third)).toBe(third);
+    },
+  );
 });

@@ -9,7 +9,7 @@ import process from 'node:process';
 import { agentPlaces } from './host/agent-places.ts';
 import { listenOnPath } from './host/remote/agent-socket.ts';
 import { runExecutor } from './host/remote/run-executor.ts';
-import { linkSocket, nodeVariable, runtimeInside, sharedInside } from './host/replica/layout.ts';
+import { linkSocket, nodeInside, nodeVariable, runtimeInside, sharedInside } from './host/replica/layout.ts';
 import { createLogger } from './host/system/log.ts';
 
 /** What the image and the bundle's options have set, before some of it was taken away for Node's sake. */
@@ -30,7 +30,7 @@ const socket = join(sharedInside, 'systole.sock');
 const places = await agentPlaces({ agents: [], socket }, join(runtimeInside, 'packages'), log);
 await runExecutor({
   settings: { node, run, state: join(run, 'state'), socket, onLost: 'keep', lostAfterMs: 0 },
-  places: { ...places, node: join(runtimeInside, 'node'), inherited: containerEnvironment() },
+  places: { ...places, node: nodeInside, inherited: containerEnvironment() },
   log,
   listen: async (executor) => {
     const server = createServer((link) => executor.accept(link));

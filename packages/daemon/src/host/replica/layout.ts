@@ -4,6 +4,8 @@ import { join } from 'node:path';
 /** In the container: Node, the executor, our agents and helper programs. */
 export const runtimeInside = '/usr/lib/systole-container';
 
+export const nodeInside = join(runtimeInside, 'node');
+
 /** In the container: the folder that it shares with its host. */
 export const sharedInside = '/run/systole';
 

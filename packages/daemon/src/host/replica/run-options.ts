@@ -3,7 +3,7 @@
  * decides whether a container is restarted; here our executor takes the place of pacemaker-remoted, its key and its port.
  */
 import { SystoleError } from '@systole/kernel';
-import { nodeVariable, runtimeInside, sharedInside } from './layout.ts';
+import { nodeInside, nodeVariable, runtimeInside, sharedInside } from './layout.ts';
 import type { Runtime } from './runtime.ts';
 
 /** Images start the executor by either name. */
@@ -24,7 +24,8 @@ export function runOptions(planned: string, node: string, shared: string, { fold
     ...foreignExecutors.map((path) => mount(`${folder}/init`, path, 'ro')),
     mount(shared, sharedInside, 'z'),
   ];
-  return [kept.trim(), `-e ${nodeVariable}=${node}`, ...mounts].join(' ');
+  // Helper programs need both, also where an operator calls them by `podman exec`.
+  return [kept.trim(), `-e ${nodeVariable}=${node}`, `-e SYSTOLE_NODE=${nodeInside}`, ...mounts].join(' ');
 }
 
 function mount(source: string, target: string, options: string): string {
