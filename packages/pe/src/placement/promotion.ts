@@ -161,10 +161,13 @@ function setPriority(state: PlacementState, clone: Slot, instance: Slot, known: 
   } else if (nextRole === UNPROMOTED || nextRole === STOPPED) {
     instance.priority = -INFINITY;
   }
+  // `resource move` and `ban` name a replica by its host.
+  const host = state.clusterState.options.isLive && nodeSlot.isBundleNode ? nodeSlot.launcher?.place : undefined;
   for (const holder of [instance, clone]) {
     for (const rule of state.locationsOf(holder)) {
       if (rule.role !== 'Promoted') continue;
-      const score = rule.scores.find(({ node }) => node.index === place)?.score;
+      const scoreAt = (at: number | undefined) => rule.scores.find(({ node }) => node.index === at)?.score;
+      const score = scoreAt(place) ?? scoreAt(host);
       if (score !== undefined) instance.priority = sum(instance.priority, score);
     }
   }
