@@ -5,7 +5,7 @@
 import { clear, Flag, note, set } from '../graph/draft.ts';
 import { Means } from '../graph/link-meaning.ts';
 import type { Plan } from '../graph/plan.ts';
-import { isPrimitive } from '../graph/subject.ts';
+import { isPrimitive, primitive } from '../graph/subject.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import { notifyAfterFencing } from './notify.ts';
 import type { Draft, Subject } from '../graph/plan-elements.ts';
@@ -96,6 +96,9 @@ function orderAroundFencing(plan: Plan, subject: Subject, fencing: Draft, node: 
 }
 
 function orderStartsAfter(plan: Plan, subject: Subject, fencing: Draft, node: Node): void {
+  // The fencing of a guest may wait for a probe of its machine on a remote node, and so for that connection.
+  const isRemoteConnection = primitive(subject).isConnection && subject.launcher === undefined;
+  if (isRemoteConnection && node.kind === 'guest' && plan.clusterState.options.isLive) return;
   const allowed = plan.placement.places[subject.of.index]?.allowedOn(node) !== undefined;
   for (const key of ['promote_0', 'start_0', 'migrate_to_0', 'migrate_from_0']) {
     for (const draft of subject.drafts.get(key) ?? []) {

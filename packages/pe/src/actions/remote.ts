@@ -2,7 +2,7 @@
  * Actions on remote and guest nodes happen through a connection: after it starts, before it stops, and by fencing
  * what cannot be reached any more.
  */
-import { isPseudo } from '../graph/draft.ts';
+import { isOptional, isPseudo } from '../graph/draft.ts';
 import { Means } from '../graph/link-meaning.ts';
 import type { Plan } from '../graph/plan.ts';
 import { isPrimitive, primitive, Role } from '../graph/subject.ts';
@@ -92,10 +92,19 @@ function orderBehindConnection(plan: Plan, draft: Draft, connection: Subject): v
       if (state === 'stopped' && currentNode(plan, connection) !== undefined) {
         // The connection goes for good: what must still be found out is found out before.
         thenStop(plan, draft, connection, Means.unrunnableFirstBlocks);
+      } else if (draft.operation === 'monitor' && state === 'alive' && isRestarted(plan, connection)) {
+        // Stops there come before the restart, and may wait for this probe.
+        thenStop(plan, draft, connection, Means.ordered);
       } else {
         startThen(plan, connection, draft, 0);
       }
   }
+}
+
+/** In a live cluster, a connection that works is stopped and started again. */
+function isRestarted(plan: Plan, connection: Subject): boolean {
+  const isStarted = plan.find(connection, 'start_0').some((start) => !isOptional(start));
+  return plan.clusterState.options.isLive && !connection.isFailed && isStarted;
 }
 
 /** A guest node: it starts and stops with the resource that it runs in. */

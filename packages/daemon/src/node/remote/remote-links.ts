@@ -591,6 +591,10 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
       hold.isToldLost = true;
       const what = `the link to ${node} has been down for ${guestPatienceMs / 1000} s`;
       this.#context.emit({ type: 'toLrm', input: { type: 'hint', resource: node, what } });
+    } else if (hold.unsent.length > 0 && elapsed(hold.failingSince ?? now, now) >= guestPatienceMs + patienceMs) {
+      // No monitor has come, as after maintenance, and orders wait: the connection counts as stopped.
+      this.#lost(hold, true, problem);
+      return true;
     }
     return false;
   }
