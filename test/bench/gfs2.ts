@@ -36,14 +36,14 @@ const systole = (built: string): Contender => ({
 /** `dlm_controld` fences nobody for so long after a node has joined, which is not to be counted against it. */
 const postJoinDelayMs = 30_000;
 
-const pacemaker = (tokenMs?: number): Contender => ({
-  name: `pacemaker, ${tokenMs === undefined ? 'its defaults' : `token ${tokenMs} ms`}`,
+const pacemaker: Contender = {
+  name: 'pacemaker, its defaults',
   options: { prepare: preparePacemaker() },
   async mount(storage) {
     const { lab } = storage;
     for (const node of diskUsers) await lab.machine(node).run('sh', '-c', installPacemaker());
     const cluster = new PacemakerCluster(lab);
-    await cluster.start({ cluster: 'lab', tokenMs });
+    await cluster.start('lab');
     // The same configuration, translated by the shell.
     const xml = await lab.file('cib.xml', await cluster.run('vote', 'cibadmin', '--query'));
     const text = await lab.file('cluster.crm', storage.fencing + fileSystemClone('gfs2'));
@@ -53,7 +53,7 @@ const pacemaker = (tokenMs?: number): Contender => ({
     await sleep(postJoinDelayMs);
   },
   unmount: ({ lab }) => lab.machine('vote').run('crm_standby', '--node', 'n1', '--update', 'on'),
-});
+};
 
 async function trial(contender: Contender): Promise<{ readonly fencedMs: number; readonly outageMs: number }> {
   await using storage = await SharedStorage.open(contender.options);
@@ -82,7 +82,7 @@ export async function run([trials = '3', who = '']: readonly string[]): Promise<
   if (!/^[1-9]\d*$/u.test(trials)) throw new Error(`${trials} is no number of trials`);
   const hasPeer = missingPacemaker === undefined && existsSync('/usr/sbin/dlm_controld');
   if (!hasPeer) console.log('without the peer: apt install pacemaker dlm-controld');
-  const contenders = [systole(await buildPrograms()), ...(hasPeer ? [pacemaker(), pacemaker(300)] : [])];
+  const contenders = [systole(await buildPrograms()), ...(hasPeer ? [pacemaker] : [])];
   for (const contender of contenders.filter(({ name }) => name.includes(who))) {
     for (let count = 0; count < Number(trials); count += 1) {
       const { fencedMs, outageMs } = await trial(contender);

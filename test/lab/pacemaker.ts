@@ -66,19 +66,13 @@ export const installPacemaker = (): string =>
     'systemctl enable corosync pacemaker',
   ].join(' && ');
 
-interface Totem {
-  readonly cluster?: string;
-  /** After so long a node is missed; Corosync's default unless given. */
-  readonly tokenMs?: number | undefined;
-}
-
-export const corosyncConf = (lab: Lab, { cluster = 'shop', tokenMs }: Totem = {}): string => {
+export const corosyncConf = (lab: Lab, cluster = 'shop'): string => {
   const nodes = [...lab.machines.keys()].map(
     (name, index) => `  node {\n    name: ${name}\n    nodeid: ${index + 1}\n    ring0_addr: ${lab.address(name)}\n  }`,
   );
   return `totem {
   version: 2
-  cluster_name: ${cluster}${tokenMs === undefined ? '' : `\n  token: ${tokenMs}\n  token_coefficient: 0`}
+  cluster_name: ${cluster}
   transport: knet
   crypto_cipher: none
   crypto_hash: none
@@ -118,8 +112,8 @@ export class PacemakerCluster {
   }
 
   /** On all machines; fulfilled when all are online. */
-  async start(totem?: Totem): Promise<void> {
-    const text = corosyncConf(this.#lab, totem);
+  async start(cluster?: string): Promise<void> {
+    const text = corosyncConf(this.#lab, cluster);
     await Promise.all(this.#nodes.map((node) => this.#startOn(node, text)));
     const [first = ''] = this.#nodes;
     await until(
