@@ -30,6 +30,7 @@ const usage = `npm run sim -- …: whole clusters in one process, under a seed
   --locks              in every cluster kernels share the locks of a file system
   --corosync           every cluster's messages go through Corosync
   --copies             in every cluster a machine is copied, and the copy switched on
+  --outdated           in every cluster a node misses changes, and is back before the one that has them
   --plan FILE          runs a saved plan, or one by hand (packages/simulator/src/plan/plan-file.ts says how it looks)
   --no-shrink          leaves a failing plan as it is
 
@@ -56,6 +57,7 @@ const { values } = parseArgs({
     bundles: { type: 'boolean', default: false },
     locks: { type: 'boolean', default: false },
     corosync: { type: 'boolean', default: false },
+    outdated: { type: 'boolean', default: false },
     copies: { type: 'boolean', default: false },
     plan: { type: 'string' },
     'no-shrink': { type: 'boolean', default: false },
@@ -79,6 +81,7 @@ const limits: PlanLimits = {
   hasLocks: values.locks,
   hasCorosync: values.corosync,
   hasCopies: values.copies,
+  hasOutdated: values.outdated,
 };
 /** Longest time spent on making a failing plan smaller. */
 const SHRINK_MAX_MS = 60_000;
@@ -218,6 +221,7 @@ function report(result: RunResult): void {
     ...(values.bundles ? [' --bundles'] : []),
     ...(values.locks ? [' --locks'] : []),
     ...(values.corosync ? [' --corosync'] : []),
+    ...(values.outdated ? [' --outdated'] : []),
     ...(values.copies ? [' --copies'] : []),
   ];
   say(`again: npm run sim -- --seed ${result.plan.seed}${words.join('')}    shrunk: npm run sim -- --plan ${file}`);

@@ -19,6 +19,7 @@ const fenceDisks = ['--fence-disks'];
 const witnessDisk = ['--witness', 'disk'];
 const reconfigured = ['--reconfigured'];
 
+const outdated = ['--outdated'];
 const alerts = ['--alerts'];
 const locks = ['--locks'];
 
@@ -29,7 +30,7 @@ export const variants: readonly Variant[] = [
     find: 'if (!participants.every((node) => stopped.has(node))) return undefined;',
     replace: 'if (stopped.size === 0) return undefined;',
     seeds: 20,
-    took: 0,
+    took: 38,
     with: locks,
   },
   {
@@ -46,8 +47,8 @@ export const variants: readonly Variant[] = [
     file: 'daemon/src/node/alerts/message-sender.ts',
     find: 'if (this.#here.length > 1) this.#context.emit({',
     replace: 'if (this.#here.length > 100) this.#context.emit({',
-    seeds: 300,
-    took: 0,
+    seeds: 600,
+    took: 147,
     with: alerts,
   },
   {
@@ -66,6 +67,7 @@ export const variants: readonly Variant[] = [
     replace: 'return [];',
     seeds: 300,
     took: 0,
+    with: outdated,
   },
   {
     name: 'a later incarnation is a restart, wherever it speaks from',
@@ -305,5 +307,31 @@ export const variants: readonly Variant[] = [
     seeds: 300,
     took: 17,
     with: reconfigured,
+  },
+  {
+    name: 'a node whose disk has lost its records counts as any other',
+    file: 'quorum/src/base/memory.ts',
+    find: 'memory.hasForgotten === true || (hasHistory && memory.lineage === 0)',
+    replace: 'false',
+    seeds: 600,
+    took: 0,
+  },
+  {
+    name: 'a quorum device votes for nodes that lack the newest configuration',
+    file: 'quorum/src/base/newest-on.ts',
+    find: 'newestOn === undefined || goesOnWithout ||',
+    replace: 'true ||',
+    seeds: 600,
+    took: 0,
+    with: outdated,
+  },
+  {
+    name: 'the target of a migration is forgotten with its source',
+    file: 'crm/src/status/open-migrations.ts',
+    find: 'if (arrivals.length === 0) return { cib: after, arrivals };',
+    replace: 'return { cib: after, arrivals: [] };',
+    seeds: 300,
+    took: 0,
+    with: ['--migrations'],
   },
 ];

@@ -1,4 +1,5 @@
 /** S18 to S21: what holds of remote nodes, which obey one member, and whose services outlive every link. */
+import { type Cib, parseBoolean } from '@systole/cib';
 import { compareTerms } from '@systole/daemon/node';
 import type { WorldEvent } from '../reporting/world-event.ts';
 import { isRemoteMachine } from '../world/machines/machine-names.ts';
@@ -67,6 +68,7 @@ export function sparesReachable(): Law {
   const leaving = new Set<number>();
   /** A stop has failed there: only fencing ends the service. */
   const stuck = new Set<string>();
+  const cibs = new Map<number, Cib>();
   let nextLook = 0;
   const look = (world: TrueWorld): void => {
     if (world.now < nextLook) return;
@@ -83,6 +85,8 @@ export function sparesReachable(): Law {
       const report = lastReports.see(event, world.now);
       look(world);
       if (isToldToLeave(event)) leaving.add(event.daemon);
+      if (event.type === 'seen' && event.seen.part === 'crm' && event.seen.effect.type === 'cibChanged')
+        cibs.set(event.daemon, event.seen.effect.after);
       const failed = failedStop(event);
       if (failed !== undefined) stuck.add(failed);
       if (event.type === 'power') stuck.delete(world.nameOf(event.machine));
@@ -96,6 +100,7 @@ export function sparesReachable(): Law {
       const able = partition.find(
         ({ machine, daemon }) =>
           !leaving.has(daemon) &&
+          !isInStandby(cibs.get(event.daemon), world.nameOf(machine)) &&
           world.canReach(machine, remote) &&
           world.now - (brokenAt.get(`${machine} ${remote}`) ?? 0) > REACHED_MS,
       );
@@ -106,6 +111,14 @@ export function sparesReachable(): Law {
     },
   };
 }
+
+/** It runs no resource, and a connection is one (seed 85065). */
+const isInStandby = (cib: Cib | undefined, member: string): boolean =>
+  cib?.configuration.nodes
+    .find(({ name }) => name === member)
+    ?.attributes.some(({ pairs }) =>
+      pairs.some(({ name, value = '' }) => name === 'standby' && parseBoolean(value) === true),
+    ) === true;
 
 const isToldToLeave = (event: WorldEvent): event is Extract<WorldEvent, { type: 'seen' }> =>
   event.type === 'seen' &&

@@ -1,9 +1,11 @@
 /**
  * S6: what a client was told is safe is in the CIB of every later quorate view, as long as one disk remembers it.
  *
- * A change that the disks of all who had it have lost need not be kept.
+ * A change that the disks of all who had it have lost need not be kept. Nor, with a quorum device, any once an operator has
+ * said `quorum proceed`: that lets a node go on without the newest.
  */
 import type { Cib } from '@systole/cib';
+import { type ClusterSettings, hasDevice } from '../plan/settings.ts';
 import { isCopy } from '../world/machines/machine-names.ts';
 import type { Law } from './law.ts';
 import { LastReports } from './last-reports.ts';
@@ -20,17 +22,21 @@ const PUSHED_OUT = 30;
 
 const numberOf = (marker: string): number => Number(marker.slice(1));
 
-export function kept(): Law {
+export function kept(settings: ClusterSettings): Law {
   const lastReports = new LastReports();
   const cibs = new Map<number, Cib>();
   const checked = new Map<number, number>();
   let acknowledged: readonly Acknowledged[] = [];
   /** The last event was about to take something from a disk. */
   let mustLook = false;
+  let isWaived = false;
   return {
     id: 'S6',
     statement: 'an acknowledged change is in the CIB of every later quorate view',
     see: (event, world) => {
+      if (event.type === 'fault' && event.fault.kind === 'operator' && event.fault.command.type === 'quorumProceed')
+        isWaived = hasDevice(settings);
+      if (isWaived) return undefined;
       const lastReport = lastReports.see(event, world.now);
       if (event.type === 'seen' && event.seen.part === 'crm' && event.seen.effect.type === 'cibChanged') {
         cibs.set(event.daemon, event.seen.effect.after);
@@ -53,7 +59,9 @@ export function kept(): Law {
       checked.set(daemon, integrated.number);
       const present = cib.configuration.tags.map(({ id }) => id).filter((id) => /^m\d+$/.test(id));
       for (const { marker, view } of acknowledged) {
-        if (view >= integrated.number || present.includes(marker)) continue;
+        // Views that a device has made quorate one after the other need not have growing numbers.
+        const isLater = hasDevice(settings) ? view !== integrated.number : view < integrated.number;
+        if (!isLater || present.includes(marker)) continue;
         const newer = present.filter((each) => numberOf(each) > numberOf(marker)).length;
         if (newer >= PUSHED_OUT) continue;
         return `change ${marker}, acknowledged in view ${view}, is missing at ${world.nameOf(machine)} in quorate view ${integrated.number}`;

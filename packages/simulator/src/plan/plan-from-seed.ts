@@ -48,6 +48,8 @@ export interface PlanLimits {
   readonly hasLocks?: boolean;
   /** In every cluster of several nodes a machine is copied, with its disk, and the copy switched on. */
   readonly hasCopies?: boolean;
+  /** In every cluster a node misses changes, and is back first. */
+  readonly hasOutdated?: boolean;
 }
 
 const WITNESS_SHARE = 0.06;
@@ -75,6 +77,7 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): Plan {
       ...(limits.isReconfigured === true ? ['reconfiguration'] : []),
       ...(limits.hasMigrations === true ? ['interruptedMigration'] : []),
       ...(limits.hasCopies === true ? ['copied'] : []),
+      ...(limits.hasOutdated === true ? ['outdated'] : []),
     ],
   });
   const outside = [...remoteMachines(settings.remotes), ...guestMachines(settings)];

@@ -172,6 +172,28 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
       ];
     },
   },
+  /** A node misses changes, then the power fails. The one node whose disk keeps them is the last to be back. */
+  outdated: {
+    share: 0.08,
+    make: (seed, { nodes }, index) => {
+      if (nodes < 2 || index > 0) return [];
+      const whole = between(1, nodes, seed, 'forgetfulNot');
+      const away = (whole % nodes) + 1;
+      const cutAt = pick([2000, 4000, 8000], seed, 'outdatedFor');
+      const others = Array.from({ length: nodes }, (_, each) => each + 1).filter((node) => node !== whole);
+      return [
+        [0, { kind: 'partition', side: [away], forMs: cutAt + 200 }],
+        [cutAt, { kind: 'power', node: whole, forMs: 25_000 }],
+        ...others.map((node): readonly [number, Fault] => [cutAt, { kind: 'power', node, forMs: 500 }]),
+        ...others
+          .filter((node) => node !== away)
+          .map((node): readonly [number, Fault] => [
+            cutAt + 100,
+            { kind: 'diskLoss', node, record: 'cib', loss: 'cut' },
+          ]),
+      ];
+    },
+  },
   /** Another link is added, and the one before taken away. */
   relink: {
     share: 0.12,
