@@ -119,12 +119,10 @@ async function measured(plan: Plan, manager: Manager): Promise<ReadonlyMap<strin
     const watched = wanted.map(([name, { probe, end }]) => ({ name, end, seen: watch(lab, probe) }));
     const times = new Map<string, number[]>(wanted.map(([name]) => [name, []]));
     for (let round = 0; round < rounds; round += 1) {
-      // At another moment between two monitors each time.
-      await sleep((monitorMs * round) / rounds);
       for (const { name, end, seen } of watched) {
         const isThere = (): boolean => seen.at(-1)?.isThere === true;
         await until(`${name} answers`, isThere, backMs);
-        await sleep(restMs);
+        await sleep(restMs + Math.random() * monitorMs); // at any moment between two monitors
         const before = seen.length;
         await machine.run(...end);
         await lab.until(`${name} is gone and back`, () => seen.length >= before + 2 && isThere(), backMs);

@@ -39,7 +39,7 @@ export const variants: readonly Variant[] = [
     find: 'if (!participants.every(isHere)) return undefined;',
     replace: "for (const node of participants) if (!isHere(node)) this.ended(node, 'down');",
     seeds: 100,
-    took: 0,
+    took: 9,
     with: locks,
   },
   {
