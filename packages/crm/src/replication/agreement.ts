@@ -222,6 +222,8 @@ export class Agreement {
     );
     const lost = from === options.self ? undefined : gaveWay(replica.state, theirs);
     replica.install({ cib, records: theirs.records }, { force: true });
+    // Also without quorum: this copy may become the last one, and must not give way to an older CIB (simulator, seed 620187).
+    this.#lineage = newestCibHolderOf(heard).lineage;
     if (lost !== undefined) this.#keep(lost);
     if (from !== options.self) replaced(before, cib);
     this.#parts.context.emit({ type: 'cibChanged', before, after: cib, isConfiguration: true, isWhole: true });
