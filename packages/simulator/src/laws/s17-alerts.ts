@@ -49,6 +49,8 @@ export function toldOnce(): Law {
   const told = new Map<string, Telling>();
   const absences = new Absences();
   const ended = new Set<number>();
+  /** Of each daemon's views, by their numbers. Ids begin with these, and two partitions may count alike. */
+  const hashes = new Map<string, number>();
   return {
     id: 'S17',
     statement: 'people are told of an event once, unless who told them was lost before it could say so',
@@ -58,12 +60,15 @@ export function toldOnce(): Law {
       if (event.type === 'seen' && event.seen.part === 'messaging' && event.seen.effect.type === 'view') {
         const members = event.seen.effect.view.members.map(({ node }) => node);
         absences.view(event.daemon, members, now);
+        const { number, hash } = event.seen.effect.view.tag;
+        hashes.set(`${event.daemon}/${number}`, hash);
       }
       if (event.type !== 'told') return undefined;
       for (const id of event.events) {
-        const first = told.get(id);
+        const key = `${id}/${hashes.get(`${event.daemon}/${Number.parseInt(id, 10)}`)}`;
+        const first = told.get(key);
         if (first === undefined) {
-          told.set(id, { machine: event.machine, daemon: event.daemon, at: now });
+          told.set(key, { machine: event.machine, daemon: event.daemon, at: now });
           continue;
         }
         const nodeOf = ({ machine }: { readonly machine: number }): number => nodeIdOf(world.nameOf(machine));

@@ -13,6 +13,7 @@ import { LastReports } from './last-reports.ts';
 interface Acknowledged {
   readonly marker: string;
   readonly view: number;
+  readonly at: number;
 }
 
 /** So many acknowledged changes are looked for: the newest. */
@@ -49,7 +50,7 @@ export function kept(settings: ClusterSettings): Law {
         (event.type === 'daemonEnded' && isCopy(event.machine));
       if (event.type === 'acknowledged' && event.marker !== undefined) {
         const view = lastReports.all.find(({ machine }) => machine === event.machine)?.view?.number ?? 0;
-        acknowledged = [...acknowledged.slice(1 - KEPT), { marker: event.marker, view }];
+        acknowledged = [...acknowledged.slice(1 - KEPT), { marker: event.marker, view, at: world.now }];
         return undefined;
       }
       if (lastReport?.integrated === undefined || lastReport.quorum !== 'held') return undefined;
@@ -58,9 +59,9 @@ export function kept(settings: ClusterSettings): Law {
       if (cib === undefined || checked.get(daemon) === integrated.number) return undefined;
       checked.set(daemon, integrated.number);
       const present = cib.configuration.tags.map(({ id }) => id).filter((id) => /^m\d+$/.test(id));
-      for (const { marker, view } of acknowledged) {
+      for (const { marker, view, at } of acknowledged) {
         // Views that a device has made quorate one after the other need not have growing numbers.
-        const isLater = hasDevice(settings) ? view !== integrated.number : view < integrated.number;
+        const isLater = view < integrated.number || (hasDevice(settings) && at < lastReport.activeAt);
         if (!isLater || present.includes(marker)) continue;
         const newer = present.filter((each) => numberOf(each) > numberOf(marker)).length;
         if (newer >= PUSHED_OUT) continue;
