@@ -45,6 +45,16 @@ describe.skipIf(notHere !== undefined)('two nodes and an arbiter on a third site
     try {
       const first = await cluster.runsOn('address');
       const survivor = first === 'n1' ? 'n2' : 'n1';
+      // The survivor has been away once, with the same daemon, and has caught up since.
+      const { lab } = cluster;
+      await lab.systole(first, 'configure', 'property', 'fencing-enabled=false');
+      await lab.network.cut(survivor);
+      await until('it has no quorum', async () => (await lab.status(survivor))?.quorate === false, 30_000);
+      const change = ['configure', 'property', 'batch-limit=7'];
+      await lab.until('the other takes a change', async () => (await lab.trySystole(first, change)).code === 0, 60_000);
+      await lab.network.mend(survivor);
+      await lab.settled([survivor, first]);
+      await lab.systole(first, 'configure', 'property', 'fencing-enabled=true');
       await sleep(3000); // the arbiter has heard both
       await cluster.lab.powerOff(first);
       expect(await cluster.runsOn('address', survivor, first)).toBe(survivor);

@@ -21,10 +21,9 @@ export class Persistence {
   /** The token by which messaging knows a save, by ours. */
   readonly #membershipSaves = new Map<number, number>();
   #keysToken: number | undefined;
-  /** The save from which on the disk holds the CIB of a quorate view; 0: there was none in this run. */
+  /** The save from which on the disk holds the CIB of the present, quorate view; 0: there is none yet. */
   #confirmedBy = 0;
   #remembers = false;
-  #hasForgotten = false;
 
   constructor(crm: Pick<Controller, 'replica' | 'lineage'>, context: NodeContext) {
     this.#crm = crm;
@@ -33,13 +32,6 @@ export class Persistence {
   }
 
   saveMembership(record: StateRecord, messagingToken: number): void {
-    const hasForgotten = record.quorum.hasForgotten === true;
-    if (hasForgotten && !this.#hasForgotten) {
-      // It has just found out: only a view from now on gives it what it lacks.
-      this.#confirmedBy = 0;
-      this.#remembers = false;
-    }
-    this.#hasForgotten = hasForgotten;
     const token = this.#nextToken++;
     this.#membershipSaves.set(token, messagingToken);
     this.#context.emit({ type: 'saveMembership', token, record });
@@ -67,6 +59,9 @@ export class Persistence {
 
   viewEnded(): void {
     this.#cib.viewEnded();
+    // With the next one messaging may find out, in its own thread, that this node lacks something.
+    this.#confirmedBy = 0;
+    this.#remembers = false;
   }
 
   /** The members of a view have one CIB. */
