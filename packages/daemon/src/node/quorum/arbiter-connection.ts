@@ -46,6 +46,7 @@ export type ArbiterConnectionEffect =
 export class ArbiterConnection {
   readonly #client: ArbiterClient;
   readonly #options: ArbiterConnectionOptions;
+  #keys: readonly ClusterKey[] = [];
   /** By the id of the key; first the one that the cluster seals with. */
   #boxes: ReadonlyMap<number, ArbiterChannel> = new Map();
   /** Id of the key under which each arbiter answered last. */
@@ -70,7 +71,13 @@ export class ArbiterConnection {
   /** The cluster's keys are others now. */
   useKeys(keys: readonly ClusterKey[]): void {
     const ordered = [...keys.filter(({ primary }) => primary), ...keys.filter(({ primary }) => !primary)];
-    this.#boxes = new Map(ordered.map((key) => [key.id, this.#boxes.get(key.id) ?? this.#newBox(key)]));
+    // A change of the key that is begun anew brings another key under the same id (simulator, seed 636107).
+    const known = ({ id, key }: ClusterKey): ArbiterChannel | undefined =>
+      this.#keys.some((one) => one.id === id && one.key.every((byte, at) => byte === key[at]))
+        ? this.#boxes.get(id)
+        : undefined;
+    this.#boxes = new Map(ordered.map((key) => [key.id, known(key) ?? this.#newBox(key)]));
+    this.#keys = keys;
   }
 
   #newBox(key: ClusterKey): ArbiterChannel {
