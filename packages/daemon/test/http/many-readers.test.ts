@@ -83,7 +83,7 @@ test('64 pages, one of which never reads, do not keep each other from the last s
   const turns = monitorEventLoopDelay({ resolution: 5 });
   turns.enable();
   const before = process.memoryUsage().rss;
-  const cpu = process.cpuUsage();
+  const cpu = process.threadCpuUsage();
   const begin = performance.now();
   for (let number = 1; number <= changes; number += 1) {
     const { version } = state.cib;
@@ -96,9 +96,9 @@ test('64 pages, one of which never reads, do not keep each other from the last s
     .poll(async () => (await knownBy(child)).filter((text) => text === last).length, { timeout: 60_000, interval: 200 })
     .toBe(pages - 1);
   if (isMeasured) {
-    const { user, system } = process.cpuUsage(cpu);
+    const { user, system } = process.threadCpuUsage(cpu);
     process.stdout.write(
-      `longest turn ${Math.round(turns.max / 1e6)} ms, CPU ${Math.round((user + system) / 1000)} of ${Math.round(performance.now() - begin)} ms, memory ${Math.round((process.memoryUsage().rss - before) / 2 ** 20)} MiB more\n`,
+      `longest turn ${Math.round(turns.max / 1e6)} ms, CPU of this thread ${Math.round((user + system) / 1000)} of ${Math.round(performance.now() - begin)} ms, memory ${Math.round((process.memoryUsage().rss - before) / 2 ** 20)} MiB more\n`,
     );
   }
 }, 120_000);

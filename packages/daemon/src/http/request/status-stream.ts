@@ -11,8 +11,8 @@ import type { Send } from './event-stream.ts';
 
 /** Between two statuses; people do not see more. */
 const pauseMs = 250;
-/** The statuses of all who read may cost a tenth of the time together. */
-const pauseShare = 10;
+/** The statuses of all who read may cost a tenth of the time together, with the collection of their garbage afterwards. */
+const pauseShare = 14;
 /** A page that hears nothing for longer than twice this takes the node for silent. */
 const aliveMs = 5000;
 
