@@ -10,7 +10,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-test('the statuses of several users together cost a tenth of the time', async () => {
+test('the statuses of several users are followed by a pause of 14 times their cost', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval'] });
   let clock = 0;
   let made = 0;
@@ -38,16 +38,16 @@ test('the statuses of several users together cost a tenth of the time', async ()
   };
   const ends = ['ann', 'bob', 'eve'].map(join);
   endTurn();
-  await vi.advanceTimersByTimeAsync(1000);
+  await vi.advanceTimersByTimeAsync(1400);
   expect(made).toBe(6);
   endTurn();
-  await vi.advanceTimersByTimeAsync(2999);
+  await vi.advanceTimersByTimeAsync(4199);
   expect(made).toBe(6);
   await vi.advanceTimersByTimeAsync(1);
   expect(made).toBe(9);
   ends.push(join('joe'));
   endTurn();
-  await vi.advanceTimersByTimeAsync(2899);
+  await vi.advanceTimersByTimeAsync(4099);
   expect(made).toBe(10);
   await vi.advanceTimersByTimeAsync(1);
   expect(made).toBe(14);
