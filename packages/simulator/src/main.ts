@@ -10,6 +10,34 @@ import { planFor, type PlanLimits, quickLimits, soakLimits } from './plan/plan-f
 import { run, type RunResult } from './run.ts';
 import { shipped } from './shipped.ts';
 
+/** What few seeds have or none, and all with this flag. */
+const variations = [
+  { flag: 'fence-disks', limit: 'hasFenceDisks', text: 'every cluster fences through shared disks' },
+  { flag: 'reconfigured', limit: 'isReconfigured', text: 'in every cluster operators change resources while they run' },
+  {
+    flag: 'migrations',
+    limit: 'hasMigrations',
+    text: 'in every cluster a virtual machine migrates, and is interrupted',
+  },
+  { flag: 'alerts', limit: 'hasAlerts', text: 'every cluster tells people of what happens' },
+  { flag: 'remotes', limit: 'hasRemotes', text: 'every cluster has remote nodes' },
+  { flag: 'guests', limit: 'hasGuests', text: 'every cluster has guest nodes: machines that are services of members' },
+  { flag: 'bundles', limit: 'hasBundles', text: 'every cluster has a bundle with a primitive inside' },
+  { flag: 'locks', limit: 'hasLocks', text: 'in every cluster kernels share the locks of a file system' },
+  { flag: 'corosync', limit: 'hasCorosync', text: "every cluster's messages go through Corosync" },
+  { flag: 'copies', limit: 'hasCopies', text: 'in every cluster a machine is copied, and the copy switched on' },
+  {
+    flag: 'outdated',
+    limit: 'hasOutdated',
+    text: 'in every cluster a node misses changes, and is back before the one that has them',
+  },
+  {
+    flag: 'devices',
+    limit: 'hasDevices',
+    text: 'every cluster has a quorum device, whose vote passes from one part to another',
+  },
+] as const satisfies readonly { flag: string; limit: keyof PlanLimits; text: string }[];
+
 const usage = `npm run sim -- …: whole clusters in one process, under a seed
 
   --seed 7             one run: its transcript and its fingerprint; the same seed gives the same bytes
@@ -20,17 +48,7 @@ const usage = `npm run sim -- …: whole clusters in one process, under a seed
   --jobs 2             for --seeds: so many processes share them (default: one a core from 40 seeds on)
   --long               longer fault phases and larger clusters (what --soak does by itself)
   --witness disk       every cluster has a witness on a disk; or http
-  --fence-disks        every cluster fences through shared disks
-  --reconfigured       in every cluster operators change resources while they run
-  --migrations         in every cluster a virtual machine migrates, and is interrupted
-  --alerts             every cluster tells people of what happens
-  --remotes            every cluster has remote nodes
-  --guests             every cluster has guest nodes: machines that are services of members
-  --bundles            every cluster has a bundle with a primitive inside
-  --locks              in every cluster kernels share the locks of a file system
-  --corosync           every cluster's messages go through Corosync
-  --copies             in every cluster a machine is copied, and the copy switched on
-  --outdated           in every cluster a node misses changes, and is back before the one that has them
+${variations.map(({ flag, text }) => `  --${flag.padEnd(19)}${text}`).join('\n')}
   --plan FILE          runs a saved plan, or one by hand (packages/simulator/src/plan/plan-file.ts says how it looks)
   --no-shrink          leaves a failing plan as it is
 
@@ -48,17 +66,7 @@ const { values } = parseArgs({
     from: { type: 'string' },
     to: { type: 'string' },
     witness: { type: 'string' },
-    'fence-disks': { type: 'boolean', default: false },
-    reconfigured: { type: 'boolean', default: false },
-    migrations: { type: 'boolean', default: false },
-    alerts: { type: 'boolean', default: false },
-    remotes: { type: 'boolean', default: false },
-    guests: { type: 'boolean', default: false },
-    bundles: { type: 'boolean', default: false },
-    locks: { type: 'boolean', default: false },
-    corosync: { type: 'boolean', default: false },
-    outdated: { type: 'boolean', default: false },
-    copies: { type: 'boolean', default: false },
+    ...Object.fromEntries(variations.map(({ flag }) => [flag, { type: 'boolean' } as const])),
     plan: { type: 'string' },
     'no-shrink': { type: 'boolean', default: false },
     quiet: { type: 'boolean', default: false },
@@ -67,21 +75,12 @@ const { values } = parseArgs({
   },
 });
 
+const chosen = variations.filter(({ flag }) => flag in values);
 const isLong = values.long || values.soak;
 const limits: PlanLimits = {
   ...(isLong ? soakLimits : quickLimits),
   ...witness(),
-  hasFenceDisks: values['fence-disks'],
-  isReconfigured: values.reconfigured,
-  hasMigrations: values.migrations,
-  hasAlerts: values.alerts,
-  hasRemotes: values.remotes,
-  hasGuests: values.guests,
-  hasBundles: values.bundles,
-  hasLocks: values.locks,
-  hasCorosync: values.corosync,
-  hasCopies: values.copies,
-  hasOutdated: values.outdated,
+  ...Object.fromEntries(chosen.map(({ limit }) => [limit, true])),
 };
 /** Longest time spent on making a failing plan smaller. */
 const SHRINK_MAX_MS = 60_000;
@@ -212,17 +211,7 @@ function report(result: RunResult): void {
   const words = [
     ...(isLong ? [' --long'] : []),
     ...(values.witness === undefined ? [] : [` --witness ${values.witness}`]),
-    ...(values['fence-disks'] ? [' --fence-disks'] : []),
-    ...(values.reconfigured ? [' --reconfigured'] : []),
-    ...(values.migrations ? [' --migrations'] : []),
-    ...(values.alerts ? [' --alerts'] : []),
-    ...(values.remotes ? [' --remotes'] : []),
-    ...(values.guests ? [' --guests'] : []),
-    ...(values.bundles ? [' --bundles'] : []),
-    ...(values.locks ? [' --locks'] : []),
-    ...(values.corosync ? [' --corosync'] : []),
-    ...(values.outdated ? [' --outdated'] : []),
-    ...(values.copies ? [' --copies'] : []),
+    ...chosen.map(({ flag }) => ` --${flag}`),
   ];
   say(`again: npm run sim -- --seed ${result.plan.seed}${words.join('')}    shrunk: npm run sim -- --plan ${file}`);
 }

@@ -50,6 +50,8 @@ export interface PlanLimits {
   readonly hasCopies?: boolean;
   /** In every cluster a node misses changes, and is back first. */
   readonly hasOutdated?: boolean;
+  /** Every cluster of several nodes has a quorum device, whose vote passes from one part to another. */
+  readonly hasDevices?: boolean;
 }
 
 const WITNESS_SHARE = 0.06;
@@ -78,6 +80,7 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): Plan {
       ...(limits.hasMigrations === true ? ['interruptedMigration'] : []),
       ...(limits.hasCopies === true ? ['copied'] : []),
       ...(limits.hasOutdated === true ? ['outdated'] : []),
+      ...(limits.hasDevices === true ? ['votePassedOn'] : []),
     ],
   });
   const outside = [...remoteMachines(settings.remotes), ...guestMachines(settings)];
@@ -142,7 +145,7 @@ function settingsFor(seed: number, limits: PlanLimits): ClusterSettings {
     ...fenceDisksFor(seed, limits),
     noQuorumPolicy: pick(['stop', 'stop', 'stop', 'freeze', 'demote', 'suicide'] as const, seed, 'policy'),
     quorum: nodes === 1 ? 'majority' : pick(kinds, seed, 'quorum'),
-    ...witnessFor(seed, nodes, limits),
+    ...deviceFor(seed, nodes, limits),
     ...(share(seed, 'hints') < 0.6 ? { hints: pick(hintKinds, seed, 'hintKind') } : {}),
     ...(remotes === 0 ? {} : { remotes }),
     resources: [
@@ -163,12 +166,13 @@ function settingsFor(seed: number, limits: PlanLimits): ClusterSettings {
   };
 }
 
-/** A few clusters have a witness, in place of what else they would have. */
-function witnessFor(seed: number, nodes: number, limits: PlanLimits): Partial<ClusterSettings> {
-  if (nodes === 1 || (limits.witness === undefined && share(seed, 'witness') >= WITNESS_SHARE)) return {};
-  const isOfTheLast = nodes % 2 === 1 || share(seed, 'witnessOfTheLast') < 0.5;
-  const witness = limits.witness ?? pick(['disk', 'http'] as const, seed, 'witnessKind');
-  return { quorum: isOfTheLast ? 'arbiterLast' : 'arbiter', witness };
+/** A few clusters have a witness, in place of what else they would have; those that must have a device and have none, an arbiter. */
+function deviceFor(seed: number, nodes: number, limits: PlanLimits): Partial<ClusterSettings> {
+  const hasWitness = limits.witness !== undefined || share(seed, 'witness') < WITNESS_SHARE;
+  if (nodes === 1 || (!hasWitness && limits.hasDevices !== true)) return {};
+  const quorum = nodes % 2 === 1 || share(seed, 'witnessOfTheLast') < 0.5 ? 'arbiterLast' : 'arbiter';
+  if (!hasWitness) return { quorum };
+  return { quorum, witness: limits.witness ?? pick(['disk', 'http'] as const, seed, 'witnessKind') };
 }
 
 /** A few clusters fence through disks, in place of what else they would have. */

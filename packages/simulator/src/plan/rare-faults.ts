@@ -9,6 +9,7 @@ import { type ClusterSettings, hasArbiter, primitivesOf } from './settings.ts';
 import type { Fault } from './fault.ts';
 import { interruptedMigration } from './interrupted-migration.ts';
 import { reconfiguration } from './reconfiguration.ts';
+import { votePassedOn } from './vote-passed-on.ts';
 
 /** What happens, and how long after the first of it. */
 type Rare = (
@@ -248,6 +249,7 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
     },
   },
   reconfiguration: { share: 0.35, make: reconfiguration },
+  votePassedOn: { share: 0.3, make: votePassedOn },
   interruptedMigration: { share: 0, make: interruptedMigration },
 };
 
