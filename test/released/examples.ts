@@ -317,6 +317,7 @@ export const arbiter: { readonly report: Whole<ArbiterReport>; readonly verdict:
     algorithm: 'lastManStanding',
     tieBreaker: 'lowest',
     keepsLineage: true,
+    storedOn: [1],
     acknowledgesAlone: true,
     goesOnWithout: true,
   },
@@ -330,6 +331,7 @@ export const arbiter: { readonly report: Whole<ArbiterReport>; readonly verdict:
     reason: 'x',
     isNoted: true,
     newestOn: [1],
+    mustExceed: 6,
   },
 };
 

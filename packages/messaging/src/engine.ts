@@ -227,17 +227,38 @@ class MessagingEngine implements Engine {
         }
         return;
       case 'deviceVerdict':
-        return this.#quorum.deviceVerdict(input);
+        return this.#deviceVerdict(input);
       case 'quorumMemory':
         return this.#operatorDecided(input.memory);
       case 'remembers':
-        return this.#quorum.remembers();
+        return this.#remembers(input.view);
       case 'nodeDown':
         return this.#names.nodeDown(input.node);
       default:
         this.#names.readmit(input.node);
         return this.#membership.readmit(input.node);
     }
+  }
+
+  #deviceVerdict(verdict: Extract<EngineInput, { type: 'deviceVerdict' }>): void {
+    const membership = this.#membership;
+    const wasUnnoted = this.#quorum.isUnnoted;
+    this.#quorum.deviceVerdict(verdict);
+    if (wasUnnoted && !this.#quorum.isUnnoted) membership.wantHeartbeat = true;
+    const { mustExceed, view } = verdict;
+    if (mustExceed === undefined || membership.frozen || !sameTag(view, membership.view.tag)) return;
+    this.#context.report('viewNumberTooLow', { view: view.number, mustExceed });
+    membership.learnNumber(mustExceed);
+    membership.wantAnother();
+  }
+
+  /** The application's thread may be some views behind. */
+  #remembers(number: number | undefined): void {
+    const membership = this.#membership;
+    const { tag } = membership.view;
+    if (membership.frozen || (number ?? tag.number) !== tag.number) return;
+    if (this.#quorum.isUnstored(tag)) membership.wantHeartbeat = true;
+    this.#quorum.remembers(tag);
   }
 
   /** The others hear of it with the next view. */

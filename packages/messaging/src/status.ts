@@ -27,6 +27,7 @@ export function statusOf(
   facts: StatusFacts,
 ): EngineStatus {
   const { order } = membership;
+  const storedOn = quorum.storedOn(membership.view);
   const { entries, bytes } = order.submissions.pending;
   return {
     node: context.self,
@@ -39,7 +40,8 @@ export function statusOf(
     ...(facts.isNameUntold ? { isNameUntold: true } : {}),
     deviceLeaseMs: quorum.deviceLeaseMs(),
     isDeviceNeeded: quorum.isDeviceNeeded,
-    awaitsNote: quorum.reliesOnDevice && order.awaitsDisks,
+    storedOn,
+    awaitsNote: order.awaitsDisks && storedOn.length === membership.view.members.length && quorum.reliesOnDevice,
     memory: quorum.memory,
     highestNumber: membership.highestNumber,
     peers: peers.all.map((peer) => peerStatus(context, peers, membership, peer, facts)),

@@ -19,6 +19,18 @@ describe('frames', () => {
     expect(hex(encodeFrame(frame))).toMatchSnapshot();
   });
 
+  test.for([
+    ['unstored', 64],
+    ['unnoted', 128],
+  ] as const)('a heartbeat that is %s says so by flag %i, which earlier releases leave clear', ([flag, bit]) => {
+    const plain = oneOfEach.find((frame) => frame.type === 'heartbeat');
+    if (plain === undefined) throw new Error('no heartbeat');
+    const flagged = { ...plain, [flag]: true };
+    const before = encodeFrame(plain);
+    expect(Array.from(encodeFrame(flagged), (byte, at) => byte ^ (before[at] ?? 0)).filter(Boolean)).toEqual([bit]);
+    expect(decodeFrames(encodeFrame(flagged))).toEqual([flagged]);
+  });
+
   test('every truncation of a frame is malformed', () => {
     for (const frame of oneOfEach) {
       const bytes = encodeFrame(frame);

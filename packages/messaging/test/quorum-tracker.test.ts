@@ -142,6 +142,20 @@ describe('the device', () => {
     });
   };
 
+  test('that has voted for a higher number has the same members form a view above it', () => {
+    const cluster = settledCluster({ nodes: 4, policy });
+    cluster.partition([1, 2], [3, 4]);
+    cluster.run(1500);
+    const view = cluster.machine(2).view?.tag ?? { number: 0, hash: 0 };
+    const waits = { vote: 'wait', leaseUntil: cluster.now as never, exclusiveAfterMs: 0, mustExceed: 40 } as const;
+    cluster.input(cluster.machine(2), { type: 'deviceVerdict', view, ...waits });
+    cluster.run(1000);
+    for (const id of [1, 2]) {
+      expect(cluster.machine(id).view?.tag.number).toBe(41);
+      expect(cluster.machine(id).view?.members).toHaveLength(2);
+    }
+  });
+
   test('passed on by a member makes no view alone before the lease that the others may have is over', () => {
     const cluster = settledCluster({
       nodes: 4,

@@ -233,7 +233,8 @@ describe('the client', () => {
   const view = { number: 5, hash: 77 };
   const start = (arbiters: number): ArbiterClient => {
     const client = new ArbiterClient({ self: 1, arbiters, device });
-    client.step({ type: 'view', view, members: [1, 2], active: true, base: initialBase([]), lineage: 0 }, 1000);
+    const seen = { view, members: [1, 2], active: true, base: initialBase([]), lineage: 0, storedOn: [] };
+    client.step({ type: 'view', ...seen }, 1000);
     return client;
   };
   const grant: ArbiterVerdict = {
@@ -282,7 +283,7 @@ describe('the client', () => {
 
 describe('bytes', () => {
   test('reports and verdicts come back as they were', () => {
-    const told = report({ node: 1, members: [1, 2], view: 5 });
+    const told = report({ node: 1, members: [1, 2], view: 5, storedOn: [2] });
     const verdict: ArbiterVerdict = {
       number: 1,
       view: told.view,
@@ -291,6 +292,7 @@ describe('bytes', () => {
       exclusiveAfterMs: 0,
       grantNumber: 3,
       reason: 'no',
+      mustExceed: 7,
     };
 
     expect(decodeReport(encodeReport(told))).toEqual(told);
@@ -338,7 +340,49 @@ describe('what one part of the cluster has acknowledged alone', () => {
     expect(play(new ArbiterServer(record, 0), [alone(2, 6)], 0, 8000).votes).toEqual({ 2: 'deny' });
   });
 
-  test('is known to all that have met them since', () => {
+  test('is known to a member that has met them only once the CIB is on its disk', () => {
+    const record = { grantNumber: 3, view: { number: 5, hash: 1 }, members: [1], newestOn: [1] };
+    const after = (storedOn: readonly number[]) => {
+      const server = new ArbiterServer(record, 0);
+      play(server, [half([1, 2], 6, { ...two, storedOn: [] })], 0, 5000);
+      play(server, [half([1, 2], 6, { ...two, storedOn })], 5250, 6000);
+      return play(server, [alone(2, 7, { storedOn: [] })], 20_000, 25_000).votes;
+    };
+    expect(after([1])).toEqual({ 2: 'deny' });
+    expect(after([1, 2])).toEqual({ 2: 'grant' });
+  });
+
+  test('is known to a later view that was quorate without this arbiter, not to an earlier one', () => {
+    const record = { grantNumber: 3, view: { number: 5, hash: 1 }, members: [1], newestOn: [1] };
+    const { votes, saved } = play(new ArbiterServer(record, 0), [alone(2, 6, { storedOn: [2] })], 0, 8000);
+    expect(votes).toEqual({ 2: 'grant' });
+    expect(saved.at(-1)).toMatchObject({ newestOn: [2] });
+    expect(play(new ArbiterServer(record, 0), [alone(2, 4, { storedOn: [2] })], 0, 8000).votes).toEqual({ 2: 'deny' });
+  });
+
+  test.for([4, 5])('comes after what had the vote before: view %i is formed anew after a view 5', (number) => {
+    const server = new ArbiterServer(undefined, 0);
+    play(server, [alone(1, 5, { storedOn: [] })], 0, 2000);
+    const tooLow = play(server, [alone(2, number, { storedOn: [] })], 20_000, 25_000);
+    expect(tooLow.verdicts.get(2)).toMatchObject({ vote: 'wait', mustExceed: 5 });
+    expect(tooLow.saved).toEqual([]);
+    expect(play(server, [alone(2, 6, { storedOn: [] })], 25_100, 25_100).votes).toEqual({ 2: 'grant' });
+  });
+
+  test('is no reason for the side that loses a split to form its view anew', () => {
+    const views = [alone(1, 5, { storedOn: [] }), alone(2, 5, { storedOn: [] })];
+    const { votes, verdicts } = play(new ArbiterServer(undefined, 0), views, 0, 5000);
+    expect(votes).toEqual({ 1: 'grant', 2: 'deny' });
+    expect(verdicts.get(2)?.mustExceed).toBeUndefined();
+  });
+
+  test('keeps no member of an earlier release waiting for a higher number', () => {
+    const server = new ArbiterServer(undefined, 0);
+    play(server, [alone(1, 5)], 0, 2000);
+    expect(play(server, [alone(2, 4)], 20_000, 25_000).votes).toEqual({ 2: 'grant' });
+  });
+
+  test('is known to all that have met them since, where their release does not tell who has stored it', () => {
     const record = { grantNumber: 3, view: { number: 5, hash: 1 }, members: [1], newestOn: [1] };
     const server = new ArbiterServer(record, 0);
     expect(play(server, [half([1, 2], 6, two)], 0, 8000).saved.at(-1)).toMatchObject({ newestOn: [1, 2] });

@@ -202,11 +202,38 @@ describe.for(['disk', 'http'] as const)('a witness on %s that knows who has what
     const world = acknowledgedBy1();
     world.start(1);
     world.run(longest[kind]);
-    for (const node of [1, 2]) world.view(node, { ...viewOf(11, [1, 2], two), isQuorate: true });
+    for (const node of [1, 2]) world.view(node, { ...viewOf(11, [1, 2], two), storedOn: [1, 2] });
     world.run(longest[kind]);
     expect(last(world, 1)?.reason).toContain('would change nothing');
     world.crash(1);
     world.view(2, alone(2, 12));
+    world.run(2500);
+    expect(last(world, 2)?.vote).toBe('grant');
+  });
+
+  test.for([true, false])('counts who met one of them only once it has stored the CIB; vote needed: %s', (isNeeded) => {
+    const world = acknowledgedBy1();
+    world.start(1);
+    world.run(longest[kind]);
+    for (const node of [1, 2]) world.view(node, { ...viewOf(11, [1, 2], two), isNeeded, storedOn: [1] });
+    world.run(longest[kind] + 10_000);
+    world.crash(1);
+    world.view(2, alone(2, 12));
+    world.run(longest[kind] + 10_000);
+    expect(last(world, 2)).toMatchObject({ vote: 'deny', newestOn: [1] });
+  });
+
+  test.for([4, 5])('has view %i formed anew after a view 5 had the vote, also one whose slot is torn', (number) => {
+    const world = new WitnessWorld(kind, [1, 2]);
+    world.view(1, alone(1, 5));
+    world.run(3000);
+    world.crash(1);
+    if (kind === 'disk') world.tear(1);
+    world.view(2, alone(2, number));
+    world.run(longest[kind] + 10_000);
+    expect(last(world, 2)).toMatchObject({ vote: 'wait', mustExceed: 5 });
+    expect(world.verdicts.filter(({ node, vote }) => node === 2 && vote === 'grant')).toEqual([]);
+    world.view(2, alone(2, 6));
     world.run(2500);
     expect(last(world, 2)?.vote).toBe('grant');
   });

@@ -20,6 +20,7 @@ const witnessDisk = ['--witness', 'disk'];
 const reconfigured = ['--reconfigured'];
 
 const outdated = ['--outdated'];
+const devices = ['--devices'];
 const alerts = ['--alerts'];
 const locks = ['--locks'];
 
@@ -322,8 +323,35 @@ export const variants: readonly Variant[] = [
     find: 'newestOn === undefined || goesOnWithout ||',
     replace: 'true ||',
     seeds: 600,
-    took: 0,
+    took: 9,
     with: outdated,
+  },
+  {
+    name: 'a quorum device counts a member before the configuration is on its disk',
+    file: 'quorum/src/base/newest-on.ts',
+    find: 'new Set([...before, ...storedOn])',
+    replace: 'new Set([...before, ...members])',
+    seeds: 600,
+    took: 208,
+    with: devices,
+  },
+  {
+    name: 'a quorum device votes for a view under any number',
+    file: 'quorum/src/base/newest-on.ts',
+    find: 'return highest >= view.number ? highest : undefined;',
+    replace: 'return undefined;',
+    seeds: 600,
+    took: 17,
+    with: devices,
+  },
+  {
+    name: 'a vote of a quorum device that a member passes on counts as noted',
+    file: 'messaging/src/heartbeat/heartbeat-receiver.ts',
+    find: '!frame.unnoted',
+    replace: 'true',
+    seeds: 600,
+    took: 0,
+    with: devices,
   },
   {
     name: 'the target of a migration is forgotten with its source',

@@ -116,11 +116,13 @@ export type EngineInput =
       readonly isNoted?: boolean;
       /** With `deny`: only these nodes have the newest state, and none of them is in this view. */
       readonly newestOn?: readonly NodeId[];
+      /** Another view has had the vote under this number: the members are to form one with a higher. */
+      readonly mustExceed?: number;
     }
   /** The operator changed the quorum memory (`quorum proceed`, `quorum force`): saved, then decided again. */
   | { readonly type: 'quorumMemory'; readonly memory: QuorumMemory }
-  /** The application's state of the present quorate view is on disk: what this node had forgotten counts no more. */
-  | { readonly type: 'remembers' }
+  /** The application's state of this quorate view (absent: the present) is on disk: what this node had forgotten counts no more. */
+  | { readonly type: 'remembers'; readonly view?: number }
   /** The operator lets a damped node back in at once, or another machine of its name. */
   | { readonly type: 'readmit'; readonly node: NodeId }
   /** Nothing runs on the node any more, it was fenced or has left: another machine may take its name. */
@@ -260,7 +262,9 @@ export interface EngineStatus {
   readonly deviceLeaseMs: number;
   /** This view may act with the device's vote, and not without it. */
   readonly isDeviceNeeded: boolean;
-  /** Something durable waits until the device has noted that this view's members alone will have it. */
+  /** The members that have the application's state of this view on disk. Empty where there is no quorum device. */
+  readonly storedOn: readonly NodeId[];
+  /** All have, and something durable waits until the device has noted that they alone will have it. */
   readonly awaitsNote: boolean;
   readonly memory: QuorumMemory;
   readonly highestNumber: number;

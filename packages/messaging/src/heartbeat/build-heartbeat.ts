@@ -45,6 +45,8 @@ export function buildHeartbeat(
     diskFailed: order.diskFailed,
     applicationStalled: facts.applicationStalled,
     promised: membership.isPromised,
+    unstored: quorum.isUnstored(view.tag),
+    unnoted: quorum.isUnnoted,
     view: view.tag,
     members: view.members.map(({ node }) => node),
     highestNumber: membership.highestNumber,

@@ -21,6 +21,8 @@ const lasting = [
   'diskFailed',
   'applicationStalled',
   'promised',
+  'unstored',
+  'unnoted',
   'highestNumber',
   'received',
   'highest',

@@ -73,7 +73,8 @@ export class HeartbeatReceiver {
           peer.confirmedAt = sentAt;
           this.#quorum.confirmed();
         }
-        if (frame.deviceLeaseMs > 0) this.#quorum.deviceGrantPassedOn(frame.view, sentAt + frame.deviceLeaseMs);
+        if (frame.deviceLeaseMs > 0)
+          this.#quorum.deviceGrantPassedOn(frame.view, sentAt + frame.deviceLeaseMs, !frame.unnoted);
       }
     }
     if (frame.promised || frame.view.number > this.#membership.view.tag.number) this.#quorum.withdrawn(peer);

@@ -47,8 +47,10 @@ export class QuorumTracker {
   #deviceUntil = never;
   #deviceView: ViewTag = noView;
   #deviceExclusiveMs = 0;
-  /** Of `#deviceView`: the device knows that its members alone have the newest state; undefined: it keeps no such note. */
-  #isNoted: boolean | undefined;
+  /** The device knows that the members of this view alone have the newest state, or keeps no such note. */
+  #isNoted = false;
+  /** The last view whose state the application has on disk. */
+  #storedView: ViewTag = noView;
   #newestOn: readonly NodeId[] | undefined;
   #decidedWithDevice = false;
   /** The view may act with the device's vote, and not without it. */
@@ -117,7 +119,27 @@ export class QuorumTracker {
     const { policy } = this.#context;
     if (policy.enough(nodes, this.memory, false, this.decision)) return true;
     if (!policy.enough(nodes, this.memory, this.#deviceGranted, this.decision)) return false;
-    return this.#view?.members.every(({ node }) => nodes.includes(node)) === true && this.#isNoted !== false;
+    return this.#view?.members.every(({ node }) => nodes.includes(node)) === true && this.#isNoted;
+  }
+
+  /** Passed on with the grant: the sequencer may have no path to the device. */
+  get isUnnoted(): boolean {
+    return !this.#isNoted && this.#deviceGranted;
+  }
+
+  /** A device must not count this node among those that have the state of this view. */
+  isUnstored(view: ViewTag): boolean {
+    return this.memory.base.deviceVotes > 0 && !sameTag(view, this.#storedView);
+  }
+
+  /** The members that a device may count so: none before this node is one of them, since earlier releases never say no. */
+  storedOn({ tag, members }: View): readonly NodeId[] {
+    if (this.memory.base.deviceVotes === 0 || this.isUnstored(tag)) return [];
+    const hasStored = (node: NodeId): boolean => {
+      const heartbeat = this.#peers.get(node)?.heartbeat;
+      return heartbeat !== undefined && sameTag(heartbeat.view, tag) && heartbeat.quorate && !heartbeat.unstored;
+    };
+    return members.map(({ node }) => node).filter((node) => node === this.#context.self || hasStored(node));
   }
 
   /** Without the device's vote this view would be no quorum. */
@@ -145,7 +167,7 @@ export class QuorumTracker {
 
   activated(view: View, reports: readonly QuorumReport[]): void {
     this.#view = view;
-    this.#isNoted = undefined;
+    this.#isNoted = false;
     this.#newestOn = undefined;
     this.#reports = reports;
     this.#activeSince = this.#context.now;
@@ -214,8 +236,9 @@ export class QuorumTracker {
     this.change({ ...this.#wanted, hasForgotten: true }, done);
   }
 
-  /** What this node had forgotten it has again. */
-  remembers(): void {
+  /** The state of this view is on disk: what this node had forgotten it has again. */
+  remembers(view: ViewTag): void {
+    this.#storedView = view;
     const { hasForgotten, ...memory } = this.#wanted;
     if (hasForgotten === true) this.change(memory, () => undefined);
   }
@@ -235,9 +258,10 @@ export class QuorumTracker {
     if (this.#view === undefined || !sameTag(input.view, this.#view.tag)) return;
     const wasNewestOn = this.#newestOn?.join();
     this.#newestOn = input.newestOn;
-    this.#isNoted = input.isNoted;
-    if (input.vote === 'grant') this.deviceGrant(input.view, input.leaseUntil, input.exclusiveAfterMs);
+    if (input.vote === 'grant')
+      this.#deviceGrant(input.view, input.leaseUntil, input.exclusiveAfterMs, input.isNoted !== false);
     else if (input.vote === 'deny' && sameTag(input.view, this.#deviceView)) {
+      this.#isNoted = false;
       this.#deviceUntil = never;
       this.#decide();
     } else if (wasNewestOn !== this.#newestOn?.join()) this.#decide();
@@ -247,15 +271,16 @@ export class QuorumTracker {
    * A member tells of its grant, but not how long those who had the vote before may still believe in it: never longer than
    * the lease that it has now, since the device waits for their silence before it gives the vote to others.
    */
-  deviceGrantPassedOn(view: ViewTag, until: number): void {
+  deviceGrantPassedOn(view: ViewTag, until: number, isNoted: boolean): void {
     const left = this.#deviceGranted ? 0 : exclusiveAfter(Math.max(0, until - this.#context.now));
-    this.deviceGrant(view, until, left);
+    this.#deviceGrant(view, until, left, isNoted);
   }
 
   /** A grant for the present view, from the device or passed on by a member. */
-  deviceGrant(view: ViewTag, until: number, exclusiveAfterMs: number): void {
+  #deviceGrant(view: ViewTag, until: number, exclusiveAfterMs: number, isNoted: boolean): void {
     if (this.#view === undefined || !sameTag(view, this.#view.tag) || until <= this.#context.now) return;
     const before = this.#deviceGranted;
+    this.#isNoted ||= isNoted;
     if (!sameTag(view, this.#deviceView)) this.#deviceExclusiveMs = 0;
     this.#deviceUntil = sameTag(view, this.#deviceView) ? Math.max(this.#deviceUntil, until) : until;
     this.#deviceView = view;

@@ -81,6 +81,8 @@ function readHeartbeat(from: ByteReader): HeartbeatFrame {
     diskFailed: (flags & 8) !== 0,
     applicationStalled: (flags & 16) !== 0,
     promised: (flags & 32) !== 0,
+    unstored: (flags & 64) !== 0,
+    unnoted: (flags & 128) !== 0,
     view: readTag(from),
     members: readIds(from),
     highestNumber: from.u48(),

@@ -62,7 +62,9 @@ function writeHeartbeat(to: ByteWriter, frame: HeartbeatFrame): void {
       (frame.leaving ? 4 : 0) |
       (frame.diskFailed ? 8 : 0) |
       (frame.applicationStalled ? 16 : 0) |
-      (frame.promised ? 32 : 0),
+      (frame.promised ? 32 : 0) |
+      (frame.unstored ? 64 : 0) |
+      (frame.unnoted ? 128 : 0),
   );
   writeTag(to, frame.view);
   writeIds(to, frame.members);

@@ -46,6 +46,10 @@ export interface HeartbeatFrame {
   readonly diskFailed: boolean;
   readonly applicationStalled: boolean;
   readonly promised: boolean;
+  /** There is a quorum device, and the application's state of this view is not on the sender's disk yet. */
+  readonly unstored: boolean;
+  /** The sender has the device's grant, and no word that this view's members are noted there. */
+  readonly unnoted: boolean;
   readonly view: ViewTag;
   readonly members: readonly NodeId[];
   readonly highestNumber: number;

@@ -41,6 +41,8 @@ export const oneOfEach: readonly Frame[] = [
     diskFailed: false,
     applicationStalled: true,
     promised: false,
+    unstored: false,
+    unnoted: false,
     view,
     members: [2, 65535],
     highestNumber: 2 ** 48 - 1,

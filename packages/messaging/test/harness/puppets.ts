@@ -184,6 +184,8 @@ export class PuppetTheatre {
       diskFailed: false,
       applicationStalled: false,
       promised: false,
+      unstored: false,
+      unnoted: false,
       view: { number: 1, hash: node },
       members: [node],
       highestNumber: 1,

@@ -17,6 +17,7 @@ export type ArbiterClientInput =
       readonly active: boolean;
       readonly base: Base;
       readonly lineage: number;
+      readonly storedOn: readonly NodeId[];
       readonly acknowledgesAlone?: boolean;
       readonly goesOnWithout?: boolean;
     }
@@ -37,6 +38,7 @@ type ArbiterClientEffect =
       readonly reason: string;
       readonly isNoted?: boolean;
       readonly newestOn?: readonly NodeId[];
+      readonly mustExceed?: number;
     };
 
 const REPORT_INTERVAL_MS = 250;
@@ -109,6 +111,7 @@ export class ArbiterClient {
       algorithm: device.algorithm,
       tieBreaker: device.tieBreaker,
       keepsLineage: true,
+      storedOn: view.storedOn.toSorted(byNumber),
       ...(view.acknowledgesAlone === true ? { acknowledgesAlone: true } : {}),
       ...(view.goesOnWithout === true ? { goesOnWithout: true } : {}),
     };
@@ -124,10 +127,11 @@ export class ArbiterClient {
     if (known !== undefined && known.verdict.number > verdict.number) return []; // overtaken
     const until = verdict.vote === 'grant' ? sentAt + verdict.leaseMs : sentAt;
     this.#answers.set(arbiter, { verdict, until, exclusiveAt: now + verdict.exclusiveAfterMs });
-    return [this.#together(view.view, now)];
+    const { mustExceed } = verdict;
+    return [{ ...this.#together(view.view, now), ...(mustExceed === undefined ? {} : { mustExceed }) }];
   }
 
-  #together(view: ViewName, now: number): ArbiterClientEffect {
+  #together(view: ViewName, now: number): Extract<ArbiterClientEffect, { type: 'deviceVerdict' }> {
     const needed = Math.floor(this.#options.arbiters / 2) + 1;
     const answers = [...this.#answers.values()];
     const granted = answers

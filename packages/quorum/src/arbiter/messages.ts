@@ -28,6 +28,8 @@ export interface ArbiterReport {
   readonly tieBreaker: TieBreaker;
   /** Whether a view that goes on from the one last granted is preferred. */
   readonly keepsLineage: boolean;
+  /** The members that have the CIB of this view on disk. Absent: a release that tells neither this nor knows `mustExceed`. */
+  readonly storedOn?: readonly NodeId[];
   /** Something is to be acknowledged that only the members of this view will have. */
   readonly acknowledgesAlone?: true;
   /** The operator goes on without what only absent nodes have. */
@@ -50,6 +52,8 @@ export interface ArbiterVerdict {
   readonly isNoted?: boolean;
   /** With `deny`: only these nodes have what is newest, and none of them is in this view. */
   readonly newestOn?: readonly NodeId[];
+  /** With `wait`: the same members get the vote in a view with a higher number than this. */
+  readonly mustExceed?: number;
 }
 
 const BYTES_MAX = 4096; // 32 voters and members as JSON are below 2000
@@ -74,6 +78,8 @@ export function decodeReport(bytes: Uint8Array): ArbiterReport | undefined {
   if (heuristics !== 'pass' && heuristics !== 'fail' && heuristics !== 'none') return undefined;
   if (algorithm !== 'ffsplit' && algorithm !== 'lastManStanding') return undefined;
   if (!members.includes(node)) return undefined;
+  const storedOn = given.storedOn === undefined ? undefined : nodesIn(given.storedOn);
+  if (given.storedOn !== undefined && storedOn?.every((one) => members.includes(one)) !== true) return undefined;
   return {
     node,
     number,
@@ -86,6 +92,7 @@ export function decodeReport(bytes: Uint8Array): ArbiterReport | undefined {
     algorithm,
     tieBreaker,
     keepsLineage,
+    ...(storedOn === undefined ? {} : { storedOn }),
     ...(acknowledgesAlone === true ? { acknowledgesAlone } : {}),
     ...(goesOnWithout === true ? { goesOnWithout } : {}),
   };
@@ -94,7 +101,7 @@ export function decodeReport(bytes: Uint8Array): ArbiterReport | undefined {
 export function decodeVerdict(bytes: Uint8Array): ArbiterVerdict | undefined {
   const given = parsed(bytes);
   if (given === undefined) return undefined;
-  const { number, vote, leaseMs, exclusiveAfterMs, grantNumber, reason, isNoted } = given;
+  const { number, vote, leaseMs, exclusiveAfterMs, grantNumber, reason, isNoted, mustExceed } = given;
   const newestOn = given.newestOn === undefined ? undefined : nodesIn(given.newestOn);
   const view = viewIn(given['view']);
   if (view === undefined || !isCount(number) || !isCount(leaseMs) || !isCount(exclusiveAfterMs)) return undefined;
@@ -110,6 +117,7 @@ export function decodeVerdict(bytes: Uint8Array): ArbiterVerdict | undefined {
     reason,
     ...(typeof isNoted === 'boolean' ? { isNoted } : {}),
     ...(newestOn === undefined ? {} : { newestOn }),
+    ...(isCount(mustExceed) ? { mustExceed } : {}),
   };
 }
 
@@ -124,6 +132,8 @@ interface Fields {
   readonly keepsLineage?: unknown;
   readonly acknowledgesAlone?: unknown;
   readonly goesOnWithout?: unknown;
+  readonly storedOn?: unknown;
+  readonly mustExceed?: unknown;
   readonly isNoted?: unknown;
   readonly newestOn?: unknown;
   readonly vote?: unknown;

@@ -8,13 +8,21 @@
  *
  * The vote has no disk with the cluster's state behind it. So before a view that needs the vote acknowledges a change, the
  * arbiter notes that its members alone have what is newest; a view without any of them gets no vote, unless an operator says so.
+ * Nor does one whose number is not above that of the last view that had it (`base/newest-on.ts`).
  *
  * Rejected: answering a view before every voter is accounted for (the first reporter of a split would win by speed).
  */
 import { byNumber, type NodeId } from '@systole/kernel';
 import { type Candidate, rankedCandidates } from './choose.ts';
 import type { ArbiterReport, ArbiterVerdict } from './messages.ts';
-import { mayKnowNewest, newestAfter, newestElsewhere } from '../base/newest-on.ts';
+import {
+  isSameSet,
+  mayKnowNewest,
+  newestElsewhere,
+  newestWith,
+  numberToExceed,
+  numberTooLow,
+} from '../base/newest-on.ts';
 import { type ViewName, viewKey } from '../base/view-name.ts';
 
 /** The last grant, kept on disk. */
@@ -110,8 +118,8 @@ export class ArbiterServer {
             effects.push({ type: 'verdict', to: reporter.node, verdict: this.#answer(reporter, best, undefined, now) });
         }
       }
-      if (asking?.acknowledgesAlone === true && isGranted && viewKey(asking.view) === viewKey(best.view))
-        effects.push(...this.#note(asking.members));
+      if (asking !== undefined && isGranted && viewKey(asking.view) === viewKey(best.view))
+        effects.push(...this.#note(asking));
       if (asking !== undefined)
         effects.push({ type: 'verdict', to: asking.node, verdict: this.#answer(asking, best, why, now) });
       return effects;
@@ -132,15 +140,26 @@ export class ArbiterServer {
 
   #mayKnowNewest({ report, reporters }: Candidate): boolean {
     const goesOnWithout = reporters.some((one) => one.goesOnWithout === true);
-    return mayKnowNewest(this.#grant?.newestOn, { members: report.members, goesOnWithout });
+    // It has been quorate without this vote, and later than the last view that had it.
+    const isLater =
+      report.view.number > (this.#grant?.view.number ?? 0) &&
+      reporters.some(({ storedOn = [] }) => storedOn.length > 0);
+    return isLater || mayKnowNewest(this.#grant?.newestOn, { members: report.members, goesOnWithout });
   }
 
-  /** The members of the view that has the vote are the only ones to have what it acknowledges from now on. */
-  #note(members: readonly NodeId[]): readonly ArbiterEffect[] {
+  /** What a member of the view that has the vote says of who has what is newest. */
+  #note(report: ArbiterReport): readonly ArbiterEffect[] {
     const grant = this.#grant;
-    if (grant === undefined || grant.newestOn?.join() === members.join()) return [];
-    this.#grant = { ...grant, newestOn: members };
+    const newestOn = newestWith(grant?.newestOn, report);
+    if (grant === undefined || newestOn === undefined || isSameSet(grant.newestOn, newestOn)) return [];
+    this.#grant = { ...grant, newestOn };
     return [{ type: 'save', record: recordOf(this.#grant) }];
+  }
+
+  /** Members of earlier releases would wait for ever: they get the vote under any number. */
+  #numberToExceed({ view, reporters }: Candidate): number | undefined {
+    const canRenumber = reporters.some(({ storedOn }) => storedOn !== undefined);
+    return canRenumber ? numberToExceed(view, [this.#grant?.view]) : undefined;
   }
 
   #answer(report: ArbiterReport, best: Candidate, wait: string | undefined, now: number): ArbiterVerdict {
@@ -153,7 +172,10 @@ export class ArbiterServer {
         grantNumber,
       );
     }
-    if (wait !== undefined) return verdictFor(report, 'wait', wait, grantNumber);
+    if (wait !== undefined) {
+      const mustExceed = this.#numberToExceed(best);
+      return { ...verdictFor(report, 'wait', wait, grantNumber), ...(mustExceed === undefined ? {} : { mustExceed }) };
+    }
     const exclusiveAfterMs = Math.max(0, (this.#grant?.othersUntil ?? now) - now);
     return {
       ...verdictFor(report, 'grant', 'this view has the vote', grantNumber),
@@ -179,7 +201,8 @@ export class ArbiterServer {
     const holders = fresh.filter((report) => grant !== undefined && viewKey(report.view) === viewKey(grant.view));
     if (grant !== undefined && holders.length > 0 && now < grant.until)
       return 'the view that holds the vote still reports; its lease must end';
-    return undefined;
+    const mustExceed = this.#numberToExceed(best);
+    return mustExceed === undefined ? undefined : numberTooLow(mustExceed);
   }
 
   #isAccounted(node: NodeId, fresh: readonly ArbiterReport[], now: number): boolean {
@@ -200,7 +223,7 @@ export class ArbiterServer {
         fresh.some((report) => report.node === node && viewKey(report.view) !== viewKey(before.view)),
       );
     const { members } = best.report;
-    const newestOn = newestAfter(before?.newestOn, members);
+    const newestOn = newestWith(before?.newestOn, best.report);
     const record = {
       grantNumber: (before?.grantNumber ?? 0) + 1,
       view: best.view,

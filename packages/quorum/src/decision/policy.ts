@@ -5,8 +5,8 @@
  * orders changes of the base; this package answers. It satisfies messaging's `QuorumPolicy` by its shape alone, so that
  * neither package imports the other.
  */
-import type { Base, NodeId, PendingBase, QuorumMemory, QuorumReport } from '@systole/kernel';
-import { bindingPending, isPendingFor, votersWithVotes, votesOf } from '../base/base.ts';
+import type { NodeId, PendingBase, QuorumMemory, QuorumReport } from '@systole/kernel';
+import { bindingPending, isPendingFor, votesOf } from '../base/base.ts';
 import { desiredBase } from '../base/change.ts';
 import { decodeChange, encodeChange } from '../base/change-codec.ts';
 import { decide, enoughVotes, tally } from './decide.ts';
@@ -83,16 +83,6 @@ export function quorumPolicy(options: QuorumOptions): Policy {
   };
 }
 
-/**
- * A quorum device counts each member of a view that has its vote among those with the newest CIB, also before that has arrived:
- * one of two would go on alone without it (simulator, seed 630910). With more voters, to count it as forgetful would make views
- * wait in which another member has that CIB.
- */
-const catchesUp = (own: QuorumMemory, reports: readonly QuorumReport[], base: Base): boolean =>
-  base.deviceVotes > 0 &&
-  votersWithVotes(base).length === 2 &&
-  reports.some(({ memory }) => memory.lineage > own.lineage);
-
 function decideFor(input: QuorumDecisionInput, options: QuorumOptions): QuorumDecision {
   const { view, self, memory, deviceGranted, newestOn } = input;
   const members = view.members.map(({ node }) => node);
@@ -115,9 +105,7 @@ function decideFor(input: QuorumDecisionInput, options: QuorumOptions): QuorumDe
     lastQuorateMembers: members.toSorted((a, b) => a - b),
     waiting: false,
     // Until it has the CIB of this view on its disk, what it can tell of the cluster is as little as before.
-    ...(forgetfulOf(reports, hasHistory).includes(self) || catchesUp(memory, reports, base)
-      ? { hasForgotten: true as const }
-      : {}),
+    ...(forgetfulOf(reports, hasHistory).includes(self) ? { hasForgotten: true as const } : {}),
   };
   return {
     ok,

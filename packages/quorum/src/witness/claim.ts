@@ -2,7 +2,7 @@
 import { type Base, byNumber, type NodeId } from '@systole/kernel';
 import type { ViewName } from '../base/view-name.ts';
 import { votesOf } from '../base/base.ts';
-import { isSameSet, newestAfter, type NewestOn } from '../base/newest-on.ts';
+import { isSameSet, type NewestOn, newestWith, numberTooLow } from '../base/newest-on.ts';
 import type { DeviceOptions, TieBreaker } from '../base/options.ts';
 
 /** The present view, as one of its members sees it. */
@@ -18,8 +18,8 @@ export interface WitnessView {
    * wait for the end of a dead node's lease.
    */
   readonly isNeeded: boolean;
-  /** It has quorum, with the vote or without. */
-  readonly isQuorate?: boolean;
+  /** The members that have its CIB on disk; none before it has had quorum. */
+  readonly storedOn: readonly NodeId[];
   /** Something is to be acknowledged that only the members of this view will have. */
   readonly acknowledgesAlone?: boolean;
   /** The operator goes on without what only absent nodes have. */
@@ -38,6 +38,8 @@ export interface WitnessVerdict {
   readonly isNoted?: boolean;
   /** With `deny`: only these nodes have what is newest, and none of them is in this view. */
   readonly newestOn?: readonly NodeId[];
+  /** With `wait`: the same members may go on in a view with a higher number than this. */
+  readonly mustExceed?: number;
 }
 
 /** Where two halves race for the vote, the one without the tie breaker's node gives the other so long a start. */
@@ -61,19 +63,26 @@ function tieNode(setting: TieBreaker, nodes: readonly NodeId[]): NodeId | undefi
   return setting.find((node) => nodes.includes(node));
 }
 
-/** Who has what is newest, after this view was given the vote; what it acknowledges from now on its members alone have. */
-export const newestWith = (before: NewestOn, { members, acknowledgesAlone }: WitnessView): NewestOn =>
-  acknowledgesAlone === true ? members.toSorted(byNumber) : newestAfter(before, members);
-
 /**
  * Who has what is newest, where that has to be written by a view that leaves the vote alone: its other members have it now, too.
  * Undefined: nothing is to be written.
  */
-export function newestWithout(before: NewestOn, { members, isNeeded, isQuorate }: WitnessView): NewestOn {
-  if (isNeeded || isQuorate !== true) return undefined;
-  const after = newestAfter(before, members);
+export function newestWithout(before: NewestOn, { members, isNeeded, storedOn }: WitnessView): NewestOn {
+  if (isNeeded || storedOn.length === 0) return undefined;
+  const after = newestWith(before, { members, storedOn });
   return isSameSet(before, after) ? undefined : after;
 }
+
+/** For a view that would write to the witness, if another had not had the vote under that number. */
+export const renumbering = ({ view }: WitnessView, mustExceed: number): WitnessVerdict => ({
+  type: 'deviceVerdict',
+  view,
+  vote: 'wait',
+  leaseUntil: 0,
+  exclusiveAfterMs: 0,
+  reason: numberTooLow(mustExceed),
+  mustExceed,
+});
 
 /** What is told where a view leaves the vote alone. */
 export const notNeeded = 'the vote would change nothing now: it is left alone';

@@ -23,18 +23,25 @@
  */
 import type { NodeId } from '@systole/kernel';
 import type { DeviceOptions } from '../base/options.ts';
-import { isSameSet, mayKnowNewest, newestElsewhere, type NewestOn } from '../base/newest-on.ts';
-import { sameView } from '../base/view-name.ts';
+import {
+  isSameSet,
+  mayKnowNewest,
+  newestElsewhere,
+  type NewestOn,
+  newestWith,
+  numberToExceed,
+} from '../base/newest-on.ts';
+import { sameView, type ViewName } from '../base/view-name.ts';
 import {
   CLOCK_MARGIN,
-  newestWith,
   newestWithout,
   notNeeded,
+  renumbering,
   startAfterMs,
   type WitnessVerdict,
   type WitnessView,
 } from './claim.ts';
-import { decodeNote, decodeSlot, encodeSlot, type NewestNote, type Slot } from './slot.ts';
+import { decodeNote, decodeSlot, decodeViewCopy, encodeSlot, type NewestNote, type Slot } from './slot.ts';
 
 export const DISK_LEASE_MS = 5000;
 const DISK_INTERVAL_MS = 1000;
@@ -67,6 +74,8 @@ interface Seen {
   readonly slot: Slot | 'empty' | 'torn';
   /** In a torn slot, too. */
   readonly note: NewestNote | undefined;
+  /** For which its node took the vote last; in a torn slot, too. */
+  readonly view: ViewName | undefined;
   readonly text: string;
   readonly changedAt: number;
 }
@@ -174,8 +183,9 @@ export class DiskWitness {
       if (bytes === undefined) continue;
       const slot = decodeSlot(bytes);
       const note = decodeNote(bytes);
+      const view = typeof slot === 'object' ? slot.view : decodeViewCopy(bytes);
       if (node === this.#options.self) {
-        this.#takeOwn(slot, note, now);
+        this.#takeOwn({ slot, note, view, text: 'previous run', changedAt: now });
         continue;
       }
       // A note renews no lease.
@@ -184,20 +194,21 @@ export class DiskWitness {
           ? JSON.stringify({ ...slot, newest: undefined })
           : `${slot} ${String(new Uint8Array(bytes).at(-1))}`;
       const before = this.#seen.get(node);
-      this.#seen.set(node, { slot, note, text, changedAt: before?.text === text ? before.changedAt : now });
+      this.#seen.set(node, { slot, note, view, text, changedAt: before?.text === text ? before.changedAt : now });
     }
   }
 
   /** What the previous run left: its ballots bind this one, and its lease is like another's. */
-  #takeOwn(slot: Slot | 'empty' | 'torn', note: NewestNote | undefined, now: number): void {
+  #takeOwn(seen: Seen): void {
+    const { slot, note, view = this.#own.view } = seen;
     if (this.#isKnown) return;
     this.#isKnown = true;
     if (slot === 'empty') return;
-    if (note !== undefined) this.#own = { ...this.#own, newest: note };
-    this.#seen.set(this.#options.self, { slot, note, text: 'previous run', changedAt: now });
+    this.#own = { ...this.#own, view, viewCopy: view, ...(note === undefined ? {} : { newest: note }) };
+    this.#seen.set(this.#options.self, seen);
     if (slot === 'torn') return;
-    const { promised, accepted, view, members, base, sequence } = slot;
-    this.#own = { ...this.#own, promised, accepted, view, members, base, sequence };
+    const { promised, accepted, members, base, sequence } = slot;
+    this.#own = { ...this.#own, promised, accepted, members, base, sequence };
   }
 
   /** All slots have been read. */
@@ -215,7 +226,7 @@ export class DiskWitness {
         if (isBeaten) return this.#rest(now, this.#retryMs);
         if (this.#liveLease() !== undefined || !mayKnowNewest(this.#newest?.nodes, view))
           return this.#rest(now, DISK_INTERVAL_MS);
-        return this.#accept(view, now);
+        return this.#renumbering(view, now) ?? this.#accept(view, now);
       case 'accept':
         // A slot that cannot be read may hold a higher ballot, whose owner has not seen that this view takes the vote.
         if (isBeaten || (this.#isTorn && !this.#holds) || !sameView(this.#own.view, view.view))
@@ -227,7 +238,7 @@ export class DiskWitness {
         if (!sameView(this.#own.view, view.view)) return this.#rest(now, 0);
         return this.#hold(view, now);
       case 'note':
-        return this.#rest(now, DISK_INTERVAL_MS);
+        return this.#rest(now, 0); // further members may have stored the CIB meanwhile
     }
   }
 
@@ -249,16 +260,27 @@ export class DiskWitness {
   /** Whether to ask for the vote, after a look. */
   #consider(view: WitnessView, now: number): readonly DiskEffect[] {
     const newest = newestWithout(this.#newest?.nodes, view);
-    if (newest !== undefined) {
-      this.#isBusy = true;
-      this.#step = 'note';
-      return this.#write({ ...this.#own, ...this.#noting(newest, this.#own.accepted) });
-    }
+    if (newest !== undefined) return this.#renumbering(view, now) ?? this.#note(newest);
     const startAfter = view.isNeeded ? startAfterMs(view, this.#options.device) : undefined;
     if (startAfter === undefined || this.#liveLease() !== undefined || !mayKnowNewest(this.#newest?.nodes, view))
       return this.#rest(now, DISK_INTERVAL_MS);
     const startAt = this.#viewSince + startAfter;
-    return now < startAt ? this.#rest(now, startAt - now) : this.#promise();
+    return this.#renumbering(view, now) ?? (now < startAt ? this.#rest(now, startAt - now) : this.#promise());
+  }
+
+  /** Undefined: the view's number is above that of all others that have had the vote, or it has the vote itself. */
+  #renumbering(view: WitnessView, now: number): readonly DiskEffect[] | undefined {
+    const granted = [this.#own.view, ...[...this.#seen.values()].map((seen) => seen.view)];
+    const mustExceed = this.#isHeldBy(view, now) ? undefined : numberToExceed(view.view, granted);
+    if (mustExceed === undefined) return undefined;
+    this.#rest(now, DISK_INTERVAL_MS);
+    return [renumbering(view, mustExceed)];
+  }
+
+  #note(newest: NewestOn): readonly DiskEffect[] {
+    this.#isBusy = true;
+    this.#step = 'note';
+    return this.#write({ ...this.#own, ...this.#noting(newest, this.#own.accepted) });
   }
 
   #promise(): readonly DiskEffect[] {
@@ -275,7 +297,13 @@ export class DiskWitness {
     const { members, base } = view;
     const { generation, revision } = base;
     const { promised, sequence } = this.#own;
-    const accepted = { accepted: promised, view: view.view, members, base: { generation, revision } };
+    const accepted = {
+      accepted: promised,
+      view: view.view,
+      viewCopy: view.view,
+      members,
+      base: { generation, revision },
+    };
     const noted = this.#noting(newestWith(this.#newest?.nodes, view), promised);
     return this.#write({ ...this.#own, ...accepted, ...noted, sequence: (sequence + 1) >>> 0 });
   }
@@ -288,9 +316,10 @@ export class DiskWitness {
     this.#held = { view, until: this.#began + DISK_LEASE_MS };
     const exclusiveAfterMs = left === 0 ? 0 : Math.ceil(left * CLOCK_MARGIN);
     const verdict = this.#verdict(view, 'grant', `the disk's vote is held for view ${view.view.number}`);
-    const isNoted = isSameSet(this.#newest?.nodes, view.members);
-    // An acknowledgement may have begun to wait for the note while the disk was at work.
-    this.#lookAt = view.acknowledgesAlone === true && !isNoted ? now : this.#began + DISK_INTERVAL_MS;
+    const noted = this.#newest?.nodes;
+    const isNoted = isSameSet(noted, view.members);
+    // There may be more to note than when the disk began its work.
+    this.#lookAt = isSameSet(noted, newestWith(noted, view)) ? this.#began + DISK_INTERVAL_MS : now;
     return [{ ...verdict, leaseUntil: this.#held.until, exclusiveAfterMs, isNoted }];
   }
 

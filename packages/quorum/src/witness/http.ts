@@ -12,13 +12,20 @@
  */
 import type { NodeId } from '@systole/kernel';
 import type { DeviceOptions } from '../base/options.ts';
-import { isSameSet, mayKnowNewest, newestElsewhere, type NewestOn } from '../base/newest-on.ts';
+import {
+  isSameSet,
+  mayKnowNewest,
+  newestElsewhere,
+  type NewestOn,
+  newestWith,
+  numberToExceed,
+} from '../base/newest-on.ts';
 import { sameView } from '../base/view-name.ts';
 import {
   CLOCK_MARGIN,
-  newestWith,
   newestWithout,
   notNeeded,
+  renumbering,
   startAfterMs,
   type WitnessVerdict,
   type WitnessView,
@@ -166,18 +173,29 @@ export class HttpWitness {
     this.#newestOn = record?.newestOn;
     const view = this.#claimant;
     const newestOn = view === undefined ? undefined : newestWithout(this.#newestOn, view);
-    if (newestOn !== undefined) {
+    if (view !== undefined && newestOn !== undefined) {
       this.#asked = { newestOn };
-      return [{ type: 'put', ifEtag: etag, body: JSON.stringify({ ...record, newestOn }) }];
+      const noted = JSON.stringify({ ...record, newestOn });
+      return this.#renumbering(view, now) ?? [{ type: 'put', ifEtag: etag, body: noted }];
     }
     const startAfter = view?.isNeeded === true ? startAfterMs(view, this.#options.device) : undefined;
     if (view === undefined || startAfter === undefined || !mayKnowNewest(this.#newestOn, view))
       return this.#rest(now, HTTP_INTERVAL_MS);
     if (this.#takenMs > 0) return this.#rest(now, Math.min(this.#takenMs, HTTP_INTERVAL_MS));
+    const tooLow = this.#renumbering(view, now);
+    if (tooLow !== undefined) return tooLow;
     const startAt = this.#viewSince + startAfter;
     if (now < startAt) return this.#rest(now, startAt - now);
     this.#began = now;
     return [this.#put(view, etag)];
+  }
+
+  /** Undefined: the view's number is above that of the one that has had the vote last. */
+  #renumbering(view: WitnessView, now: number): readonly HttpEffect[] | undefined {
+    const mustExceed = numberToExceed(view.view, [this.#seen?.record?.view]);
+    if (mustExceed === undefined) return undefined;
+    this.#rest(now, HTTP_INTERVAL_MS);
+    return [renumbering(view, mustExceed)];
   }
 
   /** So long another node's lease, or that of the previous run, may still count; 0: the vote is free. */
@@ -192,7 +210,7 @@ export class HttpWitness {
     const view = this.#claimant;
     const asked = this.#asked;
     this.#newestOn = asked?.newestOn;
-    if (asked?.view === undefined) return this.#rest(now, HTTP_INTERVAL_MS);
+    if (asked?.view === undefined) return this.#rest(now, 0); // further members may have stored the CIB meanwhile
     this.#ownEtag = etag;
     if (view === undefined || !sameView(asked.view.view, view.view)) return this.#rest(now, 0);
     const before = this.#held;
@@ -201,8 +219,8 @@ export class HttpWitness {
     this.#isBusy = false;
     this.#held = { view, until: this.#began + HTTP_LEASE_MS };
     const isNoted = isSameSet(this.#newestOn, view.members);
-    // An acknowledgement may have begun to wait for the note while the server was at work.
-    this.#lookAt = view.acknowledgesAlone === true && !isNoted ? now : this.#began + HTTP_INTERVAL_MS;
+    // There may be more to note than when the server began its work.
+    this.#lookAt = isSameSet(this.#newestOn, newestWith(this.#newestOn, view)) ? this.#began + HTTP_INTERVAL_MS : now;
     const verdict = this.#verdict(view, 'grant', `the witness's vote is held for view ${view.view.number}`);
     return [{ ...verdict, leaseUntil: this.#held.until, exclusiveAfterMs: Math.ceil(left * CLOCK_MARGIN), isNoted }];
   }

@@ -12,7 +12,8 @@
  * are a CRC-32 of the rest, so a slot that was torn by a power cut is noticed.
  *
  * From byte 2048 on a slot may have a note on who has what was acknowledged last: number u48, ballot u48, nodes (count u8, u16
- * each), and at byte 2300 a CRC-32 of its own. It is in one sector, so that it can be read where the slot is torn.
+ * each), and at byte 2300 a CRC-32 of its own. It is in one sector, so that it can be read where the slot is torn. For the same
+ * reason the view may stand there once more, from byte 2304 on: number u48, hash u32, and a CRC-32 of these.
  */
 import { crc32 } from 'node:zlib';
 import type { NodeId } from '@systole/kernel';
@@ -31,6 +32,8 @@ const version = 1;
 const membersMax = 64;
 const noteAt = 2048;
 const noteSumAt = 2300;
+const viewAt = 2304;
+const viewSumAt = 2314;
 
 export interface Slot {
   readonly node: NodeId;
@@ -45,6 +48,8 @@ export interface Slot {
   /** Grows with each renewal. */
   readonly sequence: number;
   readonly newest?: NewestNote;
+  /** `view` once more, where a torn slot keeps it. Earlier releases do not write it. */
+  readonly viewCopy?: ViewName;
 }
 
 /** Who alone has what was acknowledged last. Of several notes the one with the highest number counts, then that with the highest ballot. */
@@ -75,6 +80,7 @@ export function encodeSlot(slot: Slot): Uint8Array {
   view.setUint8(46, members.length);
   for (const [index, node] of members.entries()) view.setUint16(48 + 2 * index, node);
   if (slot.newest !== undefined) encodeNote(bytes, slot.newest);
+  if (slot.viewCopy !== undefined) encodeViewCopy(bytes, slot.viewCopy);
   view.setUint32(SLOT_BYTES - 4, crc32(bytes.subarray(0, SLOT_BYTES - 4)));
   return bytes;
 }
@@ -107,6 +113,21 @@ export function decodeNote(bytes: Uint8Array): NewestNote | undefined {
   return { number, ballot: getU48(view, noteAt + 6), nodes };
 }
 
+function encodeViewCopy(bytes: Uint8Array, { number, hash }: ViewName): void {
+  const view = new DataView(bytes.buffer);
+  setU48(view, viewAt, number);
+  view.setUint32(viewAt + 6, hash);
+  view.setUint32(viewSumAt, crc32(bytes.subarray(viewAt, viewSumAt)));
+}
+
+/** The copy of the view in a slot, be the slot torn; undefined where there is none that is whole. */
+export function decodeViewCopy(bytes: Uint8Array): ViewName | undefined {
+  if (bytes.length !== SLOT_BYTES) return undefined;
+  const view = new DataView(bytes.buffer, bytes.byteOffset);
+  if (view.getUint32(viewSumAt) !== crc32(bytes.subarray(viewAt, viewSumAt))) return undefined;
+  return { number: getU48(view, viewAt), hash: view.getUint32(viewAt + 6) };
+}
+
 /** `empty`: never written. `torn`: not what was written; what it said is unknown. */
 export function decodeSlot(bytes: Uint8Array): Slot | 'empty' | 'torn' {
   if (bytes.length !== SLOT_BYTES) return 'torn';
@@ -114,6 +135,7 @@ export function decodeSlot(bytes: Uint8Array): Slot | 'empty' | 'torn' {
   const view = new DataView(bytes.buffer, bytes.byteOffset);
   const u48 = (at: number): number => getU48(view, at);
   const newest = decodeNote(bytes);
+  const viewCopy = decodeViewCopy(bytes);
   const isWhole = view.getUint32(SLOT_BYTES - 4) === crc32(bytes.subarray(0, SLOT_BYTES - 4));
   const count = view.getUint8(46);
   if (!isWhole || view.getUint32(0) !== slotMagic || view.getUint8(4) !== version || count > membersMax) return 'torn';
@@ -127,6 +149,7 @@ export function decodeSlot(bytes: Uint8Array): Slot | 'empty' | 'torn' {
     base: { generation: view.getUint16(40), revision: view.getUint32(42) },
     members: Array.from({ length: count }, (_, index) => view.getUint16(48 + 2 * index)),
     ...(newest === undefined ? {} : { newest }),
+    ...(viewCopy === undefined ? {} : { viewCopy }),
   };
 }
 

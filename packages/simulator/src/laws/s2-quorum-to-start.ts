@@ -50,12 +50,16 @@ export function oneQuorum(settings: ClusterSettings): Law {
         return undefined;
       if (lastReport?.view === undefined || isRestartInPlace(event, lastReport, world.settings)) return undefined;
       const { number, hash } = lastReport.view;
+      const { members, exclusiveAt = Infinity } = lastReport;
+      // An earlier view may not know yet that it is over. Where a device alone keeps the two apart, it must by now.
+      const mustHaveEnded = (other: LastReport): boolean =>
+        hasDevice(settings) && exclusiveAt <= world.now && !other.members.some((node) => members.includes(node));
       for (const other of lastReports.all) {
         if (other.view === undefined || other.quorum !== 'held' || other.exclusiveAt === undefined) continue;
         if (
           other.exclusiveAt > world.now ||
           (other.view.number === number && other.view.hash === hash) ||
-          other.view.number < number ||
+          (other.view.number < number && !mustHaveEnded(other)) ||
           world.hasSleptThroughItsVote(other.machine)
         )
           continue;

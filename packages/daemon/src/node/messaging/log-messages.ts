@@ -93,6 +93,10 @@ export function describeMessagingEvent(event: string, fields: Fields, nameOf: (i
       return warn(
         'what is on this disk is older than what this node has promised the others: it is a copy, or was restored. What is missing comes from the others',
       );
+    case 'viewNumberTooLow':
+      return info(
+        `the quorum device has voted for a view ${String(fields['mustExceed'])} before: the same members form one with a higher number`,
+      );
     case 'diskFailed':
       return { level: 'error', text: 'this node cannot store changes: its disk fails or is full' };
     case 'unreliableTooLarge':

@@ -94,7 +94,7 @@ export class ArbiterConnection {
 
   /** To be told whenever the engine's view, its activity or its base may have changed. Undefined: it has not. */
   look(
-    { view, active, memory, awaitsNote, isNameTaken = false }: EngineStatus,
+    { view, active, memory, storedOn, awaitsNote, isNameTaken = false }: EngineStatus,
     now: Instant,
   ): readonly ArbiterConnectionEffect[] | undefined {
     this.#hasBeenActive ||= active;
@@ -104,7 +104,7 @@ export class ArbiterConnection {
     if (awaitsNote) this.#alone = present;
     const acknowledgesAlone = this.#alone === present;
     const goesOnWithout = memory.goesOnWithout === true;
-    const key = `${present}/${active}/${memory.base.generation}.${memory.base.revision}/${memory.lineage}/${acknowledgesAlone}/${goesOnWithout}`;
+    const key = `${present}/${active}/${memory.base.generation}.${memory.base.revision}/${memory.lineage}/${storedOn.join()}/${acknowledgesAlone}/${goesOnWithout}`;
     if (key === this.#viewKey) return undefined;
     this.#viewKey = key;
     return this.#step(
@@ -115,6 +115,7 @@ export class ArbiterConnection {
         active,
         base: memory.base,
         lineage: Math.max(memory.lineage, ...view.members.map(({ lineage }) => lineage)),
+        storedOn,
         acknowledgesAlone,
         goesOnWithout,
       },

@@ -49,7 +49,7 @@ export class WitnessConnection<Request extends object, Answer> {
 
   /** To be told whenever what a witness must know of the engine may have changed. Undefined: it has not. */
   look(status: EngineStatus, now: Instant): readonly WitnessConnectionEffect<Request>[] | undefined {
-    const { view, active, memory, isDeviceNeeded: isNeeded, quorum, awaitsNote } = status;
+    const { view, active, memory, isDeviceNeeded: isNeeded, storedOn, awaitsNote } = status;
     const members = view.members.map(({ node }) => node);
     // Once something was acknowledged by this view alone, the witness says so for as long as the view lasts.
     if (awaitsNote) this.#alone = viewKey(view.tag);
@@ -60,7 +60,7 @@ export class WitnessConnection<Request extends object, Answer> {
       active,
       base: memory.base,
       isNeeded,
-      isQuorate: quorum.state === 'held',
+      storedOn,
       acknowledgesAlone: this.#alone === viewKey(view.tag),
       goesOnWithout: memory.goesOnWithout === true,
     };
@@ -101,7 +101,7 @@ const isSame = (a: WitnessView, b: WitnessView): boolean =>
   sameView(a.view, b.view) &&
   a.active === b.active &&
   a.isNeeded === b.isNeeded &&
-  a.isQuorate === b.isQuorate &&
+  a.storedOn.join() === b.storedOn.join() &&
   a.acknowledgesAlone === b.acknowledgesAlone &&
   a.goesOnWithout === b.goesOnWithout &&
   a.base.generation === b.base.generation &&

@@ -21,9 +21,8 @@ export class Persistence {
   /** The token by which messaging knows a save, by ours. */
   readonly #membershipSaves = new Map<number, number>();
   #keysToken: number | undefined;
-  /** The save from which on the disk holds the CIB of the present, quorate view; 0: there is none yet. */
-  #confirmedBy = 0;
-  #remembers = false;
+  /** The last quorate view, and the save from which on the disk holds its CIB. */
+  #confirmed = { view: 0, token: 0, isTold: true };
 
   constructor(crm: Pick<Controller, 'replica' | 'lineage'>, context: NodeContext) {
     this.#crm = crm;
@@ -59,9 +58,6 @@ export class Persistence {
 
   viewEnded(): void {
     this.#cib.viewEnded();
-    // With the next one messaging may find out, in its own thread, that this node lacks something.
-    this.#confirmedBy = 0;
-    this.#remembers = false;
   }
 
   /** The members of a view have one CIB. */
@@ -72,9 +68,9 @@ export class Persistence {
 
   /** The CIB is that of a quorate view: once that is on disk, what this node had forgotten counts no more. */
   confirmed(): void {
-    if (this.#confirmedBy > 0) return;
     const { replica, lineage } = this.#crm;
-    this.#confirmedBy = this.#cib.save(replica.state, lineage);
+    if (this.#confirmed.view === lineage) return;
+    this.#confirmed = { view: lineage, token: this.#cib.save(replica.state, lineage), isTold: false };
   }
 
   /** What was delivered is part of the state now: it need not be stored beside it any more. */
@@ -109,9 +105,9 @@ export class Persistence {
     }
     for (const input of this.#cib.saved(token, isOk)) enqueue({ for: 'messaging', input });
     if (!isOk) startTimer(retryCibTimer, retryMs, () => this.save());
-    else if (!this.#remembers && this.#confirmedBy > 0 && token >= this.#confirmedBy) {
-      this.#remembers = true;
-      enqueue({ for: 'messaging', input: { type: 'remembers' } });
+    else if (!this.#confirmed.isTold && token >= this.#confirmed.token) {
+      this.#confirmed.isTold = true;
+      enqueue({ for: 'messaging', input: { type: 'remembers', view: this.#confirmed.view } });
     }
   }
 }

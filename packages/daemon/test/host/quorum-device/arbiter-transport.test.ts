@@ -20,6 +20,7 @@ const key = (id: number, primary: boolean): ClusterKey => ({ id, primary, key: n
 const status = {
   view: { tag: { number: 5, hash: 77 }, members: [{ node: 1, incarnation: 1, lineage: 4 }] },
   active: true,
+  storedOn: [],
   memory: { base: { generation: 0, revision: 0, voters: [{ node: 1, votes: 1 }], deviceVotes: 1 }, lineage: 4 },
 } as unknown as EngineStatus;
 

@@ -178,7 +178,8 @@ export class DaemonRun {
   #askDevice(now: Instant): void {
     if (this.isOver || this.#connection === undefined) return;
     const status = this.#hasNews ? this.#node.messagingStatus?.(now) : undefined;
-    this.#hasNews = false;
+    // Heartbeats tell who has stored the CIB, and no effect says so.
+    this.#hasNews = status?.quorum.state === 'held' && status.storedOn.length < status.view.members.length;
     for (const input of this.#connection.turn(status, now)) this.#inbox.push(input);
   }
 
