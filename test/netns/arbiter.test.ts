@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { run, sleep, until } from '../lab/command.ts';
 import { Machine } from '../lab/namespaces.ts';
 import { root } from '../support/repository.ts';
-import { notHere, openCluster } from './cluster.ts';
+import { notHere, openCluster, type TestCluster } from './cluster.ts';
 
 const binaries = join(root, 'node_modules', '.bin');
 const service = `
@@ -14,34 +14,39 @@ rsc_defaults resource-stickiness=100
 property fencing-enabled=true
 `;
 
+/** The arbiter's machine is the caller's to switch off. */
+function openWith(arbiter: Machine): Promise<TestCluster> {
+  return openCluster(service, {
+    nodes: ['n1', 'n2'],
+    quorum: { device: { arbiter: ['10.77.0.240'] } },
+    beforeDaemons: async (lab) => {
+      await arbiter.boot();
+      await lab.network.connect(arbiter, '10.77.0.240/24');
+      const derive = [
+        join(binaries, 'systole-arbiter'),
+        'derive',
+        '--cluster',
+        'lab',
+        '--key',
+        join(lab.folder, 'key'),
+      ];
+      const key = await lab.file('arbiter.key', await run(derive));
+      await run(['chmod', '600', key]);
+      const configuration = join(lab.folder, 'arbiter.yaml');
+      const state = join(lab.folder, 'arbiter');
+      await writeFile(
+        configuration,
+        JSON.stringify({ state, address: '10.77.0.240', clusters: [{ name: 'lab', key }] }),
+      );
+      arbiter.start([join(binaries, 'systole-arbiter'), '--config', configuration], () => undefined);
+    },
+  });
+}
+
 describe.skipIf(notHere !== undefined)('two nodes and an arbiter on a third site', () => {
   test('go on when one of them is lost, for the arbiter gives its vote to the other', async () => {
     const arbiter = new Machine('arbiter');
-    await using cluster = await openCluster(service, {
-      nodes: ['n1', 'n2'],
-      quorum: { device: { arbiter: ['10.77.0.240'] } },
-      beforeDaemons: async (lab) => {
-        await arbiter.boot();
-        await lab.network.connect(arbiter, '10.77.0.240/24');
-        const derive = [
-          join(binaries, 'systole-arbiter'),
-          'derive',
-          '--cluster',
-          'lab',
-          '--key',
-          join(lab.folder, 'key'),
-        ];
-        const key = await lab.file('arbiter.key', await run(derive));
-        await run(['chmod', '600', key]);
-        const configuration = join(lab.folder, 'arbiter.yaml');
-        const state = join(lab.folder, 'arbiter');
-        await writeFile(
-          configuration,
-          JSON.stringify({ state, address: '10.77.0.240', clusters: [{ name: 'lab', key }] }),
-        );
-        arbiter.start([join(binaries, 'systole-arbiter'), '--config', configuration], () => undefined);
-      },
-    });
+    await using cluster = await openWith(arbiter);
     try {
       const first = await cluster.runsOn('address');
       const survivor = first === 'n1' ? 'n2' : 'n1';
@@ -63,6 +68,34 @@ describe.skipIf(notHere !== undefined)('two nodes and an arbiter on a third site
       // Without the arbiter as well, one of two is no majority any more.
       await arbiter.powerOff();
       await until('quorum is lost', async () => (await cluster.lab.status(survivor))?.quorate === false, 30_000);
+    } finally {
+      await arbiter.powerOff();
+    }
+  });
+
+  test('keep what the one acknowledged that had the vote last, though the other had counted its views higher', async () => {
+    const arbiter = new Machine('arbiter');
+    await using cluster = await openWith(arbiter);
+    try {
+      const { lab } = cluster;
+      const hasQuorum = (node: string): Promise<boolean> =>
+        lab.until(`${node} has quorum`, async () => (await lab.status(node))?.quorate === true, 30_000);
+      await lab.systole('n1', 'configure', 'property', 'fencing-enabled=false');
+      await lab.powerOff('n2');
+      for (let boots = 0; boots < 2; boots += 1) {
+        await lab.powerOff('n1');
+        await lab.boot('n1');
+        await hasQuorum('n1');
+      }
+      await lab.powerOff('n1');
+
+      await lab.boot('n2');
+      await hasQuorum('n2');
+      await lab.systole('n2', 'configure', 'property', 'batch-limit=7');
+      await lab.boot('n1');
+      await lab.settled(['n1', 'n2']);
+
+      for (const node of ['n1', 'n2']) expect(await lab.systole(node, 'configure', 'show')).toContain('batch-limit=7');
     } finally {
       await arbiter.powerOff();
     }
