@@ -58,7 +58,7 @@ export const variants: readonly Variant[] = [
     find: 'seenBy.find((member) => this.#here.includes(member)) === this.#self;',
     replace: 'seenBy[0] === this.#self;',
     seeds: 300,
-    took: 0,
+    took: 2,
     with: alerts,
   },
   {
@@ -67,16 +67,17 @@ export const variants: readonly Variant[] = [
     find: 'return hasKeptRules ? against.map(([id]) => id) : [];',
     replace: 'return [];',
     seeds: 300,
-    took: 0,
+    took: 1,
     with: outdated,
   },
   {
     name: 'a later incarnation is a restart, wherever it speaks from',
-    file: 'messaging/src/transport/name-holders.ts',
-    find: 'if (!this.isElsewhere(peer, link, from)) return false;',
-    replace: 'if (from.port > 0) return false;',
+    file: 'messaging/src/transport/datagram-receiver.ts',
+    find: 'if (isExpectedElsewhere || (peer.incarnation > 0 && this.#names.isTaken(peer, header.link, datagram.from))) {',
+    replace: 'if (peer.incarnation < 0) {',
     seeds: 300,
-    took: 0,
+    took: 1,
+    with: ['--copies'],
   },
   {
     name: 'fencing that failed counts as done',
@@ -315,7 +316,7 @@ export const variants: readonly Variant[] = [
     find: 'memory.hasForgotten === true || (hasHistory && memory.lineage === 0)',
     replace: 'false',
     seeds: 600,
-    took: 0,
+    took: 38,
   },
   {
     name: 'a quorum device votes for nodes that lack the newest configuration',
@@ -350,7 +351,7 @@ export const variants: readonly Variant[] = [
     find: '!frame.unnoted',
     replace: 'true',
     seeds: 600,
-    took: 0,
+    took: 55,
     with: devices,
   },
   {
@@ -359,7 +360,7 @@ export const variants: readonly Variant[] = [
     find: 'if (arrivals.length === 0) return { cib: after, arrivals };',
     replace: 'return { cib: after, arrivals: [] };',
     seeds: 300,
-    took: 0,
+    took: 147,
     with: ['--migrations'],
   },
 ];
