@@ -1,5 +1,10 @@
-/** S4: quorate views follow each other: growing numbers, and each has a member of the one before. */
+/**
+ * S4: quorate views follow each other: growing numbers, and each has a member of the one before. A view of which all its members'
+ * disks have lost every trace binds no later one.
+ */
+import { nodeIdOf } from '@systole/daemon/node';
 import type { ViewTag } from '@systole/messaging';
+import { machineName } from '../world/machines/machine-names.ts';
 import type { Law } from './law.ts';
 import { LastReports, tagText } from './last-reports.ts';
 
@@ -7,11 +12,15 @@ export function chain(): Law {
   const lastReports = new LastReports();
   const known = new Set<string>();
   let last: { readonly tag: ViewTag; readonly members: readonly number[] } | undefined;
+  /** Nodes that have lost their membership record since the last quorate view. */
+  const forgetful = new Set<number>();
   return {
     id: 'S4',
     statement: 'quorate views are ordered by number, and consecutive ones share a member',
     see: (event, world) => {
       const lastReport = lastReports.see(event, world.now);
+      if (event.type === 'fault' && event.fault.kind === 'diskLoss' && event.fault.record !== 'cib')
+        forgetful.add(nodeIdOf(machineName(event.fault.node)));
       if (event.type !== 'seen' || event.seen.part !== 'messaging' || event.seen.effect.type !== 'quorum')
         return undefined;
       if (lastReport?.view === undefined || lastReport.quorum !== 'held') return undefined;
@@ -20,7 +29,11 @@ export function chain(): Law {
       known.add(tagText(tag));
       const before = last;
       last = { tag, members };
-      if (before === undefined) return undefined;
+      const isForgotten =
+        before?.members.every((member) => forgetful.has(member)) === true &&
+        !world.isOnDisk(`"lineage":${before.tag.number},`);
+      forgetful.clear();
+      if (before === undefined || isForgotten) return undefined;
       if (tag.number <= before.tag.number)
         return `view ${tag.number} becomes quorate at ${world.nameOf(event.machine)} after view ${before.tag.number}`;
       if (members.some((member) => before.members.includes(member))) return undefined;

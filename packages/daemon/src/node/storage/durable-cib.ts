@@ -132,9 +132,7 @@ export function restored(
 ): { readonly state: ReplicaState; readonly lineage: number } | undefined {
   if (record === undefined) return undefined;
   const replica = new Replica((record.replica as ReplicaState | undefined) ?? { cib: emptyCib, records: [] });
-  let { lineage } = record;
-  for (const { view, message } of record.entries) {
-    lineage = Math.max(lineage, view);
+  for (const { message } of record.entries) {
     const checked = checkMessage(message);
     if (checked.ok && checked.value.type === 'gaveWay') keepGaveWay(replica, checked.value);
     if (!checked.ok || checked.value.type !== 'change') continue;
@@ -143,7 +141,11 @@ export function restored(
     // One that does not fit was refused by everyone when it was delivered, in the same way.
     replica.accept(change, { at: at as Author['at'], user, ...(command === undefined ? {} : { command }) });
   }
-  return { state: replica.state, lineage };
+  return { state: replica.state, lineage: lineageOf(record) };
 }
+
+/** An entry was sent in a quorate view, and stored on top of that view's CIB. */
+export const lineageOf = ({ lineage, entries }: CibRecord): number =>
+  Math.max(lineage, ...entries.map(({ view }) => view));
 
 type Author = Parameters<Replica['accept']>[1];

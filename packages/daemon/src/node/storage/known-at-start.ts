@@ -5,10 +5,10 @@
  * (`packages/quorum/src/decision/decide.ts`) until it has one again.
  */
 import { type CibVersion, compareVersions, emptyCib } from '@systole/cib';
-import type { SavedRecord, StateRecord } from '@systole/messaging';
+import type { StateRecord } from '@systole/messaging';
 import { cibFormat, type CibRecord } from '../context/contract.ts';
 import type { SavedNode } from '../context/node-start.ts';
-import { restored } from './durable-cib.ts';
+import { lineageOf, restored } from './durable-cib.ts';
 
 /** A record as it was found: `previous` is the one before it, where that is all there is. */
 export type Found<Content> =
@@ -40,8 +40,6 @@ export interface KnownAtStart extends Pick<SavedNode, 'membership' | 'cib' | 'ha
   readonly losses: readonly string[];
 }
 
-const nothing: Omit<SavedRecord, 'quorum'> = { incarnation: 0, highestNumber: 0 };
-
 export function knownAtStart(found: FoundRecords): KnownAtStart {
   const { cib, membership, wasMember, seen, isFromElsewhere = false } = found;
   const memory = membership.type === 'present' ? membership.content : undefined;
@@ -61,10 +59,19 @@ export function knownAtStart(found: FoundRecords): KnownAtStart {
         ]
       : []),
   ];
+  // A later view must have a higher number, also where only the CIB remembers the last one (simulator, seed 804223).
+  const highestNumber = Math.max(memory?.highestNumber ?? 0, kept === undefined ? 0 : lineageOf(kept));
   return {
     ...(memory === undefined && !hasForgotten
       ? {}
-      : { membership: { ...(memory ?? nothing), ...(hasForgotten ? { hasForgotten: true as const } : {}) } }),
+      : {
+          membership: {
+            incarnation: 0,
+            ...memory,
+            highestNumber,
+            ...(hasForgotten ? { hasForgotten: true as const } : {}),
+          },
+        }),
     ...(kept === undefined ? {} : { cib: kept }),
     ...(hasLostCib ? { hasLostCib } : {}),
     losses,

@@ -40,6 +40,13 @@ describe('a node that starts', () => {
     expect(known.losses.length).toBeGreaterThan(0);
   });
 
+  test('without its membership record counts its views on from the last one that its CIB knows', () => {
+    const content = { ...cib.content, entries: [{ view: 9, sequence: 1, message: undefined }] };
+    expect(knownAtStart({ ...all, membership: missing }).membership?.highestNumber).toBe(7);
+    const withEntry = knownAtStart({ ...all, cib: { type: 'present', content }, membership: damaged });
+    expect(withEntry.membership?.highestNumber).toBe(9);
+  });
+
   test('keeps the record before the lost one, as a last resort', () => {
     const found = { ...all, cib: { type: 'damaged', previous: cib.content } } as const;
     expect(knownAtStart(found)).toMatchObject({ cib: cib.content, hasLostCib: true });
