@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { type Cib, exportCib, exportConfiguration, importCib } from '../src/index.ts';
-import { MAX_XML_DEPTH } from '../src/xml/tree.ts';
+import { MAX_XML_DEPTH } from '../src/xml/element.ts';
 
 const shared = join(import.meta.dirname, '../../../../shared');
 

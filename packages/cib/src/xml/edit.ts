@@ -7,7 +7,8 @@ import { applyChange, diff } from '../changes/change.ts';
 import type { Cib } from '../model/cib.ts';
 import { treeOf } from './export.ts';
 import { importCib } from './import.ts';
-import { type Element, makeElement, parseTree } from './tree.ts';
+import type { Element } from './element.ts';
+import { makeElement, parseTree } from './tree.ts';
 import { writeXml } from './writer.ts';
 import { selectNodes, type XPath } from './xpath.ts';
 

@@ -11,7 +11,8 @@ import type { CibVersion } from '../model/version.ts';
 import { readConfiguration } from './read-configuration.ts';
 import { readStatus } from './read-status.ts';
 import { maybe, type Note, otherAttributes, Reading, Unreadable } from './reading.ts';
-import { type Element, parseTree, type XmlProblem } from './tree.ts';
+import type { Element } from './element.ts';
+import { parseTree, type XmlProblem } from './tree.ts';
 import { upgrade } from './upgrade.ts';
 
 /** Why a document cannot be imported; `line` and `column` count from 1. */

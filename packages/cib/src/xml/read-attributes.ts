@@ -1,7 +1,7 @@
 /** Reads attribute sets and rules. */
 import type { AttributeSet, Expression, Pair, Rule } from '../model/attributes.ts';
 import { commentsOf, maybe, type Reading } from './reading.ts';
-import type { Element } from './tree.ts';
+import type { Element } from './element.ts';
 
 const setNames = new Set(['id', 'id-ref', 'score']);
 const pairNames = new Set(['id', 'id-ref', 'name', 'value']);

@@ -20,7 +20,7 @@ import { readSet } from './read-attributes.ts';
 import { readConstraints } from './read-constraints.ts';
 import { readResources } from './read-resources.ts';
 import { commentsOf, describe, maybe, type Reading, Unreadable } from './reading.ts';
-import type { Element } from './tree.ts';
+import type { Element } from './element.ts';
 
 export function readConfiguration(reading: Reading, element: Element): Configuration {
   const options: AttributeSet[] = [];

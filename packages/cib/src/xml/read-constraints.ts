@@ -11,7 +11,7 @@ import type {
 } from '../model/constraints.ts';
 import { readRule } from './read-attributes.ts';
 import { commentsOf, maybe, type Reading } from './reading.ts';
-import type { Element } from './tree.ts';
+import type { Element } from './element.ts';
 
 export function readConstraints(reading: Reading, section: Element): Constraint[] {
   const constraints: Constraint[] = [];

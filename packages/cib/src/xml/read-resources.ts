@@ -13,7 +13,7 @@ import type {
 } from '../model/resources.ts';
 import { readSet } from './read-attributes.ts';
 import { commentsOf, describe, maybe, type Reading, Unreadable } from './reading.ts';
-import type { Element } from './tree.ts';
+import type { Element } from './element.ts';
 
 export function readResources(reading: Reading, section: Element): Resource[] {
   const resources: Resource[] = [];

@@ -3,7 +3,7 @@ import type { AttributeSet } from '../model/attributes.ts';
 import type { NodeState, OperationRecord, ResourceHistory, Status, TicketState } from '../model/status.ts';
 import { readSet } from './read-attributes.ts';
 import { maybe, otherAttributes, type Reading } from './reading.ts';
-import type { Element } from './tree.ts';
+import type { Element } from './element.ts';
 
 export function readStatus(reading: Reading, section: Element): Status {
   const nodes: NodeState[] = [];

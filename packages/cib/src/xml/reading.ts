@@ -6,7 +6,7 @@
 import type { Role } from '../model/attributes.ts';
 import { parseBoolean } from '../model/boolean.ts';
 import { parseScore, type Score } from '../model/score.ts';
-import type { Element } from './tree.ts';
+import type { Element } from './element.ts';
 
 /** Something that the operator should know about an import. */
 export interface Note {

@@ -6,7 +6,8 @@
  * which would have to know every word that was ever valid.
  */
 import { describe, type Reading } from './reading.ts';
-import { type Element, makeElement } from './tree.ts';
+import type { Element } from './element.ts';
+import { makeElement } from './tree.ts';
 
 /** Rewrites `root` (a `<cib>` or `<configuration>`) in place. */
 export function upgrade(reading: Reading, root: Element): void {
