@@ -23,18 +23,20 @@ const escapes: Readonly<Record<string, string>> = { '<': '&lt;', '>': '&gt;', '&
 // oxlint-disable-next-line no-control-regex -- control characters are what has to be escaped
 const special = /[<>&"\u0000-\u001f\u007f]/g;
 
+const escaped = (character: string): string =>
+  escapes[character] ?? `&#x${character.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')};`;
+
+/** Looking is much quicker than replacing nothing. */
 const escapeAttribute = (value: string): string =>
-  value.replace(
-    special,
-    (character) => escapes[character] ?? `&#x${character.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')};`,
-  );
+  value.search(special) === -1 ? value : value.replace(special, escaped);
 
 /** MD5 over the given pairs as they are, in the order of their names; no pairs give the digest of an empty element. */
 export function digestOf(parameters: Readonly<Record<string, string>>): string {
-  const attributes = Object.entries(parameters)
-    .toSorted(([a], [b]) => byCodeUnit(a, b))
-    .map(([name, value]) => ` ${name}="${escapeAttribute(value)}"`);
-  return md5(` <parameters${attributes.join('')}/>\n`);
+  let attributes = '';
+  for (const name of Object.keys(parameters).toSorted(byCodeUnit)) {
+    attributes += ` ${name}="${escapeAttribute(parameters[name] ?? '')}"`;
+  }
+  return md5(` <parameters${attributes}/>\n`);
 }
 
 /** `op-digest`: all configured parameters; a recurring operation's timeout counts, as `CRM_meta_timeout`. */

@@ -25,7 +25,7 @@ export function mergeSets(
       const pair = written.idRef === undefined ? written : context.references.pair(written.idRef);
       const name = written.name ?? pair?.name;
       if (name === undefined || pair?.value === undefined) continue;
-      if (pair.value.toLowerCase() === '#default') into.delete(name);
+      if (pair.value.startsWith('#') && pair.value.toLowerCase() === '#default') into.delete(name);
       else if (!into.has(name)) into.set(name, pair.value);
     }
   }

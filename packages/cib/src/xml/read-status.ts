@@ -86,13 +86,14 @@ function readResourceHistory(reading: Reading, element: Element): ResourceHistor
     if (child.name === 'lrm_rsc_op') operations.push(readOperationRecord(reading, child));
     else reading.unknownChild(element, child);
   }
-  return {
-    id: reading.required(element, 'id'),
-    agent: { ...maybe('class', standard), ...maybe('provider', provider), ...maybe('type', type) },
-    ...maybe('container', container),
-    ...maybe('shutdownLock', shutdownLock),
-    operations,
-  };
+  // Without `maybe` where it can be: there is one of these for each resource on each node.
+  const id = reading.required(element, 'id');
+  const agent: { class?: string; provider?: string; type?: string } = {};
+  if (standard !== undefined) agent.class = standard;
+  if (provider !== undefined) agent.provider = provider;
+  if (type !== undefined) agent.type = type;
+  if (container === undefined && shutdownLock === undefined) return { id, agent, operations };
+  return { id, agent, ...maybe('container', container), ...maybe('shutdownLock', shutdownLock), operations };
 }
 
 /** Attributes that are text in the model, by their XML name. */

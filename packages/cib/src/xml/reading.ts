@@ -40,6 +40,9 @@ const roles: Readonly<Record<string, Role>> = {
 /** Reads a role, in any case, by its present or older name (Master, Slave). */
 export const parseRole = (text: string): Role | undefined => roles[text.trim().toLowerCase()];
 
+const integerForm = /^\s*[+-]?\d{1,15}\s*$/;
+const parseInteger = (text: string): number | undefined => (integerForm.test(text) ? Number(text) : undefined);
+
 export class Reading {
   readonly notes: Note[] = [];
 
@@ -81,12 +84,7 @@ export class Reading {
 
   /** A whole number, or undefined (with a note, if there was something else). */
   integer(element: Element, name: string): number | undefined {
-    return this.#parsed(
-      element,
-      name,
-      (text) => (/^\s*[+-]?\d{1,15}\s*$/.test(text) ? Number(text) : undefined),
-      'a whole number',
-    );
+    return this.#parsed(element, name, parseInteger, 'a whole number');
   }
 
   word<const Word extends string>(element: Element, name: string, words: readonly Word[]): Word | undefined {

@@ -2,7 +2,7 @@
 import type { AgentName } from '@systole/cib';
 import { parametersOn } from '../cluster-state/parameters.ts';
 import { needsHostName } from '../read-configuration/bundle.ts';
-import type { PrimitiveInstance, Node } from '../cluster-state/nodes-and-instances.ts';
+import { historyOn, type PrimitiveInstance, type Node } from '../cluster-state/nodes-and-instances.ts';
 import type { Plan } from '../graph/plan.ts';
 import { isPrimitive, primitive } from '../graph/subject.ts';
 import { compareDigests, currentDigests } from '../cluster-state/digests.ts';
@@ -30,7 +30,7 @@ export const needsHost = (plan: Plan, subject: Subject): boolean =>
 /** Whether what runs on the node is configured otherwise now, in a way that needs a restart. */
 export function needsRestart(plan: Plan, subject: Subject, node: Node): boolean {
   const instance = primitive(subject);
-  const history = instance.history.get(node);
+  const history = historyOn(instance, node);
   if (history === undefined) return false;
   if (!isSameAgent(instance.agent, history.source.agent)) return true;
   // A probe that has found it tells as much as its start.

@@ -5,7 +5,7 @@
  */
 import type { AgentName, ResourceHistory } from '@systole/cib';
 import { findOperation } from '../config/operations.ts';
-import { topOf, type Node } from '../cluster-state/nodes-and-instances.ts';
+import { historyOn, topOf, type Node } from '../cluster-state/nodes-and-instances.ts';
 import { Flag, giveReason, note, set } from '../graph/draft.ts';
 import { Means } from '../graph/link-meaning.ts';
 import type { Plan } from '../graph/plan.ts';
@@ -48,12 +48,14 @@ export function checkHistories(plan: Plan): readonly PostponedEntry[] {
     const isAvailable = node.isOnline && !node.isShutdown && isClean && !node.isStandby && !node.isMaintenance;
     if (!isAvailable && !node.isMaintenance) continue;
     const activeHere = active.get(node);
-    for (const [name, recorded] of plan.clusterState.recorded.get(node.name) ?? []) {
-      const owned = owners.get(name);
-      if (owned === undefined || recorded.operations.length === 0) continue;
+    for (const recorded of plan.clusterState.recorded.get(node.name)?.values() ?? []) {
+      const owned = owners.get(recorded.id);
+      if (owned === undefined) continue;
       // Of the many instances of a clone only the one that is active here has something to compare.
       const isPlain = !owned.hasRemoved && owned.agents.every((agent) => isSameAgent(agent, recorded.agent));
-      for (const subject of isPlain ? (activeHere?.get(name) ?? []) : ownersOf(owned.subjects, node, recorded)) {
+      const subjects = isPlain ? activeHere?.get(recorded.id) : ownersOf(owned.subjects, node, recorded);
+      if (subjects === undefined || recorded.operations.length === 0) continue;
+      for (const subject of subjects) {
         for (const entry of checkHistory(plan, subject, node, recorded)) postponed.push({ subject, node, entry });
       }
     }
@@ -69,7 +71,7 @@ interface Owners {
 
 /** The resources whose state was read from this history; if there are none, all that have its name. */
 function ownersOf(named: readonly Subject[], node: Node, recorded: ResourceHistory): readonly Subject[] {
-  const read = named.filter((subject) => primitive(subject).history.get(node)?.source === recorded);
+  const read = named.filter((subject) => historyOn(primitive(subject), node)?.source === recorded);
   return read.length > 0 ? read : named;
 }
 
@@ -129,7 +131,7 @@ function checkHistory(plan: Plan, subject: Subject, node: Node, recorded: Resour
     draftCleanUp(plan, subject, node, false);
   }
   if (!isActive) return [];
-  const read = instance.history.get(node);
+  const read = historyOn(instance, node);
   const history = read?.source === recorded ? read : parseHistory(recorded);
   if (history.startIndex < history.stopIndex) return [];
   const entries = history.entries.slice(Math.max(history.startIndex, 0));

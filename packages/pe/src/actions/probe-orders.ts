@@ -15,6 +15,7 @@ const probeKey = 'monitor_0';
 
 /** Adds the links; orders must have been applied. */
 export function orderProbes(plan: Plan): void {
+  if (!plan.subjects.some(({ drafts }) => drafts.has(probeKey))) return;
   const leading = leadingToRestarts(plan);
   for (const root of plan.roots) beforeRestarts(plan, root, leading);
   for (const request of plan.requests) beforeStops(plan, request);

@@ -7,7 +7,7 @@ import { Means } from '../graph/link-meaning.ts';
 import type { Side } from '../graph/order-request.ts';
 import type { Plan } from '../graph/plan.ts';
 import { primitive } from '../graph/subject.ts';
-import type { Node } from '../cluster-state/nodes-and-instances.ts';
+import { historyOn, type Node } from '../cluster-state/nodes-and-instances.ts';
 import { isLeaving } from './successors.ts';
 import type { Subject } from '../graph/plan-elements.ts';
 
@@ -45,7 +45,7 @@ interface StartedOn {
 const stopOf = ({ subject }: StartedOn): Side => ({ subject, key: 'stop_0' });
 
 function startCalls(subject: Subject, node: Node): Pick<StartedOn, 'began' | 'ended'> | undefined {
-  const entries = primitive(subject).history.get(node)?.entries ?? [];
+  const entries = historyOn(primitive(subject), node)?.entries ?? [];
   const text = entries.flatMap(({ record }) => record.other?.[startCallsName] ?? []).at(-1) ?? '';
   const [began = Number.NaN, ended = Number.NaN] = text.split('-').map(Number);
   return Number.isInteger(began) && Number.isInteger(ended) ? { began, ended } : undefined;

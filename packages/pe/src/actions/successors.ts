@@ -10,7 +10,7 @@ import { Means } from '../graph/link-meaning.ts';
 import type { Plan } from '../graph/plan.ts';
 import { isPrimitive, primitive } from '../graph/subject.ts';
 import { currentDigests } from '../cluster-state/digests.ts';
-import type { Node } from '../cluster-state/nodes-and-instances.ts';
+import { historyOn, type Node } from '../cluster-state/nodes-and-instances.ts';
 import { isSameAgent } from './changed-definition.ts';
 import type { Subject } from '../graph/plan-elements.ts';
 
@@ -73,6 +73,6 @@ const noParameters = digestOf({});
 
 /** Everything but a reload is run with what the resource was started with, also a stop that has failed. */
 const startDigest = (subject: Subject, node: Node): string | undefined =>
-  primitive(subject)
-    .history.get(node)
-    ?.entries.findLast(({ intervalMs, record }) => intervalMs === 0 && record.digest !== undefined)?.record.digest;
+  historyOn(primitive(subject), node)?.entries.findLast(
+    ({ intervalMs, record }) => intervalMs === 0 && record.digest !== undefined,
+  )?.record.digest;

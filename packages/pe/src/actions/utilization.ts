@@ -20,7 +20,7 @@ export function orderByUtilization(plan: Plan, subject: Subject, allowed: readon
 
 /** The point at which all that leaves a node has left it. */
 function roomOn(plan: Plan, node: Node): Draft {
-  const draft = plan.point(`load_stopped_${node.name}`);
+  const draft = (plan.rooms[node.index] ??= plan.point(`load_stopped_${node.name}`));
   if (draft.node === undefined) {
     draft.node = node;
     clear(draft, Flag.optional);

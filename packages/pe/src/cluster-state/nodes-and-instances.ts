@@ -212,8 +212,8 @@ export interface PrimitiveInstance extends InstanceCommon {
   readonly partialMigration?: { readonly source: Node; readonly target: Node } | undefined;
   /** Nodes where it must be stopped because a migration succeeded elsewhere. */
   readonly danglingSources: readonly Node[];
-  /** What ran on each node with a history of it. */
-  readonly history: ReadonlyMap<Node, ResourceHistoryOnNode>;
+  /** What ran on each node with a history of it; see `historyOn`. */
+  readonly histories: readonly (ResourceHistoryOnNode & { readonly node: Node })[];
   /** Its newest failure on each node, if it has not been cleared. */
   readonly lastFailures: ReadonlyMap<Node, HistoryEntry>;
 }
@@ -284,3 +284,7 @@ export const replicaOf = (instance: Instance): Replica | undefined =>
   instance.parent?.kind === 'bundle'
     ? instance.parent.replicas.find(({ container, remote }) => container === instance || remote === instance)
     : undefined;
+
+/** The first that was read there. A list will do: nearly all histories are of a probe that found nothing, and never asked for. */
+export const historyOn = (instance: PrimitiveInstance, node: Node): ResourceHistoryOnNode | undefined =>
+  instance.histories.find((history) => history.node === node);

@@ -31,7 +31,7 @@ export function metaOf(
   const context: RuleContext = { ...source.ruleContext, agent: owner.agent, operation: { name, intervalMs } };
   if (config !== undefined) {
     mergeSets(config.source.meta, context, meta);
-    for (const [key, value] of written(config.source)) meta.set(key, value);
+    setWritten(config.source, meta);
   }
   if (isProbe(name, intervalMs) && !meta.has('timeout')) {
     const timeout = mostFrequentMonitor(owner.operations)?.source.timeout;
@@ -53,21 +53,21 @@ export function metaOf(
 }
 
 /** The operation's own attributes, by their names in XML. */
-function written(operation: Operation): readonly (readonly [string, string])[] {
-  const pairs: readonly (readonly [string, string | undefined])[] = [
-    ['name', operation.name],
-    ['interval', operation.interval],
-    ['timeout', operation.timeout],
-    ['start-delay', operation.startDelay],
-    ['interval-origin', operation.intervalOrigin],
-    ['on-fail', operation.onFail],
-    ['enabled', operation.enabled === undefined ? undefined : String(operation.enabled)],
-    ['record-pending', operation.recordPending === undefined ? undefined : String(operation.recordPending)],
-    ['role', operation.role],
-    ['requires', operation.requires],
-    ['description', operation.description],
-  ];
-  return pairs.filter((pair): pair is readonly [string, string] => pair[1] !== undefined);
+function setWritten(operation: Operation, meta: Map<string, string>): void {
+  const set = (name: string, value: string | boolean | undefined): void => {
+    if (value !== undefined) meta.set(name, String(value));
+  };
+  set('name', operation.name);
+  set('interval', operation.interval);
+  set('timeout', operation.timeout);
+  set('start-delay', operation.startDelay);
+  set('interval-origin', operation.intervalOrigin);
+  set('on-fail', operation.onFail);
+  set('enabled', operation.enabled);
+  set('record-pending', operation.recordPending);
+  set('role', operation.role);
+  set('requires', operation.requires);
+  set('description', operation.description);
 }
 
 function mostFrequentMonitor(operations: readonly OperationConfig[]): OperationConfig | undefined {

@@ -3,7 +3,7 @@ import type { Operation } from '@systole/cib';
 import { durationOf } from './values.ts';
 
 export interface OperationConfig {
-  readonly id?: string;
+  readonly id: string | undefined;
   readonly name: string;
   /** 0: not recurring. */
   readonly intervalMs: number;
@@ -15,7 +15,7 @@ export interface OperationConfig {
 export const isProbe = (operation: string, intervalMs: number): boolean => operation === 'monitor' && intervalMs === 0;
 
 export const operationConfig = (source: Operation): OperationConfig => ({
-  ...(source.id === undefined ? {} : { id: source.id }),
+  id: source.id,
   name: source.name,
   intervalMs: durationOf(source.interval),
   isEnabled: source.enabled ?? true,

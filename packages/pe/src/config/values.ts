@@ -3,7 +3,8 @@ import { parseBoolean, parseScore } from '@systole/cib';
 import { parseDuration } from '@systole/kernel';
 
 /** Undefined for what is neither yes nor no. */
-export const booleanOf = (text: string | undefined): boolean | undefined => parseBoolean(text ?? '');
+export const booleanOf = (text: string | undefined): boolean | undefined =>
+  text === undefined ? undefined : parseBoolean(text);
 
 /** Anything but a yes is a no. */
 export const isTrue = (text: string | undefined): boolean => booleanOf(text) === true;

@@ -68,6 +68,8 @@ export class Plan {
   readonly instancePlaces = new InstancePlaces();
   /** Nodes on which resources were looked for. */
   readonly probedNodes = new Set<Node>();
+  /** By `Node.index`: the point at which all that leaves the node has left it, once it has been asked for. */
+  readonly rooms: (Draft | undefined)[] = [];
   /** Nodes found to need fencing while drafting, beyond those that were unclean before. */
   readonly #unclean: Uint8Array;
   readonly #reset: Uint8Array;

@@ -98,7 +98,7 @@ function resultOf(state: PlacementState, order: readonly Slot[], first: readonly
       isShutdown: nodeSlot.isShutdown,
       isUnclean: nodeSlot.isUnclean,
       isAvailable: nodeSlot.isAvailable,
-      free: nodeSlot.free,
+      free: nodeSlot.free.byName,
     })),
     order: order.map((slot) => slot.instance),
     impliedColocations: state.links.filter((link) => !link.isExplicit).map((link) => link.rule),

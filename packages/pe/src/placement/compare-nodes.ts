@@ -4,7 +4,7 @@
  * the name comes right after the score, so that resources gather on few nodes.
  */
 import { INFINITY } from '@systole/cib';
-import { ABSENT, type PlacementState, type NodeSlot } from './placement-state.ts';
+import { ABSENT, type PlacementState } from './placement-state.ts';
 
 /** Numbers of the nodes that have a score, best first; `preferred` (or `NOWHERE`) is where the resource is. */
 export function sortedNodeSlots(state: PlacementState, scores: Int32Array, preferred: number): number[] {
@@ -21,7 +21,8 @@ export function compareNodes(
   a: number,
   b: number,
 ): number {
-  const [first, second] = [state.nodeSlots[a], state.nodeSlots[b]];
+  const first = state.nodeSlots[a];
+  const second = state.nodeSlots[b];
   if (first === undefined || second === undefined) return 0;
   const firstScore = first.isAvailable ? (scores[a] ?? -INFINITY) : -INFINITY;
   const secondScore = second.isAvailable ? (scores[b] ?? -INFINITY) : -INFINITY;
@@ -29,7 +30,7 @@ export function compareNodes(
   const strategy = state.clusterState.options.placementStrategy;
   if (strategy !== 'minimal') {
     if (strategy === 'balanced') {
-      const capacity = compareCapacities(first, second);
+      const capacity = first.free.compare(second.free);
       if (capacity !== 0) return capacity;
     }
     if (first.placed !== second.placed) return first.placed - second.placed;
@@ -37,20 +38,4 @@ export function compareNodes(
     if (b === preferred) return 1;
   }
   return (state.nameRank[a] ?? 0) - (state.nameRank[b] ?? 0);
-}
-
-/** In how many kinds of capacity `b` has more left than `a`, less the kinds in which `a` has more. */
-export function compareCapacities(a: NodeSlot, b: NodeSlot): number {
-  let result = 0;
-  for (const [name, amount] of a.free) {
-    const other = b.free.get(name) ?? 0;
-    if (amount > other) result -= 1;
-    else if (amount < other) result += 1;
-  }
-  for (const [name, amount] of b.free) {
-    if (a.free.has(name)) continue;
-    if (amount < 0) result -= 1;
-    else if (amount > 0) result += 1;
-  }
-  return result;
 }

@@ -17,6 +17,7 @@ import {
   type NodeSlot,
   type Slot,
 } from './placement-state.ts';
+import { Capacities } from './capacities.ts';
 import { KeptBranches } from './kept-branches.ts';
 import { insertLink } from './colocation-links.ts';
 
@@ -37,7 +38,8 @@ export function setUp(
   for (const slot of slots) {
     slot.children = slot.instance.children.map((child) => slotAt(slots, child));
   }
-  const nodeSlots = clusterState.nodes.map((node) => nodeSlotFor(node, slots));
+  const kinds = new Map<string, number>();
+  const nodeSlots = clusterState.nodes.map((node) => nodeSlotFor(node, slots, kinds));
   const names = nodeSlots.toSorted((a, b) => byCodeUnit(a.name, b.name));
   const nameRank = new Int32Array(nodeSlots.length);
   for (const [position, nodeSlot] of names.entries()) nameRank[nodeSlot.index] = position;
@@ -187,7 +189,7 @@ function currentNode(instance: Instance): Node | undefined {
   return nodes[0];
 }
 
-function nodeSlotFor(node: Node, slots: readonly Slot[]): NodeSlot {
+function nodeSlotFor(node: Node, slots: readonly Slot[], kinds: Map<string, number>): NodeSlot {
   const connection = node.connection === undefined ? undefined : slotAt(slots, node.connection);
   const launcher =
     node.connection?.kind === 'primitive' && node.connection.launcher !== undefined
@@ -202,7 +204,7 @@ function nodeSlotFor(node: Node, slots: readonly Slot[]): NodeSlot {
     isUnclean: node.isUnclean,
     isAvailable: false,
     placed: 0,
-    free: new Map(node.utilization),
+    free: new Capacities(node.utilization, kinds),
     ...(connection === undefined ? {} : { connection }),
     ...(launcher === undefined ? {} : { launcher }),
     isBundleNode: node.isBundleNode,

@@ -11,6 +11,7 @@ import { INFINITY } from '@systole/cib';
 import type { ColocationRule, Constraints, LocationRule } from '../constraints/constraint.ts';
 import { isBundled, type Instance, type PrimitiveInstance, type Node } from '../cluster-state/nodes-and-instances.ts';
 import type { Recheck, ClusterState } from '../cluster-state/cluster-state.ts';
+import type { Capacities } from './capacities.ts';
 import type { KeptBranches } from './kept-branches.ts';
 import type { Contribution, ContributionSource, Stage } from './placement.ts';
 
@@ -44,7 +45,7 @@ export interface NodeSlot {
   isAvailable: boolean;
   /** How many primitives were placed here. */
   placed: number;
-  readonly free: Map<string, number>;
+  readonly free: Capacities;
   readonly connection?: Slot;
   /** A guest, and the resource it runs in. */
   readonly launcher?: Slot;

@@ -15,29 +15,26 @@ import {
   type NodeSlot,
   type Slot,
 } from './placement-state.ts';
-import { compareCapacities } from './compare-nodes.ts';
+import { addAmounts } from './capacities.ts';
 import { effectOf } from './colocation-effect.ts';
 import { linksAsDependent, linksAsPrimary } from './colocation-links.ts';
-
-const AMOUNT_MAX = 0x7fff_ffff;
-const AMOUNT_MIN = -0x8000_0000;
 
 type Amounts = Map<string, number>;
 
 const add = (amounts: Amounts, name: string, amount: number): void => {
-  amounts.set(name, Math.max(AMOUNT_MIN, Math.min(AMOUNT_MAX, (amounts.get(name) ?? 0) + amount)));
+  amounts.set(name, addAmounts(amounts.get(name) ?? 0, amount));
 };
 
 export function consume(nodeSlot: NodeSlot, instance: PrimitiveInstance): void {
-  for (const [name, amount] of instance.utilization) add(nodeSlot.free, name, -amount);
+  for (const [name, amount] of instance.utilization) nodeSlot.free.add(name, -amount);
 }
 
 export function release(nodeSlot: NodeSlot, instance: PrimitiveInstance): void {
-  for (const [name, amount] of instance.utilization) add(nodeSlot.free, name, amount);
+  for (const [name, amount] of instance.utilization) nodeSlot.free.add(name, amount);
 }
 
 const hasRoom = (nodeSlot: NodeSlot, needed: ReadonlyMap<string, number>): boolean => {
-  for (const [name, amount] of needed) if (amount > (nodeSlot.free.get(name) ?? 0)) return false;
+  for (const [name, amount] of needed) if (amount > (nodeSlot.free.byName.get(name) ?? 0)) return false;
   return true;
 };
 
@@ -51,14 +48,16 @@ export function banInsufficient(state: PlacementState, slot: Slot): number {
   const needed: Amounts = new Map();
   for (const each of together) addNeeds(each, together, needed);
 
+  const usable = usableNodeSlots(state, slot);
   let isAnyRoomy = false;
   let roomiest: NodeSlot | undefined;
-  for (const nodeSlot of usableNodeSlots(state, slot)) {
-    if (hasRoom(nodeSlot, needed)) isAnyRoomy = true;
-    if (roomiest === undefined || compareCapacities(nodeSlot, roomiest) < 0) roomiest = nodeSlot;
+  for (const nodeSlot of usable) {
+    isAnyRoomy = hasRoom(nodeSlot, needed);
+    if (isAnyRoomy) break;
+    if (roomiest === undefined || nodeSlot.free.compare(roomiest.free) < 0) roomiest = nodeSlot;
   }
   const own = primitiveOf(slot)?.utilization ?? new Map<string, number>();
-  for (const nodeSlot of usableNodeSlots(state, slot)) {
+  for (const nodeSlot of usable) {
     if (!hasRoom(nodeSlot, isAnyRoomy ? needed : own)) {
       addScoreDeep(state, slot, nodeSlot.index, -INFINITY, { type: 'utilization' });
     }

@@ -152,7 +152,7 @@ export function buildPrimitive(
     lock: undefined,
     partialMigration: undefined,
     danglingSources: [],
-    history: new Map(),
+    histories: [],
     lastFailures: new Map(),
   };
 }

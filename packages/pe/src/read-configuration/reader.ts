@@ -59,7 +59,7 @@ export interface DraftPrimitive
       | 'lock'
       | 'partialMigration'
       | 'danglingSources'
-      | 'history'
+      | 'histories'
       | 'lastFailures'
     >,
     DraftLinks {
@@ -70,7 +70,7 @@ export interface DraftPrimitive
   lock?: { readonly node: DraftNode; readonly since: number } | undefined;
   partialMigration?: { readonly source: DraftNode; readonly target: DraftNode } | undefined;
   danglingSources: DraftNode[];
-  history: Map<DraftNode, ResourceHistoryOnNode>;
+  histories: (ResourceHistoryOnNode & { readonly node: DraftNode })[];
   lastFailures: Map<DraftNode, HistoryEntry>;
 }
 
@@ -160,7 +160,8 @@ export const isGuest = (node: DraftNode): boolean => node.kind !== 'member' && n
 export const isRemote = (node: DraftNode): boolean => node.kind !== 'member' && node.connection?.launcher === undefined;
 
 /** Every instance below and including this one, parents first. */
-export function* withDescendants(instance: DraftInstance): Generator<DraftInstance> {
-  yield instance;
-  for (const child of instance.children) yield* withDescendants(child);
+export function withDescendants(instance: DraftInstance, into: DraftInstance[] = []): readonly DraftInstance[] {
+  into.push(instance);
+  for (const child of instance.children) withDescendants(child, into);
+  return into;
 }

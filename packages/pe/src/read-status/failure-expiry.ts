@@ -62,13 +62,13 @@ export function checkExpiry(reader: Reader, { instance, node }: EntryContext, { 
       ...(remote === undefined ? {} : { afterFencing: remote }),
     });
   }
-  const isPlainProbe =
-    isProbe(entry.operation, entry.intervalMs) &&
-    [exit.ok, exit.notRunning, exit.promoted, exit.degraded, exit.degradedPromoted].some(
-      (code) => code === entry.exitCode,
-    );
-  return isExpired && !isPlainProbe;
+  return isExpired && !isPlainProbe(entry);
 }
+
+const plainResults: readonly number[] = [exit.ok, exit.notRunning, exit.promoted, exit.degraded, exit.degradedPromoted];
+
+const isPlainProbe = ({ operation, intervalMs, exitCode }: HistoryEntry): boolean =>
+  isProbe(operation, intervalMs) && plainResults.includes(exitCode);
 
 /** With a reconnect interval the failure of a connection's monitor is kept until its node has been fenced. */
 function waitsForFencing(reader: Reader, instance: DraftPrimitive, entry: HistoryEntry): boolean {

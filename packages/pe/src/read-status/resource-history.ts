@@ -51,8 +51,9 @@ export function readResourceHistory(
     if (wasCancelled(entry, entries)) read = read.filter((one) => one !== entry);
     else reader.rescheduled.add(entry.record);
   }
-  const onNode = historyOf(history, read);
-  if (!instance.history.has(node)) instance.history.set(node, onNode);
+  const { startIndex, stopIndex } = activeRange(read);
+  const onNode = { node, source: history, id: history.id, entries: read, startIndex, stopIndex };
+  instance.histories.push(onNode);
   if (context.lastFailure !== undefined) instance.lastFailures.set(node, context.lastFailure);
   noteRecurring(reader, instance, node, onNode);
   applyState(reader, context);
@@ -69,9 +70,8 @@ const wasCancelled = (failure: HistoryEntry, entries: readonly HistoryEntry[]): 
   failure.record.id.endsWith('_last_failure_0') && !entries.some((one) => one !== failure && one.key === failure.key);
 
 /** A history as it stands, its entries in order; what reading makes of them is not in it. */
-export const parseHistory = (source: ResourceHistory): ResourceHistoryOnNode => historyOf(source, entriesOf(source));
-
-function historyOf(source: ResourceHistory, entries: readonly HistoryEntry[]): ResourceHistoryOnNode {
+export function parseHistory(source: ResourceHistory): ResourceHistoryOnNode {
+  const entries = entriesOf(source);
   const { startIndex, stopIndex } = activeRange(entries);
   return { source, id: source.id, entries, startIndex, stopIndex };
 }
@@ -112,7 +112,8 @@ function activeRange(entries: readonly HistoryEntry[]): Range {
   let startIndex = -1;
   let impliedByMonitor = -1;
   let impliedByRole = -1;
-  for (const [index, entry] of entries.entries()) {
+  for (let index = 0; index < entries.length; index += 1) {
+    const entry = entries[index] as HistoryEntry;
     switch (entry.operation) {
       case 'stop':
         if (entry.status === 0) stopIndex = index;
@@ -144,7 +145,8 @@ function noteRecurring(
 ): void {
   if (!node.isOnline) return;
   const { entries, startIndex, stopIndex } = history;
-  for (const [index, entry] of entries.entries()) {
+  for (let index = 0; index < entries.length; index += 1) {
+    const entry = entries[index] as HistoryEntry;
     if (entry.intervalMs === 0 || entry.status === -1) continue;
     if ((startIndex < stopIndex && index <= stopIndex) || index < startIndex) continue;
     reader.activeRecurring.push({ instance, node, operation: entry.operation, intervalMs: entry.intervalMs });

@@ -21,9 +21,8 @@ export interface Result {
 }
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
-type DraftHistory = Mutable<Omit<ResourceHistory, 'operations'>> & { operations: OperationRecord[] };
 type DraftState = Mutable<Omit<NodeState, 'history' | 'transientAttributes'>> & {
-  history: DraftHistory[];
+  history: ResourceHistory[];
   transientAttributes: NodeState['transientAttributes'];
 };
 
@@ -37,7 +36,7 @@ export class StatusDraft {
     this.#cib = cib;
     this.#states = cib.status.nodes.map((state) => ({
       ...state,
-      history: state.history.map((history) => ({ ...history, operations: [...history.operations] })),
+      history: [...state.history],
     }));
     this.#byName = new Map();
     for (const state of this.#states) {
@@ -98,11 +97,14 @@ export class StatusDraft {
   }
 
   removeOperation(name: string, resource: string, operation: string, intervalMs: number): void {
-    const history = this.#byName.get(name)?.history.find((one) => one.id === resource);
+    const histories = this.#byName.get(name)?.history ?? [];
+    const at = histories.findIndex((one) => one.id === resource);
+    const history = histories[at];
     if (history === undefined) return;
-    history.operations = history.operations.filter(
+    const operations = history.operations.filter(
       (one) => one.operation !== operation || one.intervalMs !== intervalMs || one.id.endsWith('_last_failure_0'),
     );
+    histories[at] = { ...history, operations };
   }
 
   removeTransient(name: string, isGone: (attribute: string) => boolean): void {
@@ -115,28 +117,30 @@ export class StatusDraft {
   }
 
   record(result: Result): void {
-    const state = this.node(result.node, result.nodeId);
-    const history = this.#historyOf(state, result);
+    const histories = this.node(result.node, result.nodeId).history;
+    const place = placeOf(histories, result.names);
+    const history = histories[place] ?? { id: result.names.at(-1) ?? '', agent: result.agent, operations: [] };
+    const operations = [...history.operations];
     for (const record of recordsFor(result, history)) {
-      const at = history.operations.findIndex((one) => one.id === record.id);
-      if (at === -1) history.operations.push(record);
-      else history.operations[at] = record;
+      const at = operations.findIndex((one) => one.id === record.id);
+      if (at === -1) operations.push(record);
+      else operations[at] = record;
     }
-  }
-
-  #historyOf(state: DraftState, result: Result): DraftHistory {
-    for (const name of result.names) {
-      const known = state.history.find((history) => history.id === name);
-      if (known !== undefined) return known;
-    }
-    const made: DraftHistory = { id: result.names.at(-1) ?? '', agent: result.agent, operations: [] };
-    state.history.push(made);
-    return made;
+    histories[place] = { ...history, operations };
   }
 }
 
+/** Of the history with the first name that any has; else behind the last. */
+function placeOf(histories: readonly ResourceHistory[], names: readonly string[]): number {
+  for (const name of names) {
+    const at = histories.findIndex((history) => history.id === name);
+    if (at !== -1) return at;
+  }
+  return histories.length;
+}
+
 /** A failure goes to an entry of its own; a failed one-time operation to that of the last one as well. */
-function recordsFor(result: Result, history: DraftHistory): readonly OperationRecord[] {
+function recordsFor(result: Result, history: ResourceHistory): readonly OperationRecord[] {
   const { intervalMs, exitCode, expectedExitCode } = result;
   // An agent that reloaded runs with its new parameters, as if it had been started with them.
   const operation = result.operation === 'reload-agent' || result.operation === 'reload' ? 'start' : result.operation;

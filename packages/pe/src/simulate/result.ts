@@ -78,6 +78,7 @@ function actionRow(action: TransitionAction): Readonly<Record<string, unknown>> 
     meta: Object.keys(action.meta).length === 0 ? undefined : action.meta,
     reason: action.reason,
   };
-  for (const name of Object.keys(row)) if (row[name] === undefined) delete row[name];
-  return row;
+  const present: Record<string, unknown> = {};
+  for (const name in row) if (row[name] !== undefined) present[name] = row[name];
+  return present;
 }
