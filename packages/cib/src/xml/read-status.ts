@@ -5,11 +5,20 @@ import { readSet } from './read-attributes.ts';
 import { maybe, otherAttributes, type Reading } from './reading.ts';
 import type { Element } from './element.ts';
 
+type HistoryHead = Pick<ResourceHistory, 'id' | 'agent'>;
+
+/**
+ * By id. Each node has a history of each resource, with the same name and agent. They share one copy of these, which stays in
+ * the processor's cache while the policy engine goes through all histories.
+ */
+type KnownResources = Map<string, HistoryHead>;
+
 export function readStatus(reading: Reading, section: Element): Status {
   const nodes: NodeState[] = [];
   const tickets: TicketState[] = [];
+  const known: KnownResources = new Map();
   for (const child of section.children) {
-    if (child.name === 'node_state') nodes.push(readNodeState(reading, child));
+    if (child.name === 'node_state') nodes.push(readNodeState(reading, child, known));
     else if (child.name === 'tickets') tickets.push(...readTickets(reading, child));
     else reading.unknownChild(section, child);
   }
@@ -28,7 +37,7 @@ const stateNames = new Set([
   'node_in_maintenance',
 ]);
 
-function readNodeState(reading: Reading, element: Element): NodeState {
+function readNodeState(reading: Reading, element: Element, known: KnownResources): NodeState {
   const given = element.attributes;
   const transientAttributes: AttributeSet[] = [];
   const transientUtilization: AttributeSet[] = [];
@@ -40,7 +49,7 @@ function readNodeState(reading: Reading, element: Element): NodeState {
         else if (set.name === 'utilization') transientUtilization.push(readSet(reading, set));
         else reading.unknownChild(child, set);
       }
-    } else if (child.name === 'lrm') history.push(...readHistory(reading, child));
+    } else if (child.name === 'lrm') history.push(...readHistory(reading, child, known));
     else reading.unknownChild(element, child);
   }
   if (given['id'] === undefined) reading.note('ignored', element, 'a node state without an id counts for no node');
@@ -61,7 +70,7 @@ function readNodeState(reading: Reading, element: Element): NodeState {
   };
 }
 
-function readHistory(reading: Reading, lrm: Element): ResourceHistory[] {
+function readHistory(reading: Reading, lrm: Element, known: KnownResources): ResourceHistory[] {
   const history: ResourceHistory[] = [];
   for (const list of lrm.children) {
     if (list.name !== 'lrm_resources') {
@@ -69,7 +78,7 @@ function readHistory(reading: Reading, lrm: Element): ResourceHistory[] {
       continue;
     }
     for (const child of list.children) {
-      if (child.name === 'lrm_resource') history.push(readResourceHistory(reading, child));
+      if (child.name === 'lrm_resource') history.push(readResourceHistory(reading, child, known));
       else reading.unknownChild(list, child);
     }
   }
@@ -78,22 +87,29 @@ function readHistory(reading: Reading, lrm: Element): ResourceHistory[] {
 
 const resourceNames = new Set(['id', 'class', 'provider', 'type', 'container', 'shutdown-lock']);
 
-function readResourceHistory(reading: Reading, element: Element): ResourceHistory {
+function readResourceHistory(reading: Reading, element: Element, known: KnownResources): ResourceHistory {
   reading.known(element, resourceNames);
-  const { class: standard, provider, type, container, 'shutdown-lock': shutdownLock } = element.attributes;
+  const { container, 'shutdown-lock': shutdownLock } = element.attributes;
   const operations: OperationRecord[] = [];
   for (const child of element.children) {
     if (child.name === 'lrm_rsc_op') operations.push(readOperationRecord(reading, child));
     else reading.unknownChild(element, child);
   }
-  // Without `maybe` where it can be: there is one of these for each resource on each node.
-  const id = reading.required(element, 'id');
-  const agent: { class?: string; provider?: string; type?: string } = {};
-  if (standard !== undefined) agent.class = standard;
-  if (provider !== undefined) agent.provider = provider;
-  if (type !== undefined) agent.type = type;
+  const { id, agent } = readHead(reading, element, known);
   if (container === undefined && shutdownLock === undefined) return { id, agent, operations };
   return { id, agent, ...maybe('container', container), ...maybe('shutdownLock', shutdownLock), operations };
+}
+
+function readHead(reading: Reading, element: Element, known: KnownResources): HistoryHead {
+  const id = reading.required(element, 'id');
+  const { class: standard, provider, type } = element.attributes;
+  const last = known.get(id);
+  const isSame =
+    last !== undefined && last.agent.class === standard && last.agent.provider === provider && last.agent.type === type;
+  if (isSame) return last;
+  const head = { id, agent: { ...maybe('class', standard), ...maybe('provider', provider), ...maybe('type', type) } };
+  known.set(id, head);
+  return head;
 }
 
 /** Attributes that are text in the model, by their XML name. */

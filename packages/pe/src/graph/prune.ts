@@ -64,7 +64,8 @@ export function isWaitedFor(first: Draft, then: Draft, meaning: number): boolean
 /** Takes back orders that an operator must not give: between a guest's resource and what runs inside that guest. */
 export function dropInvalid(plan: Plan): void {
   for (const draft of plan.drafts.toReversed()) {
-    for (const link of draft.before.toReversed()) {
+    for (let at = draft.before.length - 1; at >= 0; at--) {
+      const link = draft.before[at] as Link;
       if (link.active === Means.nothing) continue;
       if (isInsideOwnGuest(plan, draft, link)) link.active = Means.nothing;
       else if (link.active === Means.ifOnSameNodeOrTarget && draft.operation === 'migrate_to') {

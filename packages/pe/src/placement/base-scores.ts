@@ -149,7 +149,7 @@ function applyScores(
 ): void {
   if (role === UNKNOWN || role === slot.nextRole) {
     for (const { at, score } of scores) locate(state, slot, at, counts ? score : 0, mode);
-    if (counts) explain(slot);
+    if (counts && state.explains) explain(slot);
   }
   const { instance } = slot;
   switch (instance.kind) {

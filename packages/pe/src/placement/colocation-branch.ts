@@ -140,13 +140,14 @@ function abandon(state: PlacementState, steps: Step[]): void {
 
 function startWith(offer: Int32Array): Branch {
   const size = offer.length;
-  // One block for the three sums: there are many branches.
-  const sums = new Float64Array(3 * size);
+  // There are many branches, and a typed array of this size would be a block outside the heap.
+  const zeros: number[] = [];
+  for (let at = 0; at < size; at += 1) zeros.push(0);
   const branch: Branch = {
-    total: sums.subarray(0, size),
-    lowest: sums.subarray(size, 2 * size),
-    highest: sums.subarray(2 * size),
-    absolute: new Uint8Array(size),
+    total: zeros.slice(),
+    lowest: zeros.slice(),
+    highest: zeros.slice(),
+    absolute: zeros,
     nodes: undefined,
   };
   for (let at = 0; at < size; at += 1) {
@@ -198,12 +199,12 @@ export function addBranch(
 }
 
 /** Most branches add something to few nodes only: where something is, and where nothing may be. */
-function nodesOf({ total, lowest, highest, absolute }: Branch): Int32Array {
+function nodesOf({ total, lowest, highest, absolute }: Branch): readonly number[] {
   const nodes: number[] = [];
   for (let at = 0; at < total.length; at += 1) {
     if (total[at] !== 0 || lowest[at] !== 0 || highest[at] !== 0 || absolute[at] !== 0) nodes.push(at);
   }
-  return Int32Array.from(nodes);
+  return nodes;
 }
 
 /** A node that can run it stays possible throughout, so that nothing on the way is undone for lack of nodes. */

@@ -1,6 +1,7 @@
 /** Negative if list `a` is smaller at the first place where the two differ. Both have the same length. */
 export function compareNumbers(a: readonly number[], b: readonly number[]): number {
-  for (const [position, value] of a.entries()) {
+  for (let position = 0; position < a.length; position += 1) {
+    const value = a[position] as number;
     const other = b[position] ?? value;
     if (value !== other) return value - other;
   }

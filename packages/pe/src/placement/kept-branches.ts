@@ -4,13 +4,13 @@
  */
 export interface Branch {
   /** By node. Whole numbers; sums of many ways may be too large for scores, so these saturate only when added. */
-  readonly total: Float64Array;
-  readonly lowest: Float64Array;
-  readonly highest: Float64Array;
+  readonly total: number[];
+  readonly lowest: number[];
+  readonly highest: number[];
   /** By node: some offer is -INFINITY (1), some is INFINITY (2), or both (3). */
-  readonly absolute: Uint8Array;
+  readonly absolute: number[];
   /** The nodes to which it adds anything; worked out when it is added for the first time. */
-  nodes: Int32Array | undefined;
+  nodes: readonly number[] | undefined;
 }
 
 /** What is asked of a colocation here. */
