@@ -1,8 +1,9 @@
 /**
- * What a decision costs: `npm run bench -- pe [--quick] [--cases web:16x1000:node-failed,…] [--alone] [--runs N]`.
+ * What a decision costs: `npm run bench -- pe [--quick] [--rows] [--cases web:16x1000:node-failed,…] [--alone] [--runs N]`.
  *
  * In CPU milliseconds, garbage collection included, because the machine may be shared, and in a thread with the heap that
  * the daemon gives its policy engine:
+ *   - the rows of the manual, as minimum, median and maximum beside the peer (`pe/rows.ts`);
  *   - the aims, each beside what it took;
  *   - every profile of the generator: parsed input → transition, and a whole process, beside an installed
  *     `crm_simulate` on the same file (`peer`), as ratios;
@@ -10,7 +11,8 @@
  *   - the scheduler suite, all of it in one process;
  *   - starting the program, from its sources and built.
  *
- * It takes about three minutes, `--quick` some forty seconds. `--alone` leaves Pacemaker out.
+ * It takes about five minutes; `--quick` some forty seconds, without the rows; `--rows`, which is only those, under two
+ * minutes. `--alone` leaves Pacemaker out. Whole processes are those of `npm run build`.
  */
 import { schedule } from '@systole/pe';
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
@@ -37,6 +39,7 @@ import {
   readCib,
   timed,
 } from './pe/measure.ts';
+import { measureRows } from './pe/rows.ts';
 import { figure, print, ratio } from './pe/table.ts';
 
 interface Plan {
@@ -77,6 +80,7 @@ function measure(args: readonly string[]): void {
     args: [...args],
     options: {
       quick: { type: 'boolean', default: false },
+      rows: { type: 'boolean', default: false },
       cases: { type: 'string' },
       runs: { type: 'string', default: '5' },
       alone: { type: 'boolean', default: false },
@@ -91,7 +95,8 @@ function measure(args: readonly string[]): void {
   };
   try {
     describeConditions(plan);
-    if (values.cases === undefined) everything(plan);
+    if (values.rows) measureRows(plan);
+    else if (values.cases === undefined) everything(plan);
     else compare(plan, 'the cases asked for', values.cases.split(',').map(readCase));
   } finally {
     rmSync(folder, { recursive: true });
@@ -100,6 +105,7 @@ function measure(args: readonly string[]): void {
 
 function everything(plan: Plan): void {
   const resources = plan.isQuick ? 100 : 200;
+  if (!plan.isQuick) measureRows(plan);
   measureAims(plan);
   compare(
     plan,

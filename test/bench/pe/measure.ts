@@ -30,6 +30,7 @@ export interface Cost {
   /** Of the runs after the first: the middle one, and the least disturbed by whatever else ran on the machine. */
   readonly warmMs: number;
   readonly leastMs: number;
+  readonly warm: readonly number[];
   readonly actions: number;
 }
 
@@ -54,6 +55,7 @@ export function ours(file: string, runs: number): Cost {
     firstMs: times[0] ?? Number.NaN,
     warmMs: median(warm),
     leastMs: Math.min(...warm),
+    warm,
     actions,
   };
 }
@@ -107,10 +109,12 @@ export const commands = {
 
 const simulation = (file: string): readonly string[] => ['simulate', '--format', 'json', '--xml', file];
 
+const peerRepeating = (folder: string, count: number, limitS: number): Measured =>
+  processMs(['crm_simulate', '--profile', folder, '--repeat', String(count)], limitS);
+
 /** Pacemaker's cost of one more decision about each file of a folder, and of a process that makes one. */
 export function peerOf(folder: string, repeats: number, limitS: number): { scheduleMs: Measured; processMs: Measured } {
-  const run = (count: number): Measured =>
-    processMs(['crm_simulate', '--profile', folder, '--repeat', String(count)], limitS);
+  const run = (count: number): Measured => peerRepeating(folder, count, limitS);
   const once = run(1);
   if (typeof once !== 'number') return { scheduleMs: once, processMs: once };
   const more = run(1 + repeats);
@@ -118,11 +122,23 @@ export function peerOf(folder: string, repeats: number, limitS: number): { sched
 }
 
 /** The same for one file. */
-export function peerOfFile(file: string, repeats: number, limitS: number): ReturnType<typeof peerOf> {
+export const peerOfFile = (file: string, repeats: number, limitS: number): ReturnType<typeof peerOf> =>
+  inOwnFolder(file, (folder) => peerOf(folder, repeats, limitS));
+
+/** So many times a process that decides twice, each less the middle one of three that decide once. */
+export const peerDecisions = (file: string, runs: number, limitS: number): readonly Measured[] =>
+  inOwnFolder(file, (folder) => {
+    const once = Array.from({ length: 3 }, () => peerRepeating(folder, 1, limitS));
+    if (!once.every((ms) => typeof ms === 'number')) return once;
+    const twice = Array.from({ length: runs }, () => peerRepeating(folder, 2, limitS));
+    return twice.map((ms) => (typeof ms === 'number' ? Math.max(0, ms - median(once)) : ms));
+  });
+
+function inOwnFolder<T>(file: string, work: (folder: string) => T): T {
   const own = mkdtempSync(join(tmpdir(), 'systole-bench-peer-'));
   try {
     cpSync(file, join(own, 'cib.xml'));
-    return peerOf(own, repeats, limitS);
+    return work(own);
   } finally {
     rmSync(own, { recursive: true });
   }
