@@ -18,9 +18,9 @@ import {
 } from '@systole/pe';
 import { graphAsDot } from '../render/graph.ts';
 import { renderSimulation } from '../render/simulation.ts';
-import { liveCib } from '../shell/change.ts';
 import { readPacked } from '../shell/compressed-file.ts';
 import type { Context } from '../shell/context.ts';
+import { optimizeLate } from '../shell/optimizing.ts';
 import { type StoredDecision, readStoredDecision } from '../shell/stored-decision.ts';
 import { clusterTimeZone } from '../shell/time-zone.ts';
 
@@ -150,6 +150,7 @@ async function readInput(context: Context, values: Values): Promise<StoredDecisi
   const ways = [values.live === true, values.xml !== undefined, values.transition !== undefined];
   if (ways.filter(Boolean).length > 1) throw new Wrong('give one of --xml, --live and --transition', 2);
   if (values.live === true) {
+    const { liveCib } = await import('../shell/change.ts');
     const cib = withClusterFacts(await liveCib(context));
     return { cib, at: Date.now(), timeZone: clusterTimeZone(), mayBeMasked: false };
   }
@@ -159,18 +160,26 @@ async function readInput(context: Context, values: Values): Promise<StoredDecisi
   }
   if (values.xml === undefined)
     throw new Wrong(`give --xml FILE, --live, --transition or --batch\n\n${simulateHelp}`, 2);
-  return await readCib(values.xml, (text) => context.terminal.error(`${text}\n`));
+  const text = readText(values.xml);
+  // JSON is checked against the schemas, which are yet to be loaded.
+  if (text.length > LARGE_CHARACTERS && text.startsWith('<')) optimizeLate();
+  return await readCib(text, values.xml, (remark) => context.terminal.error(`${remark}\n`));
 }
 
-/** Pacemaker's XML, our own JSON, or the input of a decision. */
-async function readCib(path: string, remark: (text: string) => void = () => {}): Promise<StoredDecision> {
-  let text: string;
+/** In the work on less than this, little is called often enough to be optimized. */
+const LARGE_CHARACTERS = 100_000;
+
+function readText(path: string): string {
   try {
-    text = readPacked(path);
+    return readPacked(path);
   } catch (error) {
     if (error instanceof SystoleError) throw new Wrong(error.message, 1);
     throw new Wrong(`cannot read ${path}: ${error instanceof Error ? error.message : String(error)}`, 1);
   }
+}
+
+/** Pacemaker's XML, our own JSON, or the input of a decision. */
+async function readCib(text: string, path: string, remark: (text: string) => void = () => {}): Promise<StoredDecision> {
   try {
     return await readStoredDecision(text, path, Date.now(), remark);
   } catch (error) {
@@ -246,7 +255,7 @@ async function runBatch(context: Context): Promise<void> {
       const request = JSON.parse(line) as { readonly name?: unknown; readonly xml?: unknown; readonly at?: unknown };
       ({ name } = request);
       if (typeof request.xml !== 'string') throw new Wrong('the line has no "xml"', 1);
-      const { cib, at, timeZone, mayBeMasked } = await readCib(request.xml);
+      const { cib, at, timeZone, mayBeMasked } = await readCib(readText(request.xml), request.xml);
       const now = typeof request.at === 'string' ? parseTime(request.at) : at;
       const result = resultOf(simulateCluster(cib, { now, timeZone, mayBeMasked }));
       context.terminal.out(`${JSON.stringify({ name, result })}\n`);

@@ -1,5 +1,5 @@
 /** The shell's terminal: standard input, output and error. */
-import { readSync, writeSync } from 'node:fs';
+import { fstatSync, readSync, writeSync } from 'node:fs';
 import process from 'node:process';
 import { printable } from '@systole/kernel';
 import { decodeText } from '@systole/answers/language/decode';
@@ -62,16 +62,20 @@ export function readStandardInput(): Buffer {
   }
 }
 
+/** Node is asked only about a device: for its answer it makes a stream, and loads all that streams and sockets need. */
+const isDevice = (descriptor: number): boolean => fstatSync(descriptor).isCharacterDevice();
+const isTerminal = isDevice(1) && process.stdout.isTTY;
+
 export const terminal: Terminal = {
   // A file or a pipe gets it as it is: a configuration must read back as the same.
-  out: (text, isStyled) => writeAll(1, process.stdout.isTTY ? forTerminal(text, isStyled) : text),
+  out: (text, isStyled) => writeAll(1, isTerminal ? forTerminal(text, isStyled) : text),
   error: (text) => writeAll(2, forTerminal(text)),
   redraw: (text) => writeAll(1, `\u001b[H\u001b[2J${forTerminal(text, true)}`),
   progress: (text = '') => {
-    if (process.stdout.isTTY) writeAll(2, `\r\u001b[K${printable(text)}`);
+    if (isTerminal) writeAll(2, `\r\u001b[K${printable(text)}`);
   },
-  isInteractive: process.stdin.isTTY && process.stderr.isTTY,
-  isTerminal: process.stdout.isTTY,
+  isInteractive: isDevice(0) && isDevice(2) && process.stdin.isTTY && process.stderr.isTTY,
+  isTerminal,
   ask: async (question, answers) => {
     const { createInterface } = await import('node:readline/promises');
     const reader = createInterface({ input: process.stdin, output: process.stderr });
