@@ -5,13 +5,13 @@
 import { chmodSync, cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { defineConfig, type Plugin } from 'rolldown';
+import { shellBuilds } from './packages/cli/start/build.ts';
 import { pageBuild } from './packages/console/page/build.ts';
 
 const dist = join(import.meta.dirname, 'dist');
 
-/** Each program, and each thread that a program starts, with the place of its bundle. */
+/** Each program but the shell, and each thread that a program starts, with the place of its bundle. */
 const entries = {
-  'packages/cli/src/main': 'packages/cli/src/main.ts',
   'packages/daemon/src/main': 'packages/daemon/src/main.ts',
   'packages/daemon/src/arbiter': 'packages/daemon/src/arbiter.ts',
   'packages/daemon/src/remote': 'packages/daemon/src/remote.ts',
@@ -31,14 +31,21 @@ const entries = {
   'packages/daemon/src/disk-thread': 'packages/daemon/src/host/quorum-device/disk-thread.ts',
 };
 
-/** What a program's name starts. The shell's is a short life, a good part of which is compiling: it keeps the result. */
+/** As deep as the folder of what the other programs share: from both, agents and programs are found by the same way. */
+const shell = 'packages/shell';
+
+/** By `require`, since `import` would first search the file for what it exports. */
+const runShell = `process.getBuiltinModule('module').createRequire(import.meta.url)('../${shell}/start.cjs');`;
+const runModule = (path: string): string => `await import('../${path}');`;
+
+/** What a program's name starts. */
 const programs = {
-  systole: ['packages/cli/bin/compile-cache.js', 'packages/cli/src/main.js'],
-  crm: ['packages/cli/bin/compile-cache.js', 'packages/cli/src/main.js'],
-  systoled: ['packages/daemon/src/main.js'],
-  'systole-arbiter': ['packages/daemon/src/arbiter.js'],
-  'systole-console': ['packages/console/src/main.js'],
-  'systole-remote': ['packages/daemon/src/remote.js'],
+  systole: runShell,
+  crm: runShell,
+  systoled: runModule('packages/daemon/src/main.js'),
+  'systole-arbiter': runModule('packages/daemon/src/arbiter.js'),
+  'systole-console': runModule('packages/console/src/main.js'),
+  'systole-remote': runModule('packages/daemon/src/remote.js'),
 };
 
 /**
@@ -59,7 +66,6 @@ const copied = [
   'packages/ra/drivers',
   'packages/ra/helpers',
   'packages/stonith/agents',
-  'packages/cli/bin/compile-cache.js',
   'packages/daemon/container',
   'packages/daemon/package.json',
   'packages/cli/package.json',
@@ -123,12 +129,10 @@ const assemble: Plugin = {
       join(dist, 'package.json'),
       `${JSON.stringify({ type: 'module', license: 'Apache-2.0' }, undefined, 2)}\n`,
     );
-    for (const [name, paths] of Object.entries(programs)) {
+    for (const [name, statement] of Object.entries(programs)) {
       const file = join(dist, 'bin', name);
-      // One after the other: what is imported by a statement would be compiled before the first runs.
-      const imports = paths.map((path) => `await import('../${path}');\n`);
       const start = name === 'systoled' ? startDaemon : '#!/usr/bin/env node';
-      writeFileSync(file, `${start}\n${imports.join('')}`);
+      writeFileSync(file, `${start}\n${statement}\n`);
       chmodSync(file, 0o755);
     }
   },
@@ -152,5 +156,6 @@ export default defineConfig([
       comments: { legal: true, annotation: false, jsdoc: false },
     },
   },
+  ...shellBuilds(join(dist, shell)),
   pageBuild(join(dist, 'packages/console/page')),
 ]);

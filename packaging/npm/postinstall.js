@@ -20,4 +20,7 @@ if (!existsSync(join(root, 'packages'))) {
     stdio: ['ignore', 'ignore', 'inherit'],
     env: { ...process.env, npm_config_global: 'false' },
   });
+  // The shell comes compiled for the Node that built it, and may run on another (see launch).
+  const brought = join(root, 'dist/node_modules/node/bin/node');
+  execFileSync(existsSync(brought) ? brought : process.execPath, [join(root, 'dist/packages/shell/compile.cjs')]);
 }

@@ -50,9 +50,14 @@ function report(error: unknown, format: GlobalOptions['format']): number {
 const isJson = (args: readonly string[]): boolean =>
   args.includes('--json') || args.includes('--format=json') || args[args.indexOf('--format') + 1] === 'json';
 
-const args = process.argv.slice(2);
-try {
-  process.exitCode = await main(args);
-} catch (error) {
-  process.exitCode = report(error, isJson(args) ? 'json' : 'text');
+async function run(args: readonly string[]): Promise<void> {
+  try {
+    process.exitCode = await main(args);
+  } catch (error) {
+    process.exitCode = report(error, isJson(args) ? 'json' : 'text');
+  }
 }
+
+// Not awaited, since the built shell is a script. A command that is left with nothing to wait for has not succeeded.
+process.exitCode = exitStatus.failed;
+void run(process.argv.slice(2));
