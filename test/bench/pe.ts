@@ -11,7 +11,7 @@
  *   - the scheduler suite, all of it in one process;
  *   - starting the program, from its sources and built.
  *
- * It takes about five minutes; `--quick` some forty seconds, without the rows; `--rows`, which is only those, under two
+ * It takes about five minutes; `--quick` some forty seconds, without the rows; `--rows`, which is only those, some two
  * minutes. `--alone` leaves Pacemaker out. Whole processes are those of `npm run build`.
  */
 import { schedule } from '@systole/pe';

@@ -2,12 +2,13 @@
 import type { AgentName } from '@systole/cib';
 import { parametersOn } from '../cluster-state/parameters.ts';
 import { needsHostName } from '../read-configuration/bundle.ts';
-import { historyOn, type PrimitiveInstance, type Node } from '../cluster-state/nodes-and-instances.ts';
+import type { PrimitiveInstance, Node } from '../cluster-state/nodes-and-instances.ts';
 import type { Plan } from '../graph/plan.ts';
 import { isPrimitive, primitive } from '../graph/subject.ts';
 import { compareDigests, currentDigests } from '../cluster-state/digests.ts';
 import type { HistoryEntry } from '../cluster-state/history.ts';
 import type { Subject } from '../graph/plan-elements.ts';
+import { historyOn } from '../read-status/resource-history.ts';
 
 export const isSameAgent = (a: Partial<AgentName>, b: Partial<AgentName>): boolean =>
   a.type === b.type && a.class === b.class && a.provider === b.provider;

@@ -5,7 +5,7 @@
  */
 import type { AgentName, ResourceHistory } from '@systole/cib';
 import { findOperation } from '../config/operations.ts';
-import { historyOn, topOf, type Node } from '../cluster-state/nodes-and-instances.ts';
+import { topOf, type Node } from '../cluster-state/nodes-and-instances.ts';
 import { Flag, giveReason, note, set } from '../graph/draft.ts';
 import { Means } from '../graph/link-meaning.ts';
 import type { Plan } from '../graph/plan.ts';
@@ -13,7 +13,7 @@ import { isPrimitive, primitive } from '../graph/subject.ts';
 import { compareDigests } from '../cluster-state/digests.ts';
 import { failCount } from '../cluster-state/fail-counts.ts';
 import type { HistoryEntry } from '../cluster-state/history.ts';
-import { parseHistory } from '../read-status/resource-history.ts';
+import { historyOn, parseHistory } from '../read-status/resource-history.ts';
 import {
   differsInSecretsOnly,
   hasSucceeded,

@@ -7,9 +7,10 @@ import { Means } from '../graph/link-meaning.ts';
 import type { Side } from '../graph/order-request.ts';
 import type { Plan } from '../graph/plan.ts';
 import { primitive } from '../graph/subject.ts';
-import { historyOn, type Node } from '../cluster-state/nodes-and-instances.ts';
+import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import { isLeaving } from './successors.ts';
 import type { Subject } from '../graph/plan-elements.ts';
+import { historyOn } from '../read-status/resource-history.ts';
 
 export function orderRemovedStops(plan: Plan): void {
   const onNode = new Map<Node, StartedOn[]>();

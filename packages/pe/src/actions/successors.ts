@@ -10,9 +10,10 @@ import { Means } from '../graph/link-meaning.ts';
 import type { Plan } from '../graph/plan.ts';
 import { isPrimitive, primitive } from '../graph/subject.ts';
 import { currentDigests } from '../cluster-state/digests.ts';
-import { historyOn, type Node } from '../cluster-state/nodes-and-instances.ts';
+import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import { isSameAgent } from './changed-definition.ts';
 import type { Subject } from '../graph/plan-elements.ts';
+import { historyOn } from '../read-status/resource-history.ts';
 
 export function orderSuccessors(plan: Plan): void {
   const removed = plan.roots.filter(isLeaving);

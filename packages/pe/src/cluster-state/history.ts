@@ -29,3 +29,11 @@ export interface ResourceHistoryOnNode {
   readonly startIndex: number;
   readonly stopIndex: number;
 }
+
+/** A history that was read for an instance. */
+export interface ReadHistory<Node> {
+  readonly node: Node;
+  readonly source: ResourceHistory;
+  /** Absent where a probe found nothing and that is all: nearly all histories are such, and never asked for. */
+  readonly parsed: ResourceHistoryOnNode | undefined;
+}

@@ -8,7 +8,8 @@
  */
 import type { AgentName, AttributeSet } from '@systole/cib';
 import type { OperationConfig } from '../config/operations.ts';
-import type { HistoryEntry, ResourceHistoryOnNode } from './history.ts';
+import type { HistoryEntry, ReadHistory } from './history.ts';
+import type { SomeNodes } from './node-list.ts';
 
 export type NodeKind =
   /** Runs the cluster's own programs and votes. */
@@ -176,7 +177,7 @@ interface InstanceCommon {
   /** Where it is, or may be, active; more than one only if something went wrong (or it is migrating). */
   readonly activeNodes: readonly Node[];
   /** Where its state is known, and needs no probe. */
-  readonly probedNodes: ReadonlySet<Node>;
+  readonly probedNodes: SomeNodes<Node>;
   /** Nodes it may run on, before constraints; a node that is absent is not allowed. Shared between instances: do not change. */
   readonly allowed: ReadonlyMap<Node, AllowedNode>;
   /** Only where a location constraint says so is it probed (instances inside bundles). */
@@ -213,7 +214,7 @@ export interface PrimitiveInstance extends InstanceCommon {
   /** Nodes where it must be stopped because a migration succeeded elsewhere. */
   readonly danglingSources: readonly Node[];
   /** What ran on each node with a history of it; see `historyOn`. */
-  readonly histories: readonly (ResourceHistoryOnNode & { readonly node: Node })[];
+  readonly histories: readonly ReadHistory<Node>[];
   /** Its newest failure on each node, if it has not been cleared. */
   readonly lastFailures: ReadonlyMap<Node, HistoryEntry>;
 }
@@ -284,7 +285,3 @@ export const replicaOf = (instance: Instance): Replica | undefined =>
   instance.parent?.kind === 'bundle'
     ? instance.parent.replicas.find(({ container, remote }) => container === instance || remote === instance)
     : undefined;
-
-/** The first that was read there. A list will do: nearly all histories are of a probe that found nothing, and never asked for. */
-export const historyOn = (instance: PrimitiveInstance, node: Node): ResourceHistoryOnNode | undefined =>
-  instance.histories.find((history) => history.node === node);

@@ -14,6 +14,7 @@ import { allowOnly, defaultAllowed, disallowNode, ownAllowed } from './allowed-n
 import { boundedInstances, buildClone, buildPrimitive, common } from './instances.ts';
 import { type DraftBundle, type DraftClone, type DraftReplica, type Reader } from './reader.ts';
 import { readSettings, rememberMetaSets } from './resource-settings.ts';
+import { NodeList } from '../cluster-state/node-list.ts';
 
 /** Where a connection listens, and where the key lies, if the bundle does not say. */
 const defaultPort = '3121';
@@ -69,7 +70,7 @@ export function buildBundle(reader: Reader, bundle: Bundle): DraftBundle | undef
     isUnique: writtenPerHost !== 1,
     children: [],
     activeNodes: [],
-    probedNodes: new Set(),
+    probedNodes: new NodeList(),
     allowed: new Map(),
     max,
     perHost,

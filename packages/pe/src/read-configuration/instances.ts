@@ -26,6 +26,7 @@ import {
   rememberMetaSets,
   type Settings,
 } from './resource-settings.ts';
+import { NodeList } from '../cluster-state/node-list.ts';
 
 /** What every instance starts with, whatever its kind. */
 export function common(
@@ -134,7 +135,7 @@ export function buildPrimitive(
     role: 'Stopped',
     wantedRole: settings.wantedRole,
     activeNodes: [],
-    probedNodes: new Set(),
+    probedNodes: new NodeList(),
     allowed: defaultAllowed(reader, settings.isConnection && settings.meta.has('container')),
     hasExclusiveProbes: false,
     agent: settings.agent,
@@ -174,7 +175,7 @@ export function buildGroup(
     kind: 'group',
     children: [],
     activeNodes: [],
-    probedNodes: new Set(),
+    probedNodes: new NodeList(),
     allowed: defaultAllowed(reader, false),
     isOrdered: booleanOf(settings.meta.get('ordered')) ?? true,
     isColocated: booleanOf(settings.meta.get('collocated')) ?? true,
@@ -211,7 +212,7 @@ export function buildClone(reader: Reader, clone: Clone, parent: DraftInstance |
     isUnique,
     children: [],
     activeNodes: [],
-    probedNodes: new Set(),
+    probedNodes: new NodeList(),
     allowed: defaultAllowed(reader, false),
     max: isForcedAnonymous ? Math.min(max, reader.nodes.length) : max,
     nodeMax: isUnique ? nodeMax : Math.min(nodeMax, 1),

@@ -7,7 +7,7 @@ import type { Cib, OperationRecord, ResourceHistory, RuleContext } from '@systol
 import type { Options } from '../config/options.ts';
 import type { Message, Recheck, Ticket } from '../cluster-state/cluster-state.ts';
 import type { ActiveRecurring, Demand, FailedOperation, PostponedCheck, ReadScore } from '../cluster-state/demand.ts';
-import type { HistoryEntry, ResourceHistoryOnNode } from '../cluster-state/history.ts';
+import type { HistoryEntry, ReadHistory } from '../cluster-state/history.ts';
 import type {
   FailureRecord,
   Node,
@@ -18,6 +18,7 @@ import type {
   PrimitiveInstance,
   Replica,
 } from '../cluster-state/nodes-and-instances.ts';
+import type { NodeList } from '../cluster-state/node-list.ts';
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
@@ -43,7 +44,7 @@ interface DraftLinks {
   parent?: DraftInstance | undefined;
   meta: Map<string, string>;
   activeNodes: DraftNode[];
-  probedNodes: Set<DraftNode>;
+  probedNodes: NodeList<DraftNode>;
   /** Shared with other instances until `ownAllowed` copies it. */
   allowed: Map<DraftNode, AllowedNode>;
 }
@@ -70,7 +71,7 @@ export interface DraftPrimitive
   lock?: { readonly node: DraftNode; readonly since: number } | undefined;
   partialMigration?: { readonly source: DraftNode; readonly target: DraftNode } | undefined;
   danglingSources: DraftNode[];
-  histories: (ResourceHistoryOnNode & { readonly node: DraftNode })[];
+  histories: ReadHistory<DraftNode>[];
   lastFailures: Map<DraftNode, HistoryEntry>;
 }
 

@@ -4,7 +4,8 @@
  * Semantics: Pacemaker's unpack_lrm_resource() and process_rsc_state().
  */
 import { type OperationRecord, type ResourceHistory, INFINITY } from '@systole/cib';
-import { secondsOf, wholeNumber } from '../config/values.ts';
+import { isProbe } from '../config/operations.ts';
+import { secondsOf, wholeNumber, withoutNumber } from '../config/values.ts';
 import { addReadScore } from '../read-configuration/allowed-nodes.ts';
 import {
   type DraftInstance,
@@ -17,7 +18,7 @@ import {
   type Reader,
   topDraft,
 } from '../read-configuration/reader.ts';
-import { isActiveRole, rank } from '../cluster-state/nodes-and-instances.ts';
+import { isActiveRole, type Node, type PrimitiveInstance, rank } from '../cluster-state/nodes-and-instances.ts';
 import { targetRole } from '../read-configuration/resource-settings.ts';
 import { addActive, block, demandStop, markFailed, withdrawStop } from './active-nodes.ts';
 import { expectedExitCode } from '../cluster-state/fail-counts.ts';
@@ -25,7 +26,7 @@ import { fence } from './fencing.ts';
 import { findInstance, removedResource } from './history-owner.ts';
 import type { HistoryEntry, ResourceHistoryOnNode } from '../cluster-state/history.ts';
 import { compareRecords } from './newer-record.ts';
-import type { EntryContext } from './entry-context.ts';
+import { type EntryContext, exit, status } from './entry-context.ts';
 import { readResult } from './recorded-operation.ts';
 
 /** Reads a resource's history on a node. Returns the instance it belongs to, if any. */
@@ -42,8 +43,37 @@ export function readResourceHistory(
   if (locks) readLock(reader, instance, node, history);
 
   const before = instance.role;
-  instance.role = 'Unknown';
   const context: EntryContext = { instance, node, onFail: 'ignore' };
+  const parsed = isOnlyAbsent(context, history) ? readAbsent(instance) : readEntries(reader, context, history);
+  instance.histories.push({ node, source: history, parsed });
+  applyState(reader, context);
+  applyTargetRole(instance);
+  if (rank(before) > rank(instance.role)) instance.role = before;
+  return instance;
+}
+
+/** What most nodes have of most resources: one probe that found nothing, and no failure of which to ask whether it has expired. */
+function isOnlyAbsent({ instance, node }: EntryContext, { operations }: ResourceHistory): boolean {
+  const record = operations[0];
+  return (
+    operations.length === 1 &&
+    record?.exitCode === exit.notRunning &&
+    record.status === status.done &&
+    isProbe(record.operation, record.intervalMs) &&
+    !record.id.endsWith('_last_failure_0') &&
+    (instance.failureTimeoutMs === 0 || !node.failures.has(withoutNumber(instance.historyId ?? instance.id)))
+  );
+}
+
+/** All that `readEntries` would make of such a history. */
+function readAbsent(instance: DraftPrimitive): undefined {
+  instance.role = 'Stopped';
+  instance.wantedRole = 'Unknown';
+}
+
+function readEntries(reader: Reader, context: EntryContext, history: ResourceHistory): ResourceHistoryOnNode {
+  const { instance, node } = context;
+  instance.role = 'Unknown';
   const entries = entriesOf(history);
   let read = entries;
   for (const entry of entries) {
@@ -51,15 +81,16 @@ export function readResourceHistory(
     if (wasCancelled(entry, entries)) read = read.filter((one) => one !== entry);
     else reader.rescheduled.add(entry.record);
   }
-  const { startIndex, stopIndex } = activeRange(read);
-  const onNode = { node, source: history, id: history.id, entries: read, startIndex, stopIndex };
-  instance.histories.push(onNode);
+  const onNode = historyOf(history, read);
   if (context.lastFailure !== undefined) instance.lastFailures.set(node, context.lastFailure);
   noteRecurring(reader, instance, node, onNode);
-  applyState(reader, context);
-  applyTargetRole(instance);
-  if (rank(before) > rank(instance.role)) instance.role = before;
-  return instance;
+  return onNode;
+}
+
+/** The first that was read for the instance there. */
+export function historyOn(instance: PrimitiveInstance, node: Node): ResourceHistoryOnNode | undefined {
+  const read = instance.histories.find((history) => history.node === node);
+  return read === undefined ? undefined : (read.parsed ?? parseHistory(read.source));
 }
 
 /**
@@ -70,8 +101,9 @@ const wasCancelled = (failure: HistoryEntry, entries: readonly HistoryEntry[]): 
   failure.record.id.endsWith('_last_failure_0') && !entries.some((one) => one !== failure && one.key === failure.key);
 
 /** A history as it stands, its entries in order; what reading makes of them is not in it. */
-export function parseHistory(source: ResourceHistory): ResourceHistoryOnNode {
-  const entries = entriesOf(source);
+export const parseHistory = (source: ResourceHistory): ResourceHistoryOnNode => historyOf(source, entriesOf(source));
+
+function historyOf(source: ResourceHistory, entries: readonly HistoryEntry[]): ResourceHistoryOnNode {
   const { startIndex, stopIndex } = activeRange(entries);
   return { source, id: source.id, entries, startIndex, stopIndex };
 }
