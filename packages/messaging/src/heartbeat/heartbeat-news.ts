@@ -15,25 +15,21 @@ export function isNews(before: HeartbeatFrame, after: HeartbeatFrame): boolean {
   });
 }
 
-/** All but what is different each time: numbers, ages, the clock. */
-const lasting = [
-  'state',
-  'diskFailed',
-  'applicationStalled',
-  'promised',
-  'unstored',
-  'unnoted',
-  'highestNumber',
-  'received',
-  'highest',
-  'stable',
-  'durable',
-  'ownDurable',
-  'generation',
-  'revision',
-  'lineage',
-] as const satisfies readonly (keyof HeartbeatFrame)[];
-
-/** Whether anything in it has changed that a receiver acts on. */
+/** Whether anything in it has changed that a receiver acts on: all but what is different each time (numbers, ages, the clock). */
 export const isDifferent = (before: HeartbeatFrame, after: HeartbeatFrame): boolean =>
-  isNews(before, after) || lasting.some((field) => before[field] !== after[field]);
+  isNews(before, after) ||
+  before.state !== after.state ||
+  before.diskFailed !== after.diskFailed ||
+  before.applicationStalled !== after.applicationStalled ||
+  before.promised !== after.promised ||
+  before.unstored !== after.unstored ||
+  before.unnoted !== after.unnoted ||
+  before.highestNumber !== after.highestNumber ||
+  before.received !== after.received ||
+  before.highest !== after.highest ||
+  before.stable !== after.stable ||
+  before.durable !== after.durable ||
+  before.ownDurable !== after.ownDurable ||
+  before.generation !== after.generation ||
+  before.revision !== after.revision ||
+  before.lineage !== after.lineage;

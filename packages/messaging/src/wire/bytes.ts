@@ -36,21 +36,25 @@ export const u16At = (bytes: Uint8Array, at: number): number =>
 
 export const u32At = (bytes: Uint8Array, at: number): number => u16At(bytes, at) * 2 ** 16 + u16At(bytes, at + 2);
 
+const nothing = new Uint8Array(0);
+
 export class ByteReader {
-  #bytes: Uint8Array;
-  #view: DataView;
-  #at: number;
-  #end: number;
-  #outerEnd: number;
+  #bytes: Uint8Array = nothing;
+  #at = 0;
+  #end = 0;
   /** Something was read that is not there: the whole input is malformed. */
   failed = false;
 
-  constructor(bytes: Uint8Array, start = 0) {
+  constructor(bytes: Uint8Array = nothing, start = 0) {
+    this.begin(bytes, start);
+  }
+
+  /** Forgets what was read before. */
+  begin(bytes: Uint8Array, start: number): void {
     this.#bytes = bytes;
-    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     this.#at = start;
     this.#end = bytes.length;
-    this.#outerEnd = bytes.length;
+    this.failed = false;
   }
 
   get left(): number {
@@ -66,7 +70,7 @@ export class ByteReader {
   /** Goes on behind the part, however much of it was read. */
   leavePart(): void {
     this.#at = this.#end;
-    this.#end = this.#outerEnd;
+    this.#end = this.#bytes.length;
   }
 
   #take(size: number): number {
@@ -86,17 +90,17 @@ export class ByteReader {
 
   u16(): number {
     const at = this.#take(2);
-    return at < 0 ? 0 : this.#view.getUint16(at);
+    return at < 0 ? 0 : u16At(this.#bytes, at);
   }
 
   u32(): number {
     const at = this.#take(4);
-    return at < 0 ? 0 : this.#view.getUint32(at);
+    return at < 0 ? 0 : u32At(this.#bytes, at);
   }
 
   u48(): number {
     const at = this.#take(6);
-    return at < 0 ? 0 : this.#view.getUint16(at) * two32 + this.#view.getUint32(at + 2);
+    return at < 0 ? 0 : u16At(this.#bytes, at) * two32 + u32At(this.#bytes, at + 2);
   }
 
   /** A view into the input, not a copy. */

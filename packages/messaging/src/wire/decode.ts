@@ -225,10 +225,14 @@ function readBody(code: number, from: ByteReader): Frame | undefined {
   }
 }
 
+/** One for all: a full collection that finds no reader alive throws away all compiled code that has used one. */
+const shared = new ByteReader();
+
 /** All frames from `start` on, or undefined if any of them is malformed: then none of them counts. */
 export function decodeFrames(bytes: Uint8Array, start = 0): Frame[] | undefined {
   const frames: Frame[] = [];
-  const from = new ByteReader(bytes, start);
+  const from = shared;
+  from.begin(bytes, start);
   while (from.left > 0) {
     const code = from.u8();
     from.u8(); // flags, none defined

@@ -229,7 +229,9 @@ async function bind(
     throw error;
   }
   socket.on('error', (error: NodeJS.ErrnoException) => events.failed(link, error.code ?? 'UNKNOWN'));
-  socket.on('message', (bytes: Buffer, { address: host, port: from }: RemoteInfo) => {
+  socket.on('message', (buffer: Buffer, { address: host, port: from }: RemoteInfo) => {
+    // Code that has met both kinds of bytes is slower, and is compiled anew after each collection that finds no Buffer alive.
+    const bytes = new Uint8Array(buffer.buffer, buffer.byteOffset, buffer.length);
     // Where one is, there are more as a rule, and Node would read them one by one.
     const more = bound.native?.calls.receive(bound.native.descriptor) ?? [];
     const all = [{ from: { host, port: from }, bytes }, ...more];
