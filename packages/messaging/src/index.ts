@@ -52,7 +52,7 @@ export {
 export type { Address, View, ViewTag } from './view/view.ts';
 export { cryptoSeal, sessionKey } from './wire/aes-gcm-seal.ts';
 export { ArbiterChannel, arbiterId, arbiterMessageBytesMax, type DatagramRefusal } from './wire/arbiter-channel.ts';
-export { byteSource } from './wire/bytes.ts';
+export { ByteReader, byteSource, ByteWriter } from './wire/bytes.ts';
 export type { Service } from './wire/frames.ts';
 export { messageBytesCeiling, pendingBytes, pendingEntries, windowBytes, windowEntries } from './wire/limits.ts';
 export { canWait, headerBytes, patientBeginning, tagBytes } from './wire/packet.ts';

@@ -52,7 +52,7 @@ function sealBy(node: Library): Seal {
   const newContext = node.func('void *EVP_CIPHER_CTX_new()');
   const algorithm: unknown = node.func('void *EVP_aes_256_gcm()')();
 
-  const openedBytes = byteSource(); // messages are kept until all have them, and by the flight recorder for a minute
+  const openedBytes = byteSource(); // messages are kept until all have them
   const nonce = Buffer.alloc(12);
   const tag = new Uint8Array(tagBytes);
   const written = new Int32Array(1);

@@ -9,25 +9,16 @@ import {
   type EngineEffect,
   type EngineInput,
   type EngineStatus,
-  lengthOf,
   recorded,
   type RecordingStart,
   type SavedRecord,
   EngineRecording,
-  trimmed,
   withoutKeys,
 } from '@systole/messaging';
 import type { NodePorts, MessagingPort, MessagingSetup } from '../context/node-start.ts';
 import { localMessaging } from './local-messaging.ts';
+import { type Entry, RecorderTape } from './recorder-tape.ts';
 
-/** So much is kept whatever its age: a young engine can be replayed from its start. */
-const keptBytes = 2 * 1024 * 1024;
-/** Beyond it only what is younger than this. */
-const keptMs = 60_000;
-/** And never more than this. */
-const bytesMax = 32 * 1024 * 1024;
-/** What an entry costs beside its bytes; a guess on the safe side. */
-const entryBytes = 256;
 const statusEveryMs = 30_000;
 
 /** What is told of the effects: what changed for the layers above, and what was reported. */
@@ -45,36 +36,11 @@ const toldTypes: ReadonlySet<EngineEffect['type']> = new Set([
 
 export const isTold = ({ type }: EngineEffect): boolean => toldTypes.has(type);
 
-type Entry =
-  | {
-      readonly type: 'step';
-      readonly at: Instant;
-      readonly input: EngineInput;
-      /** Of its datagram or body, of which little is kept. */
-      readonly length: number;
-      readonly plain: Uint8Array | undefined;
-      readonly drawn: readonly (number | Uint8Array)[];
-      readonly told: readonly EngineEffect[];
-      readonly size: number;
-    }
-  | {
-      readonly type: 'setup';
-      readonly at: Instant;
-      readonly setup: MessagingSetup;
-      readonly drawn: readonly (number | Uint8Array)[];
-      readonly told: readonly EngineEffect[];
-      readonly size: number;
-    }
-  | { readonly type: 'status'; readonly at: Instant; readonly status: EngineStatus; readonly size: number };
-
 export class FlightRecorder implements MessagingPort {
   readonly #port: MessagingPort;
   readonly #recording = new EngineRecording();
   readonly #start: RecordingStart & { readonly setup: unknown };
-  #entries: Entry[] = [];
-  #first = 0;
-  #bytes = 0;
-  #isWhole = true;
+  readonly #tape = new RecorderTape();
   #statusAt = 0;
 
   constructor(
@@ -108,17 +74,8 @@ export class FlightRecorder implements MessagingPort {
     } finally {
       // Also of a step that threw: it is the one that will be asked about.
       const { plain, drawn } = this.#recording.take();
-      const size = entryBytes + (plain?.length ?? 0);
-      this.#keep({
-        type: 'step',
-        at: now,
-        input: trimmed(input),
-        length: lengthOf(input),
-        plain,
-        drawn,
-        told: effects.filter(isTold),
-        size,
-      });
+      this.#tape.keepStep(now, input, plain, drawn, effects.filter(isTold));
+      this.#keepStatus(now);
     }
     return effects;
   }
@@ -126,8 +83,8 @@ export class FlightRecorder implements MessagingPort {
   reconfigure(setup: MessagingSetup, now: Instant): readonly EngineEffect[] {
     const effects = this.#port.reconfigure(setup, now);
     const { drawn } = this.#recording.take();
-    const shown = effects.filter(isTold);
-    this.#keep({ type: 'setup', at: now, setup, drawn, told: shown, size: 4 * entryBytes });
+    this.#tape.keep({ type: 'setup', at: now, setup, drawn, told: effects.filter(isTold) });
+    this.#keepStatus(now);
     return effects;
   }
 
@@ -145,30 +102,15 @@ export class FlightRecorder implements MessagingPort {
 
   /** The recording so far, a line at a time; what happens while it is read is not in it. */
   *lines(reason: string): Generator<string> {
-    const entries = this.#entries.slice(this.#first);
-    yield JSON.stringify({ ...this.#start, isWhole: this.#isWhole, reason });
+    const entries = this.#tape.entries();
+    yield JSON.stringify({ ...this.#start, isWhole: this.#tape.isWhole, reason });
     for (const entry of entries) yield JSON.stringify(lineOf(entry));
   }
 
-  #keep(entry: Entry): void {
-    this.#entries.push(entry);
-    this.#bytes += entry.size;
-    if (entry.at >= this.#statusAt && entry.type !== 'status') {
-      this.#statusAt = entry.at + statusEveryMs;
-      this.#keep({ type: 'status', at: entry.at, status: this.#port.status(entry.at), size: 16 * entryBytes });
-    }
-    while (this.#bytes > keptBytes) {
-      const oldest = this.#entries[this.#first];
-      if (oldest === undefined || (this.#bytes <= bytesMax && entry.at - oldest.at <= keptMs)) break;
-      this.#first += 1;
-      this.#bytes -= oldest.size;
-      this.#isWhole = false;
-    }
-    // Shifting each would move the rest every time.
-    if (this.#first > 4096 && this.#first > this.#entries.length / 2) {
-      this.#entries = this.#entries.slice(this.#first);
-      this.#first = 0;
-    }
+  #keepStatus(now: Instant): void {
+    if (now < this.#statusAt) return;
+    this.#statusAt = now + statusEveryMs;
+    this.#tape.keep({ type: 'status', at: now, status: this.#port.status(now) });
   }
 }
 
