@@ -3,15 +3,12 @@
  * there, at the start or later, is down until it is; then its sockets are opened anew and the group joined again (the
  * kernel forgets a membership with its interface).
  *
- * Node has no way to be told by the kernel, so it looks: each second, and at once when a send fails.
+ * It looks when a send fails, and when its thread asks it to (`lookIfNeeded`): it has no timer that would wake that.
  */
 import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { isIPv6 } from 'node:net';
 import { type Datagram, Link, type LinkSockets, type Outgoing, type UdpEvents } from './udp.ts';
-
-/** A link that is back is used within this time; looking costs a system call. */
-const lookEveryMs = 1000;
 
 export interface LinkMonitorEvents extends UdpEvents {
   readonly changed: (link: number, up: boolean, mtu: number) => void;
@@ -32,10 +29,12 @@ export class LinkMonitor {
   readonly #events: LinkMonitorEvents;
   readonly #kept = new Map<number, MonitoredLink>();
   #turn: Promise<void> = Promise.resolve();
-  #timer: NodeJS.Timeout | undefined;
+  readonly #hasNetworkChanged: () => boolean;
   #isLooking = false;
 
-  constructor(events: LinkMonitorEvents) {
+  /** `hasNetworkChanged`: since it was last asked; without the kernel's word that may always be so. */
+  constructor(events: LinkMonitorEvents, hasNetworkChanged = (): boolean => true) {
+    this.#hasNetworkChanged = hasNetworkChanged;
     this.#events = {
       ...events,
       failed: (link, code) => {
@@ -60,7 +59,6 @@ export class LinkMonitor {
         this.#kept.set(one.link, kept);
         await this.#tend(kept);
       }
-      this.#timer ??= setInterval(() => this.look(), lookEveryMs);
     });
   }
 
@@ -85,6 +83,11 @@ export class LinkMonitor {
     });
   }
 
+  /** A look lists all interfaces of the machine. While all links are open, and nothing has changed, it would find nothing. */
+  lookIfNeeded(): void {
+    if (this.#hasNetworkChanged() || this.#kept.values().some(({ link }) => link === undefined)) this.look();
+  }
+
   /** What could wait, and has come since the last time. */
   readAside(): readonly Datagram[] {
     const datagrams: Datagram[] = [];
@@ -101,7 +104,6 @@ export class LinkMonitor {
   }
 
   async close(): Promise<void> {
-    clearInterval(this.#timer);
     await this.#turn;
     for (const { link } of this.#kept.values()) link?.close();
     this.#kept.clear();

@@ -8,7 +8,14 @@ import type { EngineEffect, EngineInput, EngineStatus } from '@systole/messaging
 import type { MessagingPort, MessagingSetup } from '../../node/index.ts';
 import type { QuorumDeviceOptions } from '../quorum-device/open-device.ts';
 import { aliveWord, holdsQuorum, makeShared, type Shared } from './shared-state.ts';
-import type { FromThread, MessagingCounters, MessagingThreadData, ThreadInput, ToThread } from './thread-protocol.ts';
+import type {
+  FromThread,
+  MessagingCounters,
+  MessagingThreadData,
+  StatusReport,
+  ThreadInput,
+  ToThread,
+} from './thread-protocol.ts';
 import type { LinkSockets } from './udp.ts';
 
 /** Messaging needs a tenth of it; a leak should show before the machine suffers. */
@@ -29,8 +36,8 @@ interface RemoteEvents {
 export class MessagingClient implements MessagingPort {
   readonly #worker: Worker;
   readonly #shared: Shared;
-  #status: EngineStatus;
-  #counters: MessagingCounters | undefined;
+  /** The thread's last one; as it came, until somebody asks. */
+  #report: StatusReport | string;
   #waiting: ThreadInput[] = [];
   /** This machine's address where Corosync is used, as soon as that has told it. */
   address: string | undefined;
@@ -40,7 +47,7 @@ export class MessagingClient implements MessagingPort {
   private constructor(worker: Worker, shared: Shared, started: Extract<FromThread, { type: 'started' }>) {
     this.#worker = worker;
     this.#shared = shared;
-    this.#status = started.status;
+    this.#report = { status: started.status };
     this.scheduling = started.scheduling;
   }
 
@@ -95,10 +102,7 @@ export class MessagingClient implements MessagingPort {
         remote.#opening.delete(message.id);
       } else if (message.type === 'recorded') remote.#recorded(message);
       else if (message.type === 'device') events.device(message.vote, message.reason);
-      else if (message.type === 'status') {
-        remote.#status = message.status;
-        remote.#counters = message.counters;
-      }
+      else if (message.type === 'status') remote.#report = message.json;
     });
     return remote;
   }
@@ -109,7 +113,7 @@ export class MessagingClient implements MessagingPort {
   }
 
   get counters(): MessagingCounters | undefined {
-    return this.#counters;
+    return this.#readReport().counters;
   }
 
   step(input: EngineInput, _now: Instant, view?: number): readonly EngineEffect[] {
@@ -123,7 +127,12 @@ export class MessagingClient implements MessagingPort {
   }
 
   status(): EngineStatus {
-    return this.#status;
+    return this.#readReport().status;
+  }
+
+  #readReport(): StatusReport {
+    if (typeof this.#report === 'string') this.#report = JSON.parse(this.#report) as StatusReport;
+    return this.#report;
   }
 
   reconfigure(setup: MessagingSetup): readonly EngineEffect[] {

@@ -7,7 +7,7 @@
  * in their order and stop at a membership record until it is on disk: what others rely on must survive us.
  *
  * While nothing happens this thread wakes for its own heartbeats, and does everything else with them: it reads what others
- * sent meanwhile, looks whether the main thread lives, and tells it how things are.
+ * sent meanwhile, looks after its links and whether the main thread lives, and tells it how things are.
  */
 import { join } from 'node:path';
 import { parentPort, workerData } from 'node:worker_threads';
@@ -19,9 +19,17 @@ import { strongRandom } from '../system/random.ts';
 import type { QuorumDeviceTransport } from '../quorum-device/device-transport.ts';
 import { openDevice } from '../quorum-device/open-device.ts';
 import { aliveWord, noteLook, quorumWord, type Shared } from './shared-state.ts';
-import type { FromThread, MessagingCounters, MessagingThreadData, ThreadInput, ToThread } from './thread-protocol.ts';
+import type {
+  FromThread,
+  MessagingCounters,
+  MessagingThreadData,
+  StatusReport,
+  ThreadInput,
+  ToThread,
+} from './thread-protocol.ts';
 import { quickestSeal } from '../native/seal.ts';
 import { collectIfQuick, freeMemory } from '../system/free-memory.ts';
+import { networkNews } from '../native/network-news.ts';
 import { nativeUdp } from '../native/udp.ts';
 import { becomeRealtime } from '../native/realtime.ts';
 import { writeLastRecording, writeRecording } from './recordings.ts';
@@ -44,11 +52,12 @@ const onTimeMs = 2;
 const statusEveryMs = 500;
 /** The status waits so long for a heartbeat's turn, before this thread wakes for it alone. */
 const statusWaitsMs = 100;
-const clockEveryMs = 1000;
+/** So often the engine is told the wall clock, and a link that is back is taken into use. */
+const lookFurtherEveryMs = 1000;
 /** A recording of a loss holds so much of what followed, and is not made more often than each minute. */
 const recordAfterMs = 3000;
 const recordAgainMs = 60_000;
-/** In this time the flight recorder of an idle node lets go of some 3 MB. */
+/** In this time an idle node lets go of some 2 MB: pages of the flight recorder, and what datagrams were cut from. */
 const collectEveryMs = 60_000;
 
 const port = parentPort;
@@ -56,7 +65,8 @@ if (port === null) throw new Error('messaging runs as a worker of the daemon');
 const tell = (message: FromThread): void => port.postMessage(message);
 
 /** Sockets, or Corosync. */
-type Carrier = Pick<LinkMonitor, 'configure' | 'readAside' | 'send' | 'rejoin'>;
+type Carrier = Pick<LinkMonitor, 'configure' | 'readAside' | 'send' | 'rejoin'> &
+  Partial<Pick<LinkMonitor, 'lookIfNeeded'>>;
 
 class MessagingLoop {
   readonly #engine: FlightRecorder;
@@ -81,7 +91,7 @@ class MessagingLoop {
   #lastTurn: Instant = systemClock.now();
   readonly #sleep = new SleepWatch(systemClock);
   #toldStatusAt = -Infinity;
-  #toldClockAt = -Infinity;
+  #lookedFurtherAt = -Infinity;
   /** The main thread's last sign of life. */
   #alive = -1;
   #outgoing: EngineEffect[] = [];
@@ -166,7 +176,8 @@ class MessagingLoop {
 
   tellStatus(): void {
     this.#toldStatusAt = systemClock.now();
-    tell({ type: 'status', status: this.#engine.status(systemClock.now()), counters: { ...this.counters } });
+    const report: StatusReport = { status: this.#engine.status(systemClock.now()), counters: this.counters };
+    tell({ type: 'status', json: JSON.stringify(report) });
   }
 
   #turn(): void {
@@ -205,9 +216,10 @@ class MessagingLoop {
     const alive = Atomics.load(this.#shared.words, aliveWord);
     if (alive !== this.#alive) this.#step({ input: { type: 'applicationAlive' } });
     this.#alive = alive;
-    if (now - this.#toldClockAt < clockEveryMs) return;
-    this.#toldClockAt = now;
+    if (now - this.#lookedFurtherAt < lookFurtherEveryMs) return;
+    this.#lookedFurtherAt = now;
     this.#step({ input: { type: 'wallClock', wall: systemClock.wall() } });
+    this.#links?.lookIfNeeded?.();
   }
 
   #step({ input, view }: ThreadInput): void {
@@ -366,12 +378,15 @@ async function start(data: MessagingThreadData): Promise<void> {
   const problemWith = (text: string): void => tell({ type: 'problem', text });
   const carrier =
     corosync === undefined
-      ? new LinkMonitor({
-          received: (datagrams) => loop.read(datagrams),
-          failed: (link, code) => give({ type: 'sendFailed', link, code }),
-          changed: (link, up, mtu) => give({ type: 'linkChanged', link, up, mtu }),
-          problem: problemWith,
-        })
+      ? new LinkMonitor(
+          {
+            received: (datagrams) => loop.read(datagrams),
+            failed: (link, code) => give({ type: 'sendFailed', link, code }),
+            changed: (link, up, mtu) => give({ type: 'linkChanged', link, up, mtu }),
+            problem: problemWith,
+          },
+          (await networkNews()).calls?.hasCome,
+        )
       : new CorosyncLink(corosync, {
           give: (input) => (input.type === 'datagram' ? loop.read([input]) : give(input)),
           problem: problemWith,

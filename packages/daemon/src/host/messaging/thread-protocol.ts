@@ -48,12 +48,19 @@ export interface MessagingCounters {
   longestSaveMs: number;
 }
 
+export interface StatusReport {
+  readonly status: EngineStatus;
+  /** Absent before the thread has begun. */
+  readonly counters?: MessagingCounters;
+}
+
 export type FromThread =
   /** Sockets are open; nothing is sent or received before `begin`. */
   | { readonly type: 'started'; readonly status: EngineStatus; readonly scheduling: string }
   | { readonly type: 'failed'; readonly text: string }
   | { readonly type: 'effects'; readonly effects: readonly EngineEffect[] }
-  | { readonly type: 'status'; readonly status: EngineStatus; readonly counters: MessagingCounters }
+  /** A `StatusReport`. Few are ever read, and a text costs the thread that gets it nothing until then. */
+  | { readonly type: 'status'; readonly json: string }
   /** Whether an arbiter knows only an older cluster key. */
   | { readonly type: 'arbiters'; readonly areBehind: boolean }
   | { readonly type: 'linksOpen'; readonly id: number }

@@ -5,18 +5,15 @@
 import { close as closeAside, closeSync, openSync } from 'node:fs';
 import process from 'node:process';
 import { type Call, callC, type Koffi, type Library, mustBeUsualLayout, type Native } from './library.ts';
+import { openNetworkNews } from './network-news.ts';
 
-/** From <sys/epoll.h>, <asm-generic/unistd.h>, <sys/socket.h> and <linux/rtnetlink.h>. */
+/** From <sys/epoll.h> and <asm-generic/unistd.h>. */
 const closeOnExec = 0o2000000;
 const add = 1;
 const remove = 2;
 const readable = 1;
 const priority = 2;
 const openProcess = 434;
-const netlinkFamily = 16;
-const rawSocket = 3 | 0o4000 | closeOnExec; // does not wait
-const linksAndAddresses = 0x1 | 0x10 | 0x100;
-const doNotWait = 0x40;
 
 /** One call brings so many; the next brings the rest. */
 const eventsMax = 64;
@@ -46,9 +43,6 @@ function listenThrough(c: Library, koffi: Koffi): KernelEvents {
   const createEventFile: Call = c.func('int eventfd(uint32_t, int)');
   const write: Call = c.func('long write(int, const void *, size_t)');
   const control: Call = c.func('int epoll_ctl(int, int, int, void *)');
-  const socket: Call = c.func('int socket(int, int, int)');
-  const bind: Call = c.func('int bind(int, const void *, uint32_t)');
-  const receive: Call = c.func('long recv(int, void *, size_t, int)');
   const wait = c.func('int epoll_wait(int, void *, int, int)');
   const must = (result: number, what: string): number => {
     if (result < 0) throw new Error(`the system gives no ${what}`);
@@ -107,14 +101,9 @@ function listenThrough(c: Library, koffi: Koffi): KernelEvents {
       return true;
     },
     onNetworkChange: (changed) => {
-      const file = must(socket(netlinkFamily, rawSocket, 0), 'news of addresses');
-      const address = new Uint32Array([netlinkFamily, 0, linksAndAddresses]);
-      must(bind(file, address, address.byteLength), 'news of addresses');
-      const message = new Uint8Array(8192);
+      const { file, hasCome } = openNetworkNews(c, koffi);
       listen(file, readable, () => {
-        // What they say is read elsewhere, all of it at once. Lost ones (ENOBUFS) are a change too.
-        while (receive(file, message, message.length, doNotWait) >= 0);
-        changed();
+        if (hasCome()) changed();
       });
     },
     onReadable: (file, tell) => listen(file, readable, tell),

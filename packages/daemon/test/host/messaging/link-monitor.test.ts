@@ -18,7 +18,11 @@ const link = (id: number, more: Partial<LinkSockets> = {}): LinkSockets => ({
   ...more,
 });
 
-function keeper(): { readonly linkMonitor: LinkMonitor; readonly changes: string[]; readonly problems: string[] } {
+function keeper(hasNetworkChanged?: () => boolean): {
+  readonly linkMonitor: LinkMonitor;
+  readonly changes: string[];
+  readonly problems: string[];
+} {
   const changes: string[] = [];
   const problems: string[] = [];
   const events: LinkMonitorEvents = {
@@ -27,7 +31,7 @@ function keeper(): { readonly linkMonitor: LinkMonitor; readonly changes: string
     changed: (id, up) => changes.push(`${id} ${up ? 'up' : 'down'}`),
     problem: (text) => problems.push(text),
   };
-  const made = new LinkMonitor(events);
+  const made = new LinkMonitor(events, hasNetworkChanged);
   open.push(made);
   return { linkMonitor: made, changes, problems };
 }
@@ -57,12 +61,26 @@ describe('the sockets of the links', () => {
     const other = createSocket('udp4').bind({ address: '127.0.0.1', port: 0, exclusive: true });
     await once(other, 'listening');
     const { port } = other.address();
-    const { linkMonitor: kept, changes, problems } = keeper();
+    const { linkMonitor: kept, changes, problems } = keeper(() => false);
     await kept.configure([link(0, { port, isLoopback: false })]);
     expect(problems.join()).toContain('EADDRINUSE');
     expect(kept.isWaiting(0)).toBe(false);
     other.close();
+    await once(other, 'close');
+    kept.lookIfNeeded();
     await vi.waitFor(() => expect(changes).toEqual(['0 down', '0 up']), 3000);
+  });
+
+  test('that are all open are looked after only where the network has changed, or nobody tells', async () => {
+    const looks = [];
+    for (const hasNetworkChanged of [() => false, () => true, undefined]) {
+      const { linkMonitor: kept } = keeper(hasNetworkChanged);
+      await kept.configure([link(0)]);
+      const look = vi.spyOn(kept, 'look');
+      kept.lookIfNeeded();
+      looks.push(look.mock.calls.length);
+    }
+    expect(looks).toEqual([0, 1, 1]);
   });
 
   test('are changed in a running node: added, moved, removed', async () => {
