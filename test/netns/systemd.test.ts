@@ -41,6 +41,7 @@ describe.skipIf(reason !== undefined)('with a real systemd', () => {
       'once it is stopped': { restart: 'always', dropIn: false },
       'more deaths in a row than systemd would allow: stop, start, restart': ['0 0, 0 0, no'],
       'dead, handed back, and started later: restart': 'no',
+      'dead: stop': '0 0',
       'a unit that Pacemaker has left running': {
         probe: '0 0',
         restart: 'no',

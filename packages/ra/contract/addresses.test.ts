@@ -97,6 +97,15 @@ describe.skipIf(network.areMissing)(`an address${network.note}`, () => {
     expect(addresses()).toEqual(['10.77.7.1/24', 'fd77::1/64']);
   });
 
+  test('that is gone already is stopped by one call of ip', () => {
+    const programs = join(work, 'counting');
+    mkdirSync(programs);
+    const ip = run(here, 'sh', '-c', 'command -v ip').trim();
+    writeFileSync(join(programs, 'ip'), `#!/bin/sh\necho called >>"$0.calls"; exec ${ip} "$@"\n`, { mode: 0o755 });
+    expect(act('vip', 'stop', vip, 'x', `${programs}:${process.env['PATH'] ?? ''}`).code).toBe(0);
+    expect(readFileSync(join(programs, 'ip.calls'), 'utf8')).toBe('called\n');
+  });
+
   test('of a real server, on lo, is not taken for it', () => {
     run(here, 'ip', 'address', 'add', '10.77.7.1/24', 'dev', 'eth0');
     run(here, 'ip', 'address', 'add', '10.77.7.100/32', 'dev', 'lo');

@@ -32,6 +32,7 @@ RemainAfterExit=yes
 ExecStart=/bin/sleep %i
 ExecStop=/bin/sleep %i
 `,
+  'part.service': '[Unit]\nPartOf=lab@6.service\n[Service]\nExecStart=/bin/sleep infinity\n',
   'broken.service': '[Service]\nType=exec\nExecStart=/nowhere/to/be/found\n',
   'both.service': '[Service]\nExecStart=/bin/sleep infinity\n',
   'lab.socket': '[Socket]\nListenStream=/run/lab.socket\nAccept=yes\n',
@@ -125,6 +126,13 @@ async function unitCases(): Promise<void> {
   await until('it is handed back', async () => (await show('lab@5', 'Restart')) === 'always', 20_000, 200);
   await results('systemd:lab@5', 'start');
   found('dead, handed back, and started later: restart', await show('lab@5', 'Restart'));
+
+  await results('systemd:lab@6', 'start');
+  await run(['systemctl', 'start', 'part']);
+  await run(['systemctl', 'kill', '-s', 'KILL', 'lab@6']);
+  await until('it is dead', async () => (await show('lab@6', 'ActiveState')) === 'failed');
+  found('dead: stop', await results('systemd:lab@6', 'stop'));
+  await until('what is part of it has stopped too', async () => (await show('part', 'ActiveState')) === 'inactive');
 
   // As Pacemaker 2 leaves a unit that it has started, when it is stopped in maintenance.
   await run(['systemctl', 'start', 'lab@4']);
