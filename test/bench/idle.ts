@@ -5,8 +5,7 @@
  * Three machines made of namespaces with the built daemon, three with Pacemaker and Corosync beside them at the same time, so
  * that both meet the same hour. First with nothing configured, then with resources of one small agent, monitored every 10 s. It
  * counts the processor time of all processes of a machine, agents included, by the kernel's account, and the memory of the
- * cluster manager's own. `--against`: the programs
- * of another folder (a `dist/bin` kept from before a change) as one more cluster.
+ * cluster manager's own; each node gives a figure in each round. `--against`: the programs of another folder (a `dist/bin` kept from before a change) as one more cluster.
  */
 import os from 'node:os';
 import { parseArgs } from 'node:util';
@@ -27,23 +26,28 @@ interface Contender {
   readonly lab: Lab;
 }
 
-/** The share of a core of each node in each round, in percent, by contender. */
-async function shares(
-  contenders: readonly Contender[],
-  rounds: number,
-  seconds: number,
-): Promise<ReadonlyMap<Contender, readonly number[]>> {
-  const found = new Map<Contender, number[]>(contenders.map((one) => [one, []]));
+/** Of each node in each round. */
+interface Costs {
+  /** Of a core, in percent. */
+  readonly shares: number[];
+  readonly megabytes: number[];
+}
+
+/** In the order of the contenders. */
+async function costs(contenders: readonly Contender[], rounds: number, seconds: number): Promise<readonly Costs[]> {
+  const found = contenders.map((one) => ({ ...one, shares: [] as number[], megabytes: [] as number[] }));
+  const look = ({ lab }: Contender) => nodes.map((node) => ({ ms: spentMs(lab.machine(node)), at: performance.now() }));
   for (let round = 0; round < rounds; round += 1) {
-    const look = () =>
-      contenders.map(({ lab }) => nodes.map((node) => ({ ms: spentMs(lab.machine(node)), at: performance.now() })));
-    const before = look();
+    const before = found.map(look);
     await sleep(seconds * 1000);
-    for (const [index, after] of look().entries()) {
-      for (const [node, { ms, at }] of after.entries()) {
+    for (const [index, one] of found.entries()) {
+      for (const [node, { ms, at }] of look(one).entries()) {
         const was = before[index]?.[node] ?? { ms: 0, at: 0 };
-        found.get(contenders[index] as Contender)?.push((100 * (ms - was.ms)) / (at - was.at));
+        one.shares.push((100 * (ms - was.ms)) / (at - was.at));
       }
+    }
+    for (const { lab, manager, megabytes } of found) {
+      megabytes.push(...nodes.map((node) => memoryMB(lab.machine(node), (command) => manager.processes.test(command))));
     }
   }
   return found;
@@ -76,21 +80,18 @@ export async function run(args: readonly string[]): Promise<void> {
       const named = contenders.map(({ manager }, index) => [manager.name, found[index] ?? []] as const);
       console.log(`${what}, ${unit}: ${sideBySide(named, digits)}`);
     };
-    const compareMemory = (what: string): void => {
-      const found = contenders.map(({ lab, manager }) =>
-        nodes.map((node) => memoryMB(lab.machine(node), (command) => manager.processes.test(command))),
-      );
-      compare(what, 'MB', 0, found);
-    };
-    console.log(`${os.cpus().length} cores; for each node, median (min–max)`);
-    const measure = async (): Promise<readonly (readonly number[])[]> => {
+    const rounds = Number(values.rounds);
+    console.log(`${os.cpus().length} cores; for each node, median (min–max) of ${rounds * nodes.length}`);
+    const measure = async (what: string): Promise<readonly (readonly number[])[]> => {
       await sleep(restMs);
       console.log(`load ${os.loadavg()[0]?.toFixed(1)}`);
-      return [...(await shares(contenders, Number(values.rounds), Number(values.seconds))).values()];
+      const found = await costs(contenders, rounds, Number(values.seconds));
+      const [shares, megabytes] = [found.map((one) => one.shares), found.map((one) => one.megabytes)];
+      compare(what, '% of a core', 2, shares);
+      compare(`memory with ${what}`, 'MB', 0, megabytes);
+      return shares;
     };
-    const idle = await measure();
-    compare('nothing configured', '% of a core', 2, idle);
-    compareMemory('memory');
+    const idle = await measure('nothing configured');
     if (resources > 0) {
       const lines = Array.from(
         { length: resources },
@@ -98,14 +99,12 @@ export async function run(args: readonly string[]): Promise<void> {
       );
       const text = `${lines.join('\n')}\nproperty stonith-enabled=false\n`;
       await Promise.all(contenders.map(({ manager, lab }) => manager.load(lab, text)));
-      const busy = await measure();
-      compare(`${resources} resources`, '% of a core', 2, busy);
+      const busy = await measure(`${resources} resources`);
       const eachSecond = (resources / nodes.length / monitorMs) * 1000;
       const monitors = busy.map((all, index) =>
         all.map((share) => (10 * (share - median(idle[index] ?? []))) / eachSecond),
       );
       compare('a monitor, its agent included', 'ms', 1, monitors);
-      compareMemory(`memory with ${resources} resources`);
     }
   } finally {
     await Promise.all(contenders.map(({ lab }) => lab.close()));

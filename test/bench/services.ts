@@ -4,7 +4,10 @@
  *
  * One node with systemd and Debian's units; `--init-scripts`: one without, and Debian's scripts. A client opens a connection every
  * 5 ms; the service is killed with SIGKILL, or its address deleted, and the time counts until it answers again. `--alone`: without
- * Pacemaker, which needs 5 s for each death. `--steps`: what the time is made of.
+ * Pacemaker. `--steps`: what the time is made of.
+ *
+ * Ours has all services on one node, where they die in turn. Pacemaker waits 5 s for its monitor after each death, and has a
+ * node for each service, all at the same time.
  */
 import os from 'node:os';
 import { join } from 'node:path';
@@ -13,8 +16,8 @@ import { parseArgs } from 'node:util';
 import { Lab } from '../lab/cluster.ts';
 import { sleep, until } from '../lab/command.ts';
 import type { Change } from '../lab/connection-probe.ts';
-import { chosen, sideBySide } from '../lab/figures.ts';
-import { type Manager, managers, prepareForBoth } from '../lab/managers.ts';
+import { chosen, sideBySide, spread } from '../lab/figures.ts';
+import { type Manager, managers, prepareForBoth, systole } from '../lab/managers.ts';
 import { stepsBetween } from '../lab/steps.ts';
 import { machineFolder, SystemdMachine } from '../lab/systemd-machine.ts';
 import { buildPrograms } from '../support/build.ts';
@@ -24,19 +27,21 @@ interface Service {
   /** Of its unit and its init script; without one it is an address. */
   readonly unit?: string;
   readonly probe: readonly string[];
-  readonly end: readonly string[];
+  /** Prints a command that ends it. */
+  readonly end: string;
 }
 
 const address = '10.77.0.100';
+const kill = (command: string): string => `echo kill -9 $(pgrep -f '${command}')`;
 const services: Readonly<Record<string, Service>> = {
-  nginx: { unit: 'nginx', probe: ['10.77.0.1', '80'], end: ['pkill', '-9', '-f', '^nginx: '] },
+  nginx: { unit: 'nginx', probe: ['10.77.0.1', '80'], end: kill('^nginx: ') },
   redis: {
     unit: 'redis-server',
     probe: ['10.77.0.1', '6379'],
-    end: ['pkill', '-9', '-f', '^(/usr/bin/)?redis-server [^ ]*:6379'],
+    end: kill('^(/usr/bin/)?redis-server [^ ]*:6379'),
   },
-  haproxy: { unit: 'haproxy', probe: ['10.77.0.1', '8080'], end: ['pkill', '-9', '-f', '^/usr/sbin/haproxy '] },
-  address: { probe: [address, '9', '--host'], end: ['ip', 'address', 'del', `${address}/24`, 'dev', 'eth0'] },
+  haproxy: { unit: 'haproxy', probe: ['10.77.0.1', '8080'], end: kill('^/usr/sbin/haproxy ') },
+  address: { probe: [address, '9', '--host'], end: `echo ip address del ${address}/24 dev eth0` },
 };
 
 /** Debian's configurations, changed so that other machines are answered. */
@@ -64,6 +69,14 @@ interface Plan {
   readonly showsSteps: boolean;
 }
 
+/** Milliseconds. */
+interface Death {
+  readonly service: string;
+  readonly away: number;
+  /** At most so long after it the monitor began that found it; only our log tells. */
+  readonly unnoticed: number | undefined;
+}
+
 export async function run(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({
     args: [...args],
@@ -82,15 +95,22 @@ export async function run(args: readonly string[]): Promise<void> {
     hasSystemd: !values['init-scripts'],
     showsSteps: values.steps,
   };
-  console.log(`${os.cpus().length} cores, load ${os.loadavg()[0]?.toFixed(1)}; milliseconds away, median (min–max)`);
-  const found: [string, ReadonlyMap<string, readonly number[]>][] = [];
-  for (const manager of managers(values.alone)) found.push([manager.name, await measured(plan, manager)]);
+  const load = os.loadavg()[0]?.toFixed(1);
+  console.log(`${os.cpus().length} cores, load ${load}; milliseconds away, median (min–max) of ${plan.rounds}`);
+  const found: [string, readonly Death[]][] = [];
+  for (const manager of managers(values.alone)) {
+    const plans = manager === systole ? [plan] : plan.wanted.map((one) => ({ ...plan, wanted: [one] }));
+    found.push([manager.name, (await Promise.all(plans.map((one) => measured(one, manager)))).flat()]);
+  }
   for (const [name] of plan.wanted) {
-    console.log(`${name}: ${sideBySide(found.map(([who, times]) => [who, times.get(name) ?? []]))}`);
+    const its = found.map(([who, deaths]) => [who, deaths.filter(({ service }) => service === name)] as const);
+    console.log(`${name}: ${sideBySide(its.map(([who, deaths]) => [who, deaths.map(({ away }) => away)]))}`);
+    const unnoticed = its.flatMap(([, deaths]) => deaths.flatMap((death) => death.unnoticed ?? []));
+    console.log(`  until our monitor begins: ${spread(unnoticed)}`);
   }
 }
 
-async function measured(plan: Plan, manager: Manager): Promise<ReadonlyMap<string, readonly number[]>> {
+async function measured(plan: Plan, manager: Manager): Promise<readonly Death[]> {
   const { wanted, rounds, programs, hasSystemd } = plan;
   await using folder = await machineFolder();
   const lab = await Lab.open({
@@ -116,24 +136,40 @@ async function measured(plan: Plan, manager: Manager): Promise<ReadonlyMap<strin
     await machine.run('sh', '-ec', configureServices);
     await manager.start(lab);
     await manager.load(lab, configuration(plan, manager));
-    const watched = wanted.map(([name, { probe, end }]) => ({ name, end, seen: watch(lab, probe) }));
-    const times = new Map<string, number[]>(wanted.map(([name]) => [name, []]));
+    const deaths: Death[] = [];
     for (let round = 0; round < rounds; round += 1) {
-      for (const { name, end, seen } of watched) {
-        const isThere = (): boolean => seen.at(-1)?.isThere === true;
-        await until(`${name} answers`, isThere, backMs);
-        await sleep(restMs + Math.random() * monitorMs); // at any moment between two monitors
-        const before = seen.length;
-        await machine.run(...end);
-        await lab.until(`${name} is gone and back`, () => seen.length >= before + 2 && isThere(), backMs);
-        const [gone = 0, back = 0] = [seen[before]?.at, seen.at(-1)?.at];
-        times.get(name)?.push(back - gone);
-        if (plan.showsSteps) console.log(stepsBetween(lab, gone, Date.now()).join('\n'));
-      }
+      for (const [name, service] of wanted) deaths.push(await death(lab, name, service, plan));
     }
-    return times;
+    return deaths;
   } finally {
     await lab.close();
+  }
+}
+
+/** Only this service has a client meanwhile: those of all would keep a small machine busy. */
+async function death(lab: Lab, name: string, { probe, end }: Service, plan: Plan): Promise<Death> {
+  const seen: Change[] = [];
+  const program = join(root, 'test', 'lab', 'connection-probe.ts');
+  const client = lab.client.start([process.execPath, program, ...probe], (line, stream) => {
+    if (stream === 'stdout') seen.push(JSON.parse(line) as Change);
+  });
+  try {
+    const isThere = (): boolean => seen.at(-1)?.isThere === true;
+    await until(`${name} answers`, isThere, backMs);
+    // With the rests before the other services: at any moment between two monitors.
+    await sleep(restMs + (Math.random() * monitorMs) / plan.wanted.length);
+    const before = seen.length;
+    const said = await lab.machine('n1').run('bash', '-ec', `end=$(${end}); echo \${EPOCHREALTIME/[.,]/}; $end`);
+    const endedAt = Math.floor(Number(said) / 1000);
+    await lab.until(`${name} is gone and back`, () => seen.length >= before + 2 && isThere(), backMs);
+    const [gone = 0, back = 0] = [seen[before]?.at, seen.at(-1)?.at];
+    if (plan.showsSteps) console.log(stepsBetween(lab, endedAt, Date.now()).join('\n'));
+    const failed = lab.log.find(({ event, time }) => event === 'resource.failed' && time >= endedAt);
+    const unnoticed = failed === undefined ? undefined : failed.time - Number(failed['execMs']) - endedAt;
+    return { service: name, away: back - gone, unnoticed };
+  } finally {
+    client.process.kill();
+    await client.ended;
   }
 }
 
@@ -146,12 +182,4 @@ function configuration({ wanted, hasSystemd }: Plan, { addressAgent }: Manager):
     return `primitive ${name} ${agent} op monitor interval=10s timeout=20s`;
   });
   return `${lines.join('\n')}\nproperty stonith-enabled=false\n`;
-}
-
-function watch(lab: Lab, probe: readonly string[]): readonly Change[] {
-  const changes: Change[] = [];
-  lab.client.start([process.execPath, join(root, 'test', 'lab', 'connection-probe.ts'), ...probe], (line, stream) => {
-    if (stream === 'stdout') changes.push(JSON.parse(line) as Change);
-  });
-  return changes;
 }
