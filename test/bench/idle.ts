@@ -1,6 +1,6 @@
 /**
  * What a node costs that has nothing to do but look after itself and its resources:
- * `npm run bench -- idle [--resources 100] [--agent ocf:heartbeat:Dummy] [--rounds 4] [--seconds 30] [--alone] [--against FOLDER]`, root.
+ * `npm run bench -- idle [--resources 100] [--agent ocf:heartbeat:Dummy] [--rounds 4] [--seconds 30] [--rest 15] [--alone] [--against FOLDER]`, root.
  *
  * Three machines made of namespaces with the built daemon, three with Pacemaker and Corosync beside them at the same time, so
  * that both meet the same hour. First with nothing configured, then with resources of one small agent, monitored every 10 s. It
@@ -18,8 +18,6 @@ import { buildPrograms } from '../support/build.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
 const monitorMs = 10_000;
-/** What a start leaves to do: descriptions of agents, warming the policy engine, the first views. */
-const restMs = 15_000;
 
 interface Contender {
   readonly manager: Manager;
@@ -60,6 +58,8 @@ export async function run(args: readonly string[]): Promise<void> {
       resources: { type: 'string', default: '100' },
       rounds: { type: 'string', default: '4' },
       seconds: { type: 'string', default: '30' },
+      // What a start leaves to do: descriptions of agents, warming the policy engine, the first views. Compiling takes minutes.
+      rest: { type: 'string', default: '15' },
       alone: { type: 'boolean', default: false },
       against: { type: 'string' },
       agent: { type: 'string', default: 'ocf:heartbeat:Dummy' },
@@ -83,7 +83,7 @@ export async function run(args: readonly string[]): Promise<void> {
     const rounds = Number(values.rounds);
     console.log(`${os.cpus().length} cores; for each node, median (min–max) of ${rounds * nodes.length}`);
     const measure = async (what: string): Promise<readonly (readonly number[])[]> => {
-      await sleep(restMs);
+      await sleep(Number(values.rest) * 1000);
       console.log(`load ${os.loadavg()[0]?.toFixed(1)}`);
       const found = await costs(contenders, rounds, Number(values.seconds));
       const [shares, megabytes] = [found.map((one) => one.shares), found.map((one) => one.megabytes)];

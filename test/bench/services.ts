@@ -155,9 +155,9 @@ async function death(lab: Lab, name: string, { probe, end }: Service, plan: Plan
   });
   try {
     const isThere = (): boolean => seen.at(-1)?.isThere === true;
-    await until(`${name} answers`, isThere, backMs);
     // With the rests before the other services: at any moment between two monitors.
     await sleep(restMs + (Math.random() * monitorMs) / plan.wanted.length);
+    await until(`${name} answers`, isThere, backMs);
     const before = seen.length;
     const said = await lab.machine('n1').run('bash', '-ec', `end=$(${end}); echo \${EPOCHREALTIME/[.,]/}; $end`);
     const endedAt = Math.floor(Number(said) / 1000);
