@@ -309,9 +309,10 @@ export class QuorumTracker {
     this.evaluate();
   }
 
-  /** A member has confirmed. What is held by older words is looked at again when they run out. */
+  /** A member has confirmed. What is held by older words is looked at again just before they run out, so that this wakes nobody. */
   confirmed(): void {
-    if (!this.isHeld) this.#isStale = true;
+    const { now, timing } = this.#context;
+    if (!this.isHeld || this.#leaseEnds - now <= 2 * timing.heartbeatMs) this.#isStale = true;
   }
 
   /** A member has promised to go elsewhere, or has gone: it will not confirm again, and what it said before is void. */
