@@ -59,11 +59,14 @@ mount --bind /run/haproxy.cfg /etc/haproxy/haproxy.cfg
 const backMs = 60_000;
 const monitorMs = 10_000;
 /** Between the end of one recovery and the next death. */
-const restMs = 1000;
+const ownRestMs = 1000;
+/** Pacemaker looks at a unit 2 s after its start, and gives up one that has died by then. */
+const peerRestMs = 4000;
 
 interface Plan {
   readonly wanted: readonly (readonly [string, Service])[];
   readonly rounds: number;
+  readonly restMs: number;
   readonly programs: string;
   readonly hasSystemd: boolean;
   readonly showsSteps: boolean;
@@ -91,6 +94,7 @@ export async function run(args: readonly string[]): Promise<void> {
   const plan: Plan = {
     wanted: chosen(services, values.only),
     rounds: Number(values.rounds),
+    restMs: ownRestMs,
     programs: await buildPrograms(),
     hasSystemd: !values['init-scripts'],
     showsSteps: values.steps,
@@ -99,7 +103,8 @@ export async function run(args: readonly string[]): Promise<void> {
   console.log(`${os.cpus().length} cores, load ${load}; milliseconds away, median (min–max) of ${plan.rounds}`);
   const found: [string, readonly Death[]][] = [];
   for (const manager of managers(values.alone)) {
-    const plans = manager === systole ? [plan] : plan.wanted.map((one) => ({ ...plan, wanted: [one] }));
+    const plans =
+      manager === systole ? [plan] : plan.wanted.map((one) => ({ ...plan, wanted: [one], restMs: peerRestMs }));
     found.push([manager.name, (await Promise.all(plans.map((one) => measured(one, manager)))).flat()]);
   }
   for (const [name] of plan.wanted) {
@@ -137,8 +142,14 @@ async function measured(plan: Plan, manager: Manager): Promise<readonly Death[]>
     await manager.start(lab);
     await manager.load(lab, configuration(plan, manager));
     const deaths: Death[] = [];
-    for (let round = 0; round < rounds; round += 1) {
-      for (const [name, service] of wanted) deaths.push(await death(lab, name, service, plan));
+    try {
+      for (let round = 0; round < rounds; round += 1) {
+        for (const [name, service] of wanted) deaths.push(await death(lab, name, service, plan));
+      }
+    } catch (error) {
+      // What was measured until then, and on the other nodes, still counts.
+      console.error(`${manager.name} got no further than ${deaths.length} deaths:`, error);
+      process.exitCode = 1;
     }
     return deaths;
   } finally {
@@ -156,7 +167,7 @@ async function death(lab: Lab, name: string, { probe, end }: Service, plan: Plan
   try {
     const isThere = (): boolean => seen.at(-1)?.isThere === true;
     // With the rests before the other services: at any moment between two monitors.
-    await sleep(restMs + (Math.random() * monitorMs) / plan.wanted.length);
+    await sleep(plan.restMs + (Math.random() * monitorMs) / plan.wanted.length);
     await until(`${name} answers`, isThere, backMs);
     const before = seen.length;
     const said = await lab.machine('n1').run('bash', '-ec', `end=$(${end}); echo \${EPOCHREALTIME/[.,]/}; $end`);
