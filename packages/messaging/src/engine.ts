@@ -291,7 +291,10 @@ class MessagingEngine implements Engine {
 
   #start(): void {
     this.#phase = 'starting';
-    if (this.#names.hasMoved) this.#waitingForName.ask();
+    if (this.#names.hasMoved) {
+      this.#waitingForName.ask();
+      this.#outbox.newSession(); // the first one tells the incarnation, which a question must not (simulator, seed 907009)
+    }
     this.#save(this.#quorum.memory, () => {
       this.#phase = 'running';
       this.#heartbeatSender.begin();

@@ -79,8 +79,9 @@ export class Acceptor {
 
   proposal(from: NodeId, fromIncarnation: number, frame: ProposalFrame): void {
     const { attempt: tag, members } = frame;
-    const { self, incarnation } = this.#context;
-    if (this.#membership.isLeaving || !sameTag(tagOf(tag.number, from, fromIncarnation, members), tag)) return;
+    const { self, incarnation, nameTakenUntil } = this.#context;
+    if (this.#membership.isLeaving || nameTakenUntil !== undefined) return;
+    if (!sameTag(tagOf(tag.number, from, fromIncarnation, members), tag)) return;
     if (!members.some((member) => member.node === self && member.incarnation === incarnation)) {
       this.#noteExcluded(from, tag);
       return;
