@@ -146,8 +146,16 @@ function draftProbe(plan: Plan, subject: Subject, node: Node): void {
   const isActive = isGroupOrMore(top) ? anyActive(top) : top.of.activeNodes.length > 0;
   const holdsBack = !isRunnable(draft) && !isActive ? Means.unrunnableFirstBlocks : 0;
   plan.order({ draft }, { subject: top, key: 'start_0' }, Means.ordered | holdsBack);
+  if (mayBePromotedOn(top, node)) plan.order({ draft }, { subject: top, key: 'promote_0' }, Means.ordered);
   for (const reload of plan.find(top, 'reload-agent_0')) plan.order({ draft }, { draft: reload }, Means.ordered);
 }
+
+/**
+ * Nothing is known of a promotable clone there, as after a refresh. Where its other instances run already, no start makes their
+ * promotion wait for the probe (simulator, seed 906267).
+ */
+const mayBePromotedOn = (top: Subject, node: Node): boolean =>
+  top.of.kind === 'clone' && top.of.isPromotable && node.isOnline && !isKnownOn(top, node);
 
 const anyActive = (subject: Subject): boolean => subject.of.activeNodes.length > 0 || subject.children.some(anyActive);
 
