@@ -12,7 +12,7 @@ import type { Plan } from '../graph/plan.ts';
 import { isPrimitive, primitive } from '../graph/subject.ts';
 import { compareDigests } from '../cluster-state/digests.ts';
 import { failCount } from '../cluster-state/fail-counts.ts';
-import type { HistoryEntry } from '../cluster-state/history.ts';
+import type { HistoryEntry, ResourceHistoryOnNode } from '../cluster-state/history.ts';
 import { historyOn, parseHistory } from '../read-status/resource-history.ts';
 import {
   differsInSecretsOnly,
@@ -134,8 +134,18 @@ function checkHistory(plan: Plan, subject: Subject, node: Node, recorded: Resour
   const read = historyOn(instance, node);
   const history = read?.source === recorded ? read : parseHistory(recorded);
   if (history.startIndex < history.stopIndex) return [];
-  const entries = history.entries.slice(Math.max(history.startIndex, 0));
+  const entries = history.entries.slice(firstOfRun(history));
   return entries.filter((entry, index) => !isOutdated(entries, index) && !checkEntry(plan, subject, node, entry));
+}
+
+/**
+ * Where only a recurring monitor has found that it runs, a probe before it has failed. That one alone tells what it was started
+ * with (simulator, seed 908602).
+ */
+function firstOfRun({ entries, startIndex, stopIndex }: ResourceHistoryOnNode): number {
+  if ((entries[startIndex]?.intervalMs ?? 0) === 0) return Math.max(startIndex, 0);
+  const probe = entries.findLastIndex((entry, index) => index > stopIndex && index < startIndex && tellsOfStart(entry));
+  return probe === -1 ? startIndex : probe;
 }
 
 /**
