@@ -48,6 +48,9 @@ export class CalledOffFencings {
     for (const known of [this.#joined, this.#returnedAt]) {
       for (const name of known.keys()) if (!members.some((member) => sameName(member, name))) known.delete(name);
     }
+    // The CIB of those who come may count instead, and have members for lost that never were here. Who is a full member by it is told anew
+    // (simulator, seed 900389).
+    if (returned.length > 0) this.#joined.clear();
     for (const name of returned) this.#returnedAt.set(name.toLowerCase(), now);
   }
 
