@@ -165,6 +165,7 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
     this.#context.heard = heard;
     if (nodes !== undefined) this.#context.nodes = nodes;
     this.#context.proofs.heardAgain((name) => this.#context.isAlive(name));
+    this.#context.proofs.quorumChanged(isQuorate, this.#context.now);
     this.#provider.membersChanged();
     const joined = members.filter((name) => !before.includes(name) && name !== self);
     this.#context.calledOff.membersChanged(members, joined, this.#context.now);
