@@ -307,6 +307,22 @@ describe('two machines of one id', () => {
     expect([moved.view?.members.length, told(moved, 'nameAsked')]).toEqual([1, 1]);
   });
 
+  test('while it asks, no member takes it for a restart of the node that has left', () => {
+    const cluster = settledCluster({ nodes: 3 });
+    const { configuration, saved } = cluster.machine(3);
+    const moved = cluster.addMachine(4, { ...configuration, links: [aLink(0, { host: 'node4' })] });
+    moved.saved = saved && { ...saved, hosts: [{ node: 3, link: 0, host: 'node3' }] };
+    cluster.crash(3);
+    cluster.run(25_000);
+    for (const id of [1, 2]) cluster.input(cluster.machine(id), { type: 'nodeDown', node: 3 });
+    const since = cluster.now;
+    cluster.start(4);
+    cluster.run(6000);
+    expect([moved.view, changesSince(cluster, since)]).toEqual([undefined, 0]);
+    cluster.run(6000);
+    expect(moved.view?.members).toHaveLength(3);
+  });
+
   test('a cluster that was copied whole, and whose copy runs, does not begin a second time', () => {
     const cluster = settledCluster({ nodes: 2 });
     const copies = [3, 4].map((id) => {

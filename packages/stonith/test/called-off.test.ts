@@ -52,6 +52,18 @@ const runs = (fencers: VirtualFencers): readonly string[] =>
     .map(({ action, atMs }) => `${action} ${atMs}`);
 
 describe('a fencing that the cluster has ordered for a lost node', () => {
+  test('is called off for one that never went, but is lost by the CIB of those who came', () => {
+    const fencers = split('fence_a', { pcmk_delay_base: '5s' });
+    fencers.members(all);
+    fencers.runFor(20);
+    fencers.give('beta', { ...order, target: 'alpha', requestId: 'x' });
+    fencers.runFor(1500);
+    join(fencers, 'alpha');
+    fencers.runFor(20_000);
+    expect(fencers.answer('x')).toMatchObject({ outcome: 'refused', reason: expect.stringContaining('member again') });
+    expect(runs(fencers)).toEqual([]);
+  });
+
   test('is called off while it waits for its delay', () => {
     const fencers = split('fence_a', { pcmk_delay_base: '5s' });
     fencers.give('alpha', { ...order, requestId: 'x' });

@@ -1,0 +1,30 @@
+/** What a lost DC has had fenced counts for the next one, as long as the target can have begun nothing. */
+import type { Epoch } from '@systole/kernel';
+import { expect, test } from 'vitest';
+import type { FencingEvent } from '../src/context/fencing-event.ts';
+import { Proofs } from '../src/context/proofs.ts';
+
+const fenced: FencingEvent = {
+  id: 'fence_1',
+  target: 'gamma',
+  action: 'reboot',
+  state: 'ok',
+  devices: ['power'],
+  originator: 'beta',
+  client: 'te',
+  startedAt: 0 as Epoch,
+  reason: '',
+};
+
+test.for([
+  ['counts after a change of view', 50, fenced],
+  ['is void after a time without quorum, in which others may have had it', 9000, undefined],
+] as const)('a proof %s', ([, withoutQuorumMs, expected]) => {
+  const proofs = new Proofs();
+  proofs.quorumChanged(true, 0);
+  proofs.ended(fenced, false, 1000);
+  proofs.quorumChanged(false, 2000);
+  proofs.quorumChanged(false, 1999 + withoutQuorumMs);
+  proofs.quorumChanged(true, 2000 + withoutQuorumMs);
+  expect(proofs.of('gamma', 2000 + withoutQuorumMs)).toBe(expected);
+});
