@@ -2,11 +2,12 @@
  * S6: what a client was told is safe is in the CIB of every later quorate view, as long as one disk remembers it.
  *
  * A change that the disks of all who had it have lost need not be kept. Nor, with a quorum device, any once an operator has
- * said `quorum proceed`: that lets a node go on without the newest.
+ * said `quorum proceed`: that lets a node go on without the newest. Nor once a machine goes on with a device's vote whose copy has
+ * been quorate in its place: the device knows names, not disks (`docs/decisions/0015-acknowledged-alone.md`).
  */
 import type { Cib } from '@systole/cib';
 import { type ClusterSettings, hasDevice } from '../plan/settings.ts';
-import { isCopy } from '../world/machines/machine-names.ts';
+import { firstCopy, isCopy } from '../world/machines/machine-names.ts';
 import type { Law } from './law.ts';
 import { LastReports } from './last-reports.ts';
 
@@ -31,6 +32,8 @@ export function kept(settings: ClusterSettings): Law {
   /** The last event was about to take something from a disk. */
   let mustLook = false;
   let isWaived = false;
+  /** Machines whose copies have been quorate, until they have met all others again. */
+  const replaced = new Set<number>();
   return {
     id: 'S6',
     statement: 'an acknowledged change is in the CIB of every later quorate view',
@@ -54,7 +57,11 @@ export function kept(settings: ClusterSettings): Law {
         return undefined;
       }
       if (lastReport?.integrated === undefined || lastReport.quorum !== 'held') return undefined;
-      const { daemon, machine, integrated } = lastReport;
+      const { daemon, machine, integrated, members } = lastReport;
+      if (isCopy(machine)) replaced.add(machine - firstCopy);
+      else if (members.length === settings.nodes) replaced.delete(machine);
+      isWaived = hasDevice(settings) && replaced.has(machine);
+      if (isWaived) return undefined;
       const cib = cibs.get(daemon);
       if (cib === undefined || checked.get(daemon) === integrated.number) return undefined;
       checked.set(daemon, integrated.number);
