@@ -18,6 +18,7 @@ export async function underSystole(database: Database): Promise<Contender> {
     insert,
     stored: () => database.stored(cluster),
     primary: async () => {
+      await lab.settled(nodes, backMs); // a node that has just booted tells what it knew before
       await lab.until('all copies are in step', () => database.isWhole(cluster), backMs, 500);
       await lab.settled(nodes, backMs);
       return cluster.runsOn('address');
