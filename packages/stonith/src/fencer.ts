@@ -50,6 +50,9 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
       case 'membersChanged':
         this.#membersChanged(input);
         break;
+      case 'cibAgreed':
+        this.#context.calledOff.cibAgreed();
+        break;
       case 'memberJoined':
         this.#memberJoined(input);
         break;

@@ -55,6 +55,7 @@ describe('a fencing that the cluster has ordered for a lost node', () => {
   test('is called off for one that never went, but is lost by the CIB of those who came', () => {
     const fencers = split('fence_a', { pcmk_delay_base: '5s' });
     fencers.members(all);
+    fencers.giveAll({ type: 'cibAgreed' });
     fencers.runFor(20);
     fencers.give('beta', { ...order, target: 'alpha', requestId: 'x' });
     fencers.runFor(1500);

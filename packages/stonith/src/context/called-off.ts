@@ -48,10 +48,12 @@ export class CalledOffFencings {
     for (const known of [this.#joined, this.#returnedAt]) {
       for (const name of known.keys()) if (!members.some((member) => sameName(member, name))) known.delete(name);
     }
-    // The CIB of those who come may count instead, and have members for lost that never were here. Who is a full member by it is told anew
-    // (simulator, seed 900389).
-    if (returned.length > 0) this.#joined.clear();
     for (const name of returned) this.#returnedAt.set(name.toLowerCase(), now);
+  }
+
+  /** The CIB that counts now may have members for lost that never were here (simulator, seeds 900389, 1004476). */
+  cibAgreed(): void {
+    this.#joined.clear();
   }
 
   /** A node is a full member; answers with the fencings that are called off by that. */

@@ -64,6 +64,11 @@ export interface FencerNode {
   readonly watchdogMs?: number;
 }
 
+/** The members of a view have one CIB. Who is a full member by it is told next. */
+interface CibAgreed {
+  readonly type: 'cibAgreed';
+}
+
 /** A node is a full member: it has told what runs there. Its fencing for having been lost is called off. */
 export interface MemberJoined {
   readonly type: 'memberJoined';
@@ -166,6 +171,7 @@ export type StonithInput =
   | DevicesChanged
   | TopologyChanged
   | MembersChanged
+  | CibAgreed
   | MemberJoined
   | OptionsChanged
   | Fence

@@ -74,6 +74,7 @@ export class CrmRouter {
         break;
       case 'integrated':
         this.#parts.persistence.agreed(effect.number);
+        enqueue({ for: 'stonith', input: { type: 'cibAgreed' } });
         break;
       case 'confirmed':
         this.#parts.remoteNodes.look();
