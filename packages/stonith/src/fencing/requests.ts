@@ -315,7 +315,12 @@ export class Requests {
       this.#answer(waiting, { outcome: 'refused', devices: [], reason });
     }
     const ended = operations.filter((id) => !(this.#waiting.get(id) ?? []).some(({ client }) => client !== 'te'));
-    for (const id of ended) this.#operations.get(id)?.callOff(reason);
+    for (const id of ended) {
+      const ours = this.#operations.get(id);
+      if (ours !== undefined) ours.callOff(reason);
+      // Who waits for another node's would begin anew if its end is not heard of (simulator, seed 1100966).
+      else for (const fence of this.#take(id)) this.#answer(fence, { outcome: 'refused', devices: [], reason });
+    }
     return ended;
   }
 
