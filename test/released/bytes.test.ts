@@ -42,6 +42,7 @@ test('what is kept on disks keeps its bytes', () => {
     witnessHeader: hex(witnessHeader({ cluster: 'web', nodes: [1, 2] })),
     witnessSlot: hex(witnessSlot(slot)),
     witnessNote: hex(witnessSlot({ ...slot, newest: { number: 9, ballot: 4, nodes: [1] } })),
+    witnessNoteSince: hex(witnessSlot({ ...slot, newest: { number: 9, ballot: 4, nodes: [1], since: 5 } })),
     witnessViewCopy: hex(witnessSlot({ ...slot, viewCopy: slot.view })),
     diskHeader: hex(diskHeader({ ...times, slots: 255, sectorBytes: 512, uuid: '0f'.repeat(16) })),
     diskSlot: hex(diskSlot({ node: 'n1', watcher: { isArmed: true, deathS: 10 } }, 512)),

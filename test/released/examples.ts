@@ -388,7 +388,7 @@ export const records: Records = {
   },
   'disk-notes': [{ disk: '/dev/sdb', uuid: 'u', deathS: 10, reachS: 5 }],
   fencing: { format: 'systole-fencing/1', history: [fencing] },
-  grant: { grantNumber: 5, view, members: [1, 2], newestOn: [1] },
+  grant: { grantNumber: 5, view, members: [1, 2], newestOn: [1], newestSince: 5 },
   resource: {
     resource: 'web',
     agent,

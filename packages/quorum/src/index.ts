@@ -12,6 +12,7 @@ export { type ArbiterEffect, ArbiterServer, GRANT_LEASE_MS, type GrantRecord } f
 export { initialBase } from './base/base.ts';
 export { decodeChange, encodeChange } from './base/change-codec.ts';
 export { desiredBase } from './base/change.ts';
+export type { Newest } from './base/newest-on.ts';
 export { force, memoryAtStart, proceed } from './base/memory.ts';
 export {
   type DeviceOptions,
@@ -42,6 +43,7 @@ export {
   AREA_BYTES,
   AREA_OFFSET,
   decodeHeader,
+  decodeNote,
   encodeHeader,
   SLOT_BYTES,
   slotOffset,

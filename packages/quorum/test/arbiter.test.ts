@@ -346,10 +346,28 @@ describe('what one part of the cluster has acknowledged alone', () => {
       const server = new ArbiterServer(record, 0);
       play(server, [half([1, 2], 6, { ...two, storedOn: [] })], 0, 5000);
       play(server, [half([1, 2], 6, { ...two, storedOn })], 5250, 6000);
-      return play(server, [alone(2, 7, { storedOn: [] })], 20_000, 25_000).votes;
+      return play(server, [alone(2, 7, { storedOn: [], lineage: 6 })], 20_000, 25_000).votes;
     };
     expect(after([1])).toEqual({ 2: 'deny' });
     expect(after([1, 2])).toEqual({ 2: 'grant' });
+  });
+
+  test('is not known to a machine that does not remember a view in which its name had it', () => {
+    const { saved } = play(new ArbiterServer(undefined, 0), [half([1, 2], 6, { ...two, storedOn: [1, 2] })], 0, 2000);
+    expect(saved.at(-1)).toMatchObject({ newestOn: [1, 2], newestSince: 6 });
+    const after = (lineage: number) =>
+      play(new ArbiterServer(saved.at(-1), 0), [alone(1, 7, { storedOn: [], lineage })], 0, 8000).verdicts.get(1);
+    expect(after(4)).toMatchObject({ vote: 'deny', newestOn: [2] });
+    expect(after(6)?.vote).toBe('grant');
+  });
+
+  test('is no obstacle to a cluster that was set up anew, of this release or an earlier one', () => {
+    const record = { grantNumber: 3, view: { number: 500, hash: 1 }, members: [1], newestOn: [1], newestSince: 500 };
+    const anew = play(new ArbiterServer(record, 0), [half([1, 2], 2, { ...two, storedOn: [1, 2] })], 0, 8000);
+    expect(anew.verdicts.get(1)).toMatchObject({ vote: 'wait', mustExceed: 500 });
+    const server = new ArbiterServer(record, 0);
+    play(server, [half([1, 2], 2, two)], 0, 8000);
+    expect(play(server, [alone(2, 3, { lineage: 2 })], 20_000, 25_000).votes).toEqual({ 2: 'grant' });
   });
 
   test('is known to a later view that was quorate without this arbiter, not to an earlier one', () => {

@@ -27,6 +27,7 @@ export const viewOf = (number: number, members: readonly NodeId[], base: Base, a
   members,
   active,
   base,
+  lineage: number,
   storedOn: [],
   isNeeded: 2 * members.length <= base.voters.length + base.deviceVotes,
 });

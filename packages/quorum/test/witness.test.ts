@@ -238,11 +238,58 @@ describe.for(['disk', 'http'] as const)('a witness on %s that knows who has what
     expect(last(world, 2)?.vote).toBe('grant');
   });
 
+  test('gives it to no machine that does not remember a view in which its name had the newest', () => {
+    const world = new WitnessWorld(kind, [1, 2]);
+    for (const node of [1, 2]) world.view(node, { ...viewOf(11, [1, 2], two), storedOn: [1, 2] });
+    world.run(1000);
+    for (const node of [1, 2]) world.crash(node);
+    world.start(1);
+    world.view(1, alone(1, 12, { lineage: 7 }));
+    world.run(longest[kind] + 10_000);
+    expect(last(world, 1)).toMatchObject({ vote: 'deny', newestOn: [2] });
+    expect(world.grants).toEqual([]);
+    world.start(2);
+    world.view(2, alone(2, 12, { lineage: 11 }));
+    world.run(2500);
+    expect(last(world, 2)?.vote).toBe('grant');
+  });
+
+  test('notes each view in which the same nodes acknowledge alone', () => {
+    const world = acknowledgedBy1();
+    world.start(1);
+    world.view(1, alone(1, 8, { lineage: 5 }));
+    world.run(longest[kind]);
+    expect(last(world, 1)).toMatchObject({ vote: 'grant', isNoted: false });
+    world.view(1, alone(1, 8, { acknowledgesAlone: true }));
+    world.run(100);
+    expect(last(world, 1)).toMatchObject({ vote: 'grant', isNoted: true });
+    world.view(1, alone(1, 9, { lineage: 5 }));
+    world.run(longest[kind]);
+    expect(last(world, 1)).toMatchObject({ vote: 'deny', newestOn: [2] });
+  });
+
+  test('has a cluster that was set up anew go on above the view that it has noted', () => {
+    const world = new WitnessWorld(kind, [1, 2]);
+    const both = (number: number): void => {
+      for (const node of [1, 2]) world.view(node, { ...viewOf(number, [1, 2], two), storedOn: [1, 2] });
+      world.run(4000);
+    };
+    both(400);
+    both(500);
+    both(2);
+    expect(last(world, 1)).toMatchObject({ vote: 'wait', mustExceed: 500 });
+    both(501);
+    world.crash(1);
+    world.view(2, alone(2, 502, { lineage: 501 }));
+    world.run(2500);
+    expect(last(world, 2)?.vote).toBe('grant');
+  });
+
   test('gives it where an operator goes on without, and takes what is there for the newest', () => {
     const world = acknowledgedBy1();
     world.view(2, alone(2, 9, { goesOnWithout: true }));
     world.run(longest[kind] + 10_000);
-    expect(last(world, 2)).toMatchObject({ vote: 'grant', isNoted: true });
+    expect(last(world, 2)?.vote).toBe('grant');
     world.crash(2);
     world.start(1);
     world.view(1, alone(1, 10));
@@ -308,7 +355,8 @@ describe('a slot of the disk', () => {
   });
 
   test('may have a note, which is read where the rest is torn', () => {
-    const newest = { number: 2 ** 40, ballot: 2 ** 33 + 1, nodes: Array.from({ length: 64 }, (_, index) => index + 1) };
+    const all = Array.from({ length: 64 }, (_, index) => index + 1);
+    const newest = { number: 2 ** 40, ballot: 2 ** 33 + 1, nodes: all, since: 2 ** 44 + 5 };
     const bytes = encodeSlot({ ...slot, newest });
     expect(decodeSlot(bytes)).toEqual({ ...slot, newest });
     bytes.fill(0xee, 512, 1024);

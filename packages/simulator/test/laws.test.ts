@@ -29,6 +29,7 @@ class FakeWorld implements TrueWorld {
   nameOf = (machine: number): string => `n${machine}`;
   isOnDisk = (): boolean => true;
   machineOf = (name: string): number => Number(name.slice(1));
+  notedView = (): number => 0;
   hasSleptThroughItsVote = (machine: number): boolean => this.asleep.includes(machine);
   readonly remoteMachines: readonly number[] = [];
   canReach = (): boolean => true;

@@ -3,7 +3,7 @@
  * a law breaks. Prints a line a variant; ends with status 1 if one survives.
  */
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Variant, variants } from './variants.ts';
@@ -15,8 +15,10 @@ const FIRST_SEED = 100_001;
 function copyOf({ name, file, find, replace }: Variant): string {
   const copy = mkdtempSync(join(tmpdir(), 'systole-variant-'));
   for (const each of readdirSync(join(root, 'packages')))
-    for (const part of ['src', 'package.json'])
-      cpSync(join(root, 'packages', each, part), join(copy, 'packages', each, part), { recursive: true });
+    for (const part of ['src', 'package.json', 'node_modules']) {
+      const from = join(root, 'packages', each, part);
+      if (existsSync(from)) cpSync(from, join(copy, 'packages', each, part), { recursive: true });
+    }
   cpSync(join(root, 'package.json'), join(copy, 'package.json'));
   mkdirSync(join(copy, 'node_modules/@systole'), { recursive: true });
   for (const each of readdirSync(join(root, 'node_modules')))

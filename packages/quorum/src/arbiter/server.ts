@@ -16,9 +16,13 @@ import { byNumber, type NodeId } from '@systole/kernel';
 import { type Candidate, rankedCandidates } from './choose.ts';
 import type { ArbiterReport, ArbiterVerdict } from './messages.ts';
 import {
-  isSameSet,
+  hasMoreToNote,
+  isNotedAlone,
   mayKnowNewest,
+  type Newest,
   newestElsewhere,
+  newestIn,
+  newestOutside,
   newestWith,
   numberToExceed,
   numberTooLow,
@@ -26,12 +30,10 @@ import {
 import { type ViewName, viewKey } from '../base/view-name.ts';
 
 /** The last grant, kept on disk. */
-export interface GrantRecord {
+export interface GrantRecord extends Newest {
   readonly grantNumber: number;
   readonly view: ViewName;
   readonly members: readonly NodeId[];
-  /** Who has what was acknowledged last; absent: any members with enough votes. */
-  readonly newestOn?: readonly NodeId[];
 }
 
 type ArbiterInput = { readonly type: 'report'; readonly report: ArbiterReport } | { readonly type: 'tick' };
@@ -125,7 +127,7 @@ export class ArbiterServer {
       return effects;
     }
     if (asking === undefined) return [];
-    const newestOn = candidates.length === 0 ? undefined : this.#grant?.newestOn;
+    const newestOn = candidates.length === 0 ? undefined : newestOutside(this.#grant ?? {}, asking);
     const reason =
       newestOn !== undefined
         ? newestElsewhere(newestOn)
@@ -144,22 +146,22 @@ export class ArbiterServer {
     const isLater =
       report.view.number > (this.#grant?.view.number ?? 0) &&
       reporters.some(({ storedOn = [] }) => storedOn.length > 0);
-    return isLater || mayKnowNewest(this.#grant?.newestOn, { members: report.members, goesOnWithout });
+    const lineage = Math.max(...reporters.map((one) => one.lineage));
+    return isLater || mayKnowNewest(this.#grant ?? {}, { ...report, lineage, goesOnWithout });
   }
 
   /** What a member of the view that has the vote says of who has what is newest. */
   #note(report: ArbiterReport): readonly ArbiterEffect[] {
     const grant = this.#grant;
-    const newestOn = newestWith(grant?.newestOn, report);
-    if (grant === undefined || newestOn === undefined || isSameSet(grant.newestOn, newestOn)) return [];
-    this.#grant = { ...grant, newestOn };
+    if (grant === undefined || !hasMoreToNote(grant, report)) return [];
+    this.#grant = { ...grant, ...newestWith(grant, report) };
     return [{ type: 'save', record: recordOf(this.#grant) }];
   }
 
   /** Members of earlier releases would wait for ever: they get the vote under any number. */
   #numberToExceed({ view, reporters }: Candidate): number | undefined {
     const canRenumber = reporters.some(({ storedOn }) => storedOn !== undefined);
-    return canRenumber ? numberToExceed(view, [this.#grant?.view]) : undefined;
+    return canRenumber ? numberToExceed(view, [this.#grant?.view], this.#grant ?? {}) : undefined;
   }
 
   #answer(report: ArbiterReport, best: Candidate, wait: string | undefined, now: number): ArbiterVerdict {
@@ -181,7 +183,7 @@ export class ArbiterServer {
       ...verdictFor(report, 'grant', 'this view has the vote', grantNumber),
       leaseMs: GRANT_LEASE_MS,
       exclusiveAfterMs,
-      isNoted: this.#grant?.newestOn?.join() === report.members.join(),
+      isNoted: isNotedAlone(this.#grant ?? {}, report),
     };
   }
 
@@ -223,12 +225,11 @@ export class ArbiterServer {
         fresh.some((report) => report.node === node && viewKey(report.view) !== viewKey(before.view)),
       );
     const { members } = best.report;
-    const newestOn = newestWith(before?.newestOn, best.report);
     const record = {
       grantNumber: (before?.grantNumber ?? 0) + 1,
       view: best.view,
       members,
-      ...(newestOn === undefined ? {} : { newestOn }),
+      ...newestWith(before ?? {}, best.report),
     };
     // A vote that moves twice within a lease leaves the first holder asleep with its own (law S3, seed 1683).
     const othersUntil = Math.max(before?.othersUntil ?? now, allSeenElsewhere ? now : before.until);
@@ -244,11 +245,11 @@ export class ArbiterServer {
   }
 }
 
-const recordOf = ({ grantNumber, view, members, newestOn }: GrantRecord): GrantRecord => ({
+const recordOf = ({ grantNumber, view, members, ...rest }: GrantRecord): GrantRecord => ({
   grantNumber,
   view,
   members,
-  ...(newestOn === undefined ? {} : { newestOn }),
+  ...newestIn(rest),
 });
 
 const verdictFor = (

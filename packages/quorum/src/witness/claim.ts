@@ -2,7 +2,7 @@
 import { type Base, byNumber, type NodeId } from '@systole/kernel';
 import type { ViewName } from '../base/view-name.ts';
 import { votesOf } from '../base/base.ts';
-import { isSameSet, type NewestOn, newestWith, numberTooLow } from '../base/newest-on.ts';
+import { hasMoreToNote, type Newest, newestElsewhere, newestOutside, newestWith, numberTooLow } from '../base/newest-on.ts';
 import type { DeviceOptions, TieBreaker } from '../base/options.ts';
 
 /** The present view, as one of its members sees it. */
@@ -13,6 +13,8 @@ export interface WitnessView {
   readonly members: readonly NodeId[];
   readonly active: boolean;
   readonly base: Base;
+  /** The highest quorate view that any member of this view has been in. */
+  readonly lineage: number;
   /**
    * It may act with the vote, and not without. Else it leaves the vote alone: a member that then loses the others need not
    * wait for the end of a dead node's lease.
@@ -63,24 +65,32 @@ function tieNode(setting: TieBreaker, nodes: readonly NodeId[]): NodeId | undefi
   return setting.find((node) => nodes.includes(node));
 }
 
-/**
- * Who has what is newest, where that has to be written by a view that leaves the vote alone: its other members have it now, too.
- * Undefined: nothing is to be written.
- */
-export function newestWithout(before: NewestOn, { members, isNeeded, storedOn }: WitnessView): NewestOn {
-  if (isNeeded || storedOn.length === 0) return undefined;
-  const after = newestWith(before, { members, storedOn });
-  return isSameSet(before, after) ? undefined : after;
+/** The note that a view has to write although it leaves the vote alone. Undefined: none. */
+export function newestWithout(before: Newest, view: WitnessView): Newest | undefined {
+  const storing = { ...view, acknowledgesAlone: false };
+  if (view.isNeeded || view.storedOn.length === 0 || !hasMoreToNote(before, storing)) return undefined;
+  return newestWith(before, storing);
+}
+
+/** No more than a word and its reason. */
+export const verdictFor = ({ view }: WitnessView, vote: WitnessVerdict['vote'], reason: string): WitnessVerdict => ({
+  type: 'deviceVerdict',
+  view,
+  vote,
+  leaseUntil: 0,
+  exclusiveAfterMs: 0,
+  reason,
+});
+
+/** For a view that may lack what is newest. */
+export function lacksNewest(view: WitnessView, noted: Newest): WitnessVerdict {
+  const newestOn = newestOutside(noted, view);
+  return { ...verdictFor(view, 'deny', newestElsewhere(newestOn)), newestOn };
 }
 
 /** For a view that would write to the witness, if another had not had the vote under that number. */
-export const renumbering = ({ view }: WitnessView, mustExceed: number): WitnessVerdict => ({
-  type: 'deviceVerdict',
-  view,
-  vote: 'wait',
-  leaseUntil: 0,
-  exclusiveAfterMs: 0,
-  reason: numberTooLow(mustExceed),
+export const renumbering = (view: WitnessView, mustExceed: number): WitnessVerdict => ({
+  ...verdictFor(view, 'wait', numberTooLow(mustExceed)),
   mustExceed,
 });
 

@@ -17,27 +17,30 @@
  *
  * Who alone has what was acknowledged last is noted in the slot of the node that goes to the disk, by the write that renews or
  * takes the vote. Only when no higher ballot is found after it does the note count: who asks later has read it. A view that
- * leaves the vote alone writes only that its other members have it now, too.
+ * leaves the vote alone writes only the note.
  *
  * Semantics: Gafni and Lamport, "Disk Paxos" (2003).
  */
 import type { NodeId } from '@systole/kernel';
 import type { DeviceOptions } from '../base/options.ts';
 import {
-  isSameSet,
+  hasMoreToNote,
+  isNotedAlone,
+  isSameNewest,
   mayKnowNewest,
-  newestElsewhere,
-  type NewestOn,
+  type Newest,
   newestWith,
   numberToExceed,
 } from '../base/newest-on.ts';
 import { sameView, type ViewName } from '../base/view-name.ts';
 import {
   CLOCK_MARGIN,
+  lacksNewest,
   newestWithout,
   notNeeded,
   renumbering,
   startAfterMs,
+  verdictFor,
   type WitnessVerdict,
   type WitnessView,
 } from './claim.ts';
@@ -153,7 +156,7 @@ export class DiskWitness {
     // A promise that came to nothing is not what the vote is held under: it is made good before the next renewal.
     if (this.#own.accepted !== this.#own.promised) return this.#promise();
     this.#step = 'renew';
-    const noted = this.#noting(newestWith(this.#newest?.nodes, view), this.#own.accepted);
+    const noted = this.#noting(newestWith(this.#newest, view), this.#own.accepted);
     return this.#write({ ...this.#own, ...noted, sequence: (this.#own.sequence + 1) >>> 0 });
   }
 
@@ -224,7 +227,7 @@ export class DiskWitness {
         return this.#consider(view, now);
       case 'promise':
         if (isBeaten) return this.#rest(now, this.#retryMs);
-        if (this.#liveLease() !== undefined || !mayKnowNewest(this.#newest?.nodes, view))
+        if (this.#liveLease() !== undefined || !mayKnowNewest(this.#newest, view))
           return this.#rest(now, DISK_INTERVAL_MS);
         return this.#renumbering(view, now) ?? this.#accept(view, now);
       case 'accept':
@@ -243,26 +246,33 @@ export class DiskWitness {
   }
 
   /** The note that counts, of all that are on the disk. */
-  get #newest(): NewestNote | undefined {
+  get #lastNote(): NewestNote | undefined {
     const notes = [this.#own.newest, ...[...this.#seen.values()].map(({ note }) => note)];
     return notes.reduce((best, note) => (note !== undefined && isLater(note, best) ? note : best), undefined);
   }
 
-  /** What a slot must say so that these nodes are known to have what is newest. */
-  #noting(nodes: NewestOn, ballot: number): Pick<Slot, 'newest'> {
-    const before = this.#newest;
+  get #newest(): Newest {
+    const note = this.#lastNote;
+    if (note === undefined) return {};
+    return { newestOn: note.nodes, ...(note.since === undefined ? {} : { newestSince: note.since }) };
+  }
+
+  /** What a slot must say so that this is the note that counts. */
+  #noting(newest: Newest, ballot: number): Pick<Slot, 'newest'> {
+    const { newestOn: nodes, newestSince: since } = newest;
+    const before = this.#lastNote;
     if (nodes === undefined) return {};
     // Written again where another's slot has it, since that may be torn at the next power cut.
-    if (before !== undefined && isSameSet(before.nodes, nodes)) return { newest: before };
-    return { newest: { number: (before?.number ?? 0) + 1, ballot, nodes } };
+    if (before !== undefined && isSameNewest(this.#newest, newest)) return { newest: before };
+    return { newest: { number: (before?.number ?? 0) + 1, ballot, nodes, ...(since === undefined ? {} : { since }) } };
   }
 
   /** Whether to ask for the vote, after a look. */
   #consider(view: WitnessView, now: number): readonly DiskEffect[] {
-    const newest = newestWithout(this.#newest?.nodes, view);
+    const newest = newestWithout(this.#newest, view);
     if (newest !== undefined) return this.#renumbering(view, now) ?? this.#note(newest);
     const startAfter = view.isNeeded ? startAfterMs(view, this.#options.device) : undefined;
-    if (startAfter === undefined || this.#liveLease() !== undefined || !mayKnowNewest(this.#newest?.nodes, view))
+    if (startAfter === undefined || this.#liveLease() !== undefined || !mayKnowNewest(this.#newest, view))
       return this.#rest(now, DISK_INTERVAL_MS);
     const startAt = this.#viewSince + startAfter;
     return this.#renumbering(view, now) ?? (now < startAt ? this.#rest(now, startAt - now) : this.#promise());
@@ -271,13 +281,13 @@ export class DiskWitness {
   /** Undefined: the view's number is above that of all others that have had the vote, or it has the vote itself. */
   #renumbering(view: WitnessView, now: number): readonly DiskEffect[] | undefined {
     const granted = [this.#own.view, ...[...this.#seen.values()].map((seen) => seen.view)];
-    const mustExceed = this.#isHeldBy(view, now) ? undefined : numberToExceed(view.view, granted);
+    const mustExceed = this.#isHeldBy(view, now) ? undefined : numberToExceed(view.view, granted, this.#newest);
     if (mustExceed === undefined) return undefined;
-    this.#rest(now, DISK_INTERVAL_MS);
+    this.#lookIn(now, DISK_INTERVAL_MS);
     return [renumbering(view, mustExceed)];
   }
 
-  #note(newest: NewestOn): readonly DiskEffect[] {
+  #note(newest: Newest): readonly DiskEffect[] {
     this.#isBusy = true;
     this.#step = 'note';
     return this.#write({ ...this.#own, ...this.#noting(newest, this.#own.accepted) });
@@ -304,7 +314,7 @@ export class DiskWitness {
       members,
       base: { generation, revision },
     };
-    const noted = this.#noting(newestWith(this.#newest?.nodes, view), promised);
+    const noted = this.#noting(newestWith(this.#newest, view), promised);
     return this.#write({ ...this.#own, ...accepted, ...noted, sequence: (sequence + 1) >>> 0 });
   }
 
@@ -315,40 +325,38 @@ export class DiskWitness {
     const left = isMoved ? Math.max(0, before.until - now) : 0;
     this.#held = { view, until: this.#began + DISK_LEASE_MS };
     const exclusiveAfterMs = left === 0 ? 0 : Math.ceil(left * CLOCK_MARGIN);
-    const verdict = this.#verdict(view, 'grant', `the disk's vote is held for view ${view.view.number}`);
-    const noted = this.#newest?.nodes;
-    const isNoted = isSameSet(noted, view.members);
+    const verdict = verdictFor(view, 'grant', `the disk's vote is held for view ${view.view.number}`);
+    const noted = this.#newest;
+    const isNoted = isNotedAlone(noted, view);
     // There may be more to note than when the disk began its work.
-    this.#lookAt = isSameSet(noted, newestWith(noted, view)) ? this.#began + DISK_INTERVAL_MS : now;
+    this.#lookAt = hasMoreToNote(noted, view) ? now : this.#began + DISK_INTERVAL_MS;
     return [{ ...verdict, leaseUntil: this.#held.until, exclusiveAfterMs, isNoted }];
+  }
+
+  #lookIn(now: number, waitMs: number): void {
+    this.#step = 'look';
+    this.#isBusy = false;
+    this.#lookAt = now + waitMs;
   }
 
   /** Nothing more to do before `waitMs` have passed; what is known now is told. */
   #rest(now: number, waitMs: number): readonly DiskEffect[] {
-    this.#step = 'look';
-    this.#isBusy = false;
-    this.#lookAt = now + waitMs;
+    this.#lookIn(now, waitMs);
     const view = this.#claimant;
     if (view === undefined || this.#isHeldBy(view, now)) return [];
-    if (this.#problem !== undefined) return [this.#verdict(view, 'wait', `the disk does not answer: ${this.#problem}`)];
-    if (!view.isNeeded) return [this.#verdict(view, 'wait', notNeeded)];
+    if (this.#problem !== undefined) return [verdictFor(view, 'wait', `the disk does not answer: ${this.#problem}`)];
+    if (!view.isNeeded) return [verdictFor(view, 'wait', notNeeded)];
     const live = this.#liveLease();
     if (live === 'torn')
-      return [this.#verdict(view, 'wait', 'a slot on the disk is torn; whose vote it was may still count')];
+      return [verdictFor(view, 'wait', 'a slot on the disk is torn; whose vote it was may still count')];
     if (live !== undefined) {
       const reason = `the disk's vote is held for view ${live.view.number} of nodes ${live.members.join(', ')}`;
-      return [this.#verdict(view, 'deny', reason)];
+      return [verdictFor(view, 'deny', reason)];
     }
     if (startAfterMs(view, this.#options.device) === undefined)
-      return [this.#verdict(view, 'deny', 'fewer than half of the votes are here')];
-    const newestOn = this.#newest?.nodes;
-    if (newestOn !== undefined && !mayKnowNewest(newestOn, view))
-      return [{ ...this.#verdict(view, 'deny', newestElsewhere(newestOn)), newestOn }];
-    return [this.#verdict(view, 'wait', 'asking for the vote of the disk')];
-  }
-
-  #verdict(view: WitnessView, vote: WitnessVerdict['vote'], reason: string): WitnessVerdict {
-    return { type: 'deviceVerdict', view: view.view, vote, leaseUntil: 0, exclusiveAfterMs: 0, reason };
+      return [verdictFor(view, 'deny', 'fewer than half of the votes are here')];
+    if (!mayKnowNewest(this.#newest, view)) return [lacksNewest(view, this.#newest)];
+    return [verdictFor(view, 'wait', 'asking for the vote of the disk')];
   }
 
   #highestPromise(): number {

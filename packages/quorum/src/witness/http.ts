@@ -8,25 +8,28 @@
  * read again before anything else, and tells.
  *
  * The object also says who alone has what was acknowledged last. A view that leaves the vote alone writes only that, and
- * leaves the rest as it is: no lease is renewed by it.
+ * leaves the rest as it is: no lease is taken or renewed by it.
  */
 import type { NodeId } from '@systole/kernel';
 import type { DeviceOptions } from '../base/options.ts';
 import {
-  isSameSet,
+  hasMoreToNote,
+  isNotedAlone,
   mayKnowNewest,
-  newestElsewhere,
-  type NewestOn,
+  type Newest,
+  newestIn,
   newestWith,
   numberToExceed,
 } from '../base/newest-on.ts';
 import { sameView } from '../base/view-name.ts';
 import {
   CLOCK_MARGIN,
+  lacksNewest,
   newestWithout,
   notNeeded,
   renumbering,
   startAfterMs,
+  verdictFor,
   type WitnessVerdict,
   type WitnessView,
 } from './claim.ts';
@@ -35,17 +38,15 @@ const HTTP_LEASE_MS = 15_000;
 const HTTP_INTERVAL_MS = 3000;
 
 /** What the object holds. JSON. */
-interface HttpRecord {
+interface HttpRecord extends Newest {
   readonly cluster: string;
   readonly node: NodeId;
   readonly incarnation: number;
   readonly view: { readonly number: number; readonly hash: number };
   readonly members: readonly NodeId[];
   readonly base: { readonly generation: number; readonly revision: number };
-  /** Grows with each renewal, so that the ETag changes. */
+  /** Grows with each renewal, so that the ETag changes. 0: nobody has had the vote, and the object is there for its note. */
   readonly sequence: number;
-  /** Who alone has what was acknowledged last; absent: any members with enough votes. */
-  readonly newestOn?: readonly NodeId[];
 }
 
 export type HttpInput =
@@ -89,9 +90,9 @@ export class HttpWitness {
   #ownEtag: string | undefined;
   #problem: string | undefined;
   /** The write that is under way: for which view, or only to say who has what is newest. */
-  #asked: { readonly view?: WitnessView; readonly newestOn: NewestOn } | undefined;
+  #asked: { readonly view?: WitnessView; readonly newest: Newest } | undefined;
   /** What the object says. */
-  #newestOn: NewestOn;
+  #newest: Newest = {};
 
   constructor(options: HttpWitnessOptions) {
     this.#options = options;
@@ -141,22 +142,15 @@ export class HttpWitness {
   }
 
   #put(view: WitnessView, ifEtag: string | undefined): HttpEffect {
-    const { cluster, self: node, incarnation } = this.#options;
     this.#sequence += 1;
-    const { generation, revision } = view.base;
-    const newestOn = newestWith(this.#newestOn, view);
-    const record: HttpRecord = {
-      cluster,
-      node,
-      incarnation,
-      view: view.view,
-      members: view.members,
-      base: { generation, revision },
-      sequence: this.#sequence,
-      ...(newestOn === undefined ? {} : { newestOn }),
-    };
-    this.#asked = { view, newestOn };
-    return { type: 'put', ifEtag, body: JSON.stringify(record) };
+    const newest = newestWith(this.#newest, view);
+    this.#asked = { view, newest };
+    return { type: 'put', ifEtag, body: JSON.stringify({ ...this.#recordFor(view, this.#sequence), ...newest }) };
+  }
+
+  #recordFor({ view, members, base: { generation, revision } }: WitnessView, sequence: number): HttpRecord {
+    const { cluster, self: node, incarnation } = this.#options;
+    return { cluster, node, incarnation, view, members, base: { generation, revision }, sequence };
   }
 
   #read(etag: string | undefined, body: string, now: number): readonly HttpEffect[] {
@@ -170,16 +164,16 @@ export class HttpWitness {
       const changedAt = isSameLease(this.#seen?.record, record) ? (this.#seen?.changedAt ?? now) : now;
       this.#seen = { etag, record, changedAt };
     }
-    this.#newestOn = record?.newestOn;
+    this.#newest = newestIn(record);
     const view = this.#claimant;
-    const newestOn = view === undefined ? undefined : newestWithout(this.#newestOn, view);
-    if (view !== undefined && newestOn !== undefined) {
-      this.#asked = { newestOn };
-      const noted = JSON.stringify({ ...record, newestOn });
+    const newest = view === undefined ? undefined : newestWithout(this.#newest, view);
+    if (view !== undefined && newest !== undefined && (record !== undefined || this.#takenMs === 0)) {
+      this.#asked = { newest };
+      const noted = JSON.stringify({ ...(record ?? this.#recordFor(view, 0)), ...newest });
       return this.#renumbering(view, now) ?? [{ type: 'put', ifEtag: etag, body: noted }];
     }
     const startAfter = view?.isNeeded === true ? startAfterMs(view, this.#options.device) : undefined;
-    if (view === undefined || startAfter === undefined || !mayKnowNewest(this.#newestOn, view))
+    if (view === undefined || startAfter === undefined || !mayKnowNewest(this.#newest, view))
       return this.#rest(now, HTTP_INTERVAL_MS);
     if (this.#takenMs > 0) return this.#rest(now, Math.min(this.#takenMs, HTTP_INTERVAL_MS));
     const tooLow = this.#renumbering(view, now);
@@ -192,24 +186,24 @@ export class HttpWitness {
 
   /** Undefined: the view's number is above that of the one that has had the vote last. */
   #renumbering(view: WitnessView, now: number): readonly HttpEffect[] | undefined {
-    const mustExceed = numberToExceed(view.view, [this.#seen?.record?.view]);
+    const mustExceed = numberToExceed(view.view, [this.#seen?.record?.view], this.#newest);
     if (mustExceed === undefined) return undefined;
-    this.#rest(now, HTTP_INTERVAL_MS);
+    this.#lookIn(now, HTTP_INTERVAL_MS);
     return [renumbering(view, mustExceed)];
   }
 
   /** So long another node's lease, or that of the previous run, may still count; 0: the vote is free. */
   get #takenMs(): number {
     if (this.#seen?.etag === undefined) return 0;
-    const { node, incarnation } = this.#seen.record ?? {};
-    if (node === this.#options.self && incarnation === this.#options.incarnation) return 0;
+    const { node, incarnation, sequence } = this.#seen.record ?? {};
+    if (sequence === 0 || (node === this.#options.self && incarnation === this.#options.incarnation)) return 0;
     return Math.max(0, this.#seen.changedAt + HTTP_LEASE_MS * CLOCK_MARGIN - this.#began);
   }
 
   #hold(etag: string, now: number): readonly HttpEffect[] {
     const view = this.#claimant;
     const asked = this.#asked;
-    this.#newestOn = asked?.newestOn;
+    this.#newest = asked?.newest ?? {};
     if (asked?.view === undefined) return this.#rest(now, 0); // further members may have stored the CIB meanwhile
     this.#ownEtag = etag;
     if (view === undefined || !sameView(asked.view.view, view.view)) return this.#rest(now, 0);
@@ -218,37 +212,36 @@ export class HttpWitness {
     const left = isMoved ? Math.max(0, before.until - now) : 0;
     this.#isBusy = false;
     this.#held = { view, until: this.#began + HTTP_LEASE_MS };
-    const isNoted = isSameSet(this.#newestOn, view.members);
+    const isNoted = isNotedAlone(this.#newest, view);
     // There may be more to note than when the server began its work.
-    this.#lookAt = isSameSet(this.#newestOn, newestWith(this.#newestOn, view)) ? this.#began + HTTP_INTERVAL_MS : now;
-    const verdict = this.#verdict(view, 'grant', `the witness's vote is held for view ${view.view.number}`);
+    this.#lookAt = hasMoreToNote(this.#newest, view) ? now : this.#began + HTTP_INTERVAL_MS;
+    const verdict = verdictFor(view, 'grant', `the witness's vote is held for view ${view.view.number}`);
     return [{ ...verdict, leaseUntil: this.#held.until, exclusiveAfterMs: Math.ceil(left * CLOCK_MARGIN), isNoted }];
   }
 
-  #rest(now: number, waitMs: number): readonly HttpEffect[] {
+  #lookIn(now: number, waitMs: number): void {
     this.#isBusy = false;
     this.#ownEtag = undefined; // what is there is read before the next write
     this.#lookAt = now + waitMs;
+  }
+
+  #rest(now: number, waitMs: number): readonly HttpEffect[] {
+    this.#lookIn(now, waitMs);
     const view = this.#claimant;
     if (view === undefined || this.#isHeldBy(view, now)) return [];
     if (this.#problem !== undefined)
-      return [this.#verdict(view, 'wait', `the witness does not answer: ${this.#problem}`)];
-    if (!view.isNeeded) return [this.#verdict(view, 'wait', notNeeded)];
+      return [verdictFor(view, 'wait', `the witness does not answer: ${this.#problem}`)];
+    if (!view.isNeeded) return [verdictFor(view, 'wait', notNeeded)];
     if (startAfterMs(view, this.#options.device) === undefined)
-      return [this.#verdict(view, 'deny', 'fewer than half of the votes are here')];
-    const newestOn = this.#newestOn;
-    if (newestOn !== undefined && !mayKnowNewest(newestOn, view))
-      return [{ ...this.#verdict(view, 'deny', newestElsewhere(newestOn)), newestOn }];
-    if (this.#takenMs === 0) return [this.#verdict(view, 'wait', 'asking for the vote of the witness')];
+      return [verdictFor(view, 'deny', 'fewer than half of the votes are here')];
+    if (!mayKnowNewest(this.#newest, view)) return [lacksNewest(view, this.#newest)];
+    if (this.#takenMs === 0) return [verdictFor(view, 'wait', 'asking for the vote of the witness')];
     const { view: other, members } = this.#seen?.record ?? { view: { number: 0 }, members: [] };
     return [
-      this.#verdict(view, 'deny', `the witness's vote is held for view ${other.number} of nodes ${members.join(', ')}`),
+      verdictFor(view, 'deny', `the witness's vote is held for view ${other.number} of nodes ${members.join(', ')}`),
     ];
   }
 
-  #verdict(view: WitnessView, vote: WitnessVerdict['vote'], reason: string): WitnessVerdict {
-    return { type: 'deviceVerdict', view: view.view, vote, leaseUntil: 0, exclusiveAfterMs: 0, reason };
-  }
 }
 
 /** Nobody has taken or renewed the vote between the two. */
@@ -267,8 +260,9 @@ function readRecord(body: string): HttpRecord | undefined {
     const isOne =
       typeof record?.cluster === 'string' && typeof record.node === 'number' && Array.isArray(record.members);
     if (!isOne || typeof record.view?.number !== 'number') return undefined;
-    const { newestOn, ...rest } = record as HttpRecord;
-    return Array.isArray(newestOn) && newestOn.every((node) => typeof node === 'number') ? { ...rest, newestOn } : rest;
+    const { newestOn, newestSince, ...rest } = record as HttpRecord;
+    if (!Array.isArray(newestOn) || !newestOn.every((node) => typeof node === 'number')) return rest;
+    return { ...rest, newestOn, ...(typeof newestSince === 'number' ? { newestSince } : {}) };
   } catch {
     return undefined;
   }

@@ -12,8 +12,9 @@
  * are a CRC-32 of the rest, so a slot that was torn by a power cut is noticed.
  *
  * From byte 2048 on a slot may have a note on who has what was acknowledged last: number u48, ballot u48, nodes (count u8, u16
- * each), and at byte 2300 a CRC-32 of its own. It is in one sector, so that it can be read where the slot is torn. For the same
- * reason the view may stand there once more, from byte 2304 on: number u48, hash u32, and a CRC-32 of these.
+ * each), at byte 2192 the view that they remember (u48, 0 for none), and at byte 2300 a CRC-32 of its own. It is in one sector, so
+ * that it can be read where the slot is torn. For the same reason the view may stand there once more, from byte 2304 on: number
+ * u48, hash u32, and a CRC-32 of these.
  */
 import { crc32 } from 'node:zlib';
 import type { NodeId } from '@systole/kernel';
@@ -31,6 +32,7 @@ const headerMark = 'SYSTOLE-WITNESS';
 const version = 1;
 const membersMax = 64;
 const noteAt = 2048;
+const noteSinceAt = 2192;
 const noteSumAt = 2300;
 const viewAt = 2304;
 const viewSumAt = 2314;
@@ -59,6 +61,8 @@ export interface NewestNote {
   readonly ballot: number;
   /** Ascending. */
   readonly nodes: readonly NodeId[];
+  /** The number of a view that they remember. */
+  readonly since?: number;
 }
 
 export function encodeSlot(slot: Slot): Uint8Array {
@@ -92,13 +96,14 @@ function setU48(view: DataView, at: number, value: number): void {
 
 const getU48 = (view: DataView, at: number): number => view.getUint16(at) * 2 ** 32 + view.getUint32(at + 2);
 
-function encodeNote(bytes: Uint8Array, { number, ballot, nodes }: NewestNote): void {
+function encodeNote(bytes: Uint8Array, { number, ballot, nodes, since = 0 }: NewestNote): void {
   const view = new DataView(bytes.buffer);
   setU48(view, noteAt, number);
   setU48(view, noteAt + 6, ballot);
   const kept = nodes.slice(0, membersMax);
   view.setUint8(noteAt + 12, kept.length);
   for (const [index, node] of kept.entries()) view.setUint16(noteAt + 13 + 2 * index, node);
+  setU48(view, noteSinceAt, since);
   view.setUint32(noteSumAt, crc32(bytes.subarray(noteAt, noteSumAt)));
 }
 
@@ -110,7 +115,8 @@ export function decodeNote(bytes: Uint8Array): NewestNote | undefined {
   if (number === 0 || count > membersMax) return undefined;
   if (view.getUint32(noteSumAt) !== crc32(bytes.subarray(noteAt, noteSumAt))) return undefined;
   const nodes = Array.from({ length: count }, (_, index) => view.getUint16(noteAt + 13 + 2 * index));
-  return { number, ballot: getU48(view, noteAt + 6), nodes };
+  const since = getU48(view, noteSinceAt);
+  return { number, ballot: getU48(view, noteAt + 6), nodes, ...(since === 0 ? {} : { since }) };
 }
 
 function encodeViewCopy(bytes: Uint8Array, { number, hash }: ViewName): void {

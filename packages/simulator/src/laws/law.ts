@@ -26,6 +26,8 @@ export interface TrueWorld {
   canReach(member: number, remote: number): boolean;
   /** Some machine's record of the CIB has this text. */
   isOnDisk(text: string): boolean;
+  /** The last view of which the quorum device has a note; 0: none. */
+  notedView(): number;
   /** What runs on a machine. */
   running(machine: number): readonly Service[];
   /** It stands still, and the arbiter's vote that its daemon had has run out since: its next step will say so. */

@@ -3,7 +3,7 @@
  *
  * A change that the disks of all who had it have lost need not be kept. Nor, with a quorum device, any once an operator has
  * said `quorum proceed`: that lets a node go on without the newest. Nor once a machine goes on with a device's vote whose copy has
- * been quorate in its place: the device knows names, not disks (`docs/decisions/0015-acknowledged-alone.md`).
+ * been quorate in its place, and only in views of which the device has not heard (`docs/decisions/0015-acknowledged-alone.md`).
  */
 import type { Cib } from '@systole/cib';
 import { type ClusterSettings, hasDevice } from '../plan/settings.ts';
@@ -32,8 +32,8 @@ export function kept(settings: ClusterSettings): Law {
   /** The last event was about to take something from a disk. */
   let mustLook = false;
   let isWaived = false;
-  /** Machines whose copies have been quorate, until they have met all others again. */
-  const replaced = new Set<number>();
+  /** Machines whose copies have been quorate, and from which view on; until they have met all others, or the device knows. */
+  const replaced = new Map<number, number>();
   return {
     id: 'S6',
     statement: 'an acknowledged change is in the CIB of every later quorate view',
@@ -44,6 +44,9 @@ export function kept(settings: ClusterSettings): Law {
       const lastReport = lastReports.see(event, world.now);
       if (event.type === 'seen' && event.seen.part === 'crm' && event.seen.effect.type === 'cibChanged') {
         cibs.set(event.daemon, event.seen.effect.after);
+      }
+      if (event.type === 'seen' && event.seen.part === 'messaging' && event.seen.effect.type === 'viewActive') {
+        for (const [machine, view] of replaced) if (world.notedView() >= view) replaced.delete(machine);
       }
       if (event.type === 'daemonEnded') cibs.delete(event.daemon);
       if (mustLook) acknowledged = acknowledged.filter(({ marker }) => world.isOnDisk(`"${marker}"`));
@@ -58,7 +61,7 @@ export function kept(settings: ClusterSettings): Law {
       }
       if (lastReport?.integrated === undefined || lastReport.quorum !== 'held') return undefined;
       const { daemon, machine, integrated, members } = lastReport;
-      if (isCopy(machine)) replaced.add(machine - firstCopy);
+      if (isCopy(machine)) replaced.set(machine - firstCopy, replaced.get(machine - firstCopy) ?? integrated.number);
       else if (members.length === settings.nodes) replaced.delete(machine);
       isWaived = hasDevice(settings) && replaced.has(machine);
       if (isWaived) return undefined;

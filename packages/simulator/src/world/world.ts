@@ -236,6 +236,10 @@ export class World {
     return this.machines.some(({ disk }) => JSON.stringify(disk.load('cib')).includes(text));
   }
 
+  notedView(): number {
+    return this.#parts.device?.notedView() ?? 0;
+  }
+
   running(machine: number): readonly Service[] {
     return this.services.running(machine);
   }

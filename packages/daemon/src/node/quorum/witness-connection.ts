@@ -59,6 +59,7 @@ export class WitnessConnection<Request extends object, Answer> {
       members,
       active,
       base: memory.base,
+      lineage: Math.max(memory.lineage, ...view.members.map(({ lineage }) => lineage)),
       isNeeded,
       storedOn,
       acknowledgesAlone: this.#alone === viewKey(view.tag),
@@ -100,6 +101,7 @@ export class WitnessConnection<Request extends object, Answer> {
 const isSame = (a: WitnessView, b: WitnessView): boolean =>
   sameView(a.view, b.view) &&
   a.active === b.active &&
+  a.lineage === b.lineage &&
   a.isNeeded === b.isNeeded &&
   a.storedOn.join() === b.storedOn.join() &&
   a.acknowledgesAlone === b.acknowledgesAlone &&

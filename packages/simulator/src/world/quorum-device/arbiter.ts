@@ -45,6 +45,10 @@ export class Arbiter {
     this.start();
   }
 
+  get notedView(): number {
+    return this.#saved?.newestSince ?? 0;
+  }
+
   get isUp(): boolean {
     return this.#session !== undefined;
   }

@@ -1,5 +1,6 @@
 /** An object on a server that compares and swaps: a witness. Who asks gives up after a while; what it asked may be done later. */
 import type { HttpAnswer, HttpRequest } from '@systole/daemon/node';
+import type { Newest } from '@systole/quorum';
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import type { Machine } from '../machines/machine.ts';
 import { StoragePaths } from '../machines/storage-paths.ts';
@@ -17,6 +18,10 @@ export class HttpObject {
   constructor(seed: number, events: EventQueue) {
     this.paths = new StoragePaths({ seed, events, usualMaxMs: STEP_MAX_MS, hasSessions: false });
     this.#events = events;
+  }
+
+  get notedView(): number {
+    return (JSON.parse(this.#stored?.body ?? '{}') as Newest).newestSince ?? 0;
   }
 
   ask(machine: Machine, request: HttpRequest, answered: (answer: HttpAnswer) => void): void {

@@ -33,6 +33,8 @@ export interface QuorumDevice {
   readonly arbiter?: Arbiter;
   /** To the witness. */
   readonly paths?: StoragePaths;
+  /** The view that its note asks its next claimants to remember. */
+  readonly notedView: () => number;
   readonly connect: (client: Client) => DeviceConnection;
 }
 
@@ -47,9 +49,11 @@ export interface QuorumDeviceParts {
 export function quorumDevice(device: DeviceOptions, parts: QuorumDeviceParts): QuorumDevice {
   const { seed, events, network, machines } = parts;
   switch (device.kind) {
-    case 'arbiter':
+    case 'arbiter': {
+      const arbiter = new Arbiter(parts);
       return {
-        arbiter: new Arbiter(parts),
+        arbiter,
+        notedView: () => arbiter.notedView,
         connect: ({ machine, start: { configuration, ports }, incarnation }) => {
           const { clusterName: cluster, keys } = configuration.messaging;
           const { random, seal } = ports;
@@ -59,10 +63,12 @@ export function quorumDevice(device: DeviceOptions, parts: QuorumDeviceParts): Q
           );
         },
       };
+    }
     case 'disk': {
       const disk = new WitnessDisk(seed, events, machines);
       return {
         paths: disk.paths,
+        notedView: () => disk.notedView,
         connect: ({ machine, incarnation, hear }) => {
           const core = new DiskWitness({ self: nodeIdOf(machine.name), incarnation, device });
           const connection: SimulatedWitnessConnection<DiskRequest, DiskAnswer> = new SimulatedWitnessConnection(
@@ -77,6 +83,7 @@ export function quorumDevice(device: DeviceOptions, parts: QuorumDeviceParts): Q
       const object = new HttpObject(seed, events);
       return {
         paths: object.paths,
+        notedView: () => object.notedView,
         connect: ({ machine, start, incarnation, hear }) => {
           const cluster = start.configuration.messaging.clusterName;
           const core = new HttpWitness({ cluster, self: nodeIdOf(machine.name), incarnation, device });

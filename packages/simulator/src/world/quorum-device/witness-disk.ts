@@ -3,7 +3,7 @@
  * in two parts, so that a node that reads meanwhile finds half of it, and a machine that dies meanwhile leaves half of it there.
  */
 import { type DiskAnswer, type DiskRequest, nodeIdOf } from '@systole/daemon/node';
-import { SLOT_BYTES } from '@systole/quorum';
+import { decodeNote, SLOT_BYTES } from '@systole/quorum';
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import type { Machine } from '../machines/machine.ts';
 import { StoragePaths } from '../machines/storage-paths.ts';
@@ -21,6 +21,10 @@ export class WitnessDisk {
     this.paths = new StoragePaths({ seed, events, usualMaxMs: STEP_MAX_MS, hasSessions: true });
     this.#nodes = machines.map(nodeIdOf);
     this.#slots = machines.map(() => new Uint8Array(SLOT_BYTES));
+  }
+
+  get notedView(): number {
+    return Math.max(...this.#slots.map((slot) => decodeNote(slot)?.since ?? 0));
   }
 
   ask(machine: Machine, request: DiskRequest, answered: (answer: DiskAnswer) => void): void {
