@@ -157,6 +157,8 @@ export interface NodeRow {
   readonly watchdogProblem?: string;
   /** It runs, and is kept out for so long, since it was lost too often. */
   readonly keptOutMs?: number;
+  /** It runs, in a part of the cluster that has quorum and does not let the answering node in at present. */
+  readonly keepsOut?: true;
   /** It runs, and is not let in: its release does not know remote nodes, or is later than this one and not understood. */
   readonly release?: 'earlier' | 'later';
   /** Another machine, at this address, calls itself by the node's name and has to wait. */

@@ -88,6 +88,7 @@ function peerStatus(
     view: peer.heartbeat?.view ?? noView,
     ...skew,
     ...(heldOut === 0 ? {} : { dampedMs: heldOut }),
+    ...(membership.keepsOut(peer) ? { keepsOut: true } : {}),
     ...(peer.release === undefined ? {} : { release: peer.release }),
     ...(claim === undefined ? {} : { claimedFrom: claim.host }),
     links: context.configuration.links.map(({ id, mode }): PeerLinkStatus => {

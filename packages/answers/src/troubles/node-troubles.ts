@@ -9,6 +9,8 @@ import { orderedBy } from './ordered-by.ts';
 export function nodeTroubles(node: NodeRow, report: StatusReport, facts: TroubleFacts): readonly Trouble[] {
   const { name, state, health } = node;
   const about = { node: name };
+  // What this node thinks of it is outdated: the loss of quorum tells so.
+  if (node.keepsOut === true) return [];
   const absence = absenceTroubles(node, report, facts);
   if (absence.length > 0) return absence;
   // A replica of a bundle has a row among the resources.

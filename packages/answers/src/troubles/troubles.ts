@@ -45,7 +45,8 @@ export function troubles(report: StatusReport, now = Date.now(), facts: TroubleF
 
 const urgency: Readonly<Record<Trouble['level'], number>> = { error: 0, warning: 1, note: 2 };
 
-function quorumLoss({ quorate, quorum, dc, nodes }: StatusReport, { quorumLostAt }: TroubleFacts): readonly Trouble[] {
+function quorumLoss(report: StatusReport, { quorumLostAt }: TroubleFacts): readonly Trouble[] {
+  const { quorate, quorum, dc, nodes } = report;
   const rest = { about: {}, cures: [] };
   if (quorate) {
     if (dc !== undefined) return [];
@@ -53,21 +54,36 @@ function quorumLoss({ quorate, quorum, dc, nodes }: StatusReport, { quorumLostAt
     return [{ ...rest, code: 'dc.none', level: 'warning', text: 'no node leads yet', advice }];
   }
   const { loss, reason } = quorum;
-  const missing = nodes.filter(({ kind, state }) => kind === 'member' && state === 'offline').map(({ name }) => name);
   return [
     {
       ...rest,
       code: 'quorum.lost',
       level: 'error',
       text: `no quorum: ${reason}`,
-      ...(missing.length === 0 ? {} : { cause: `${listed(missing)} ${missing.length === 1 ? 'is' : 'are'} missing` }),
+      ...(keptOut(report) ?? whoIsMissing(nodes)),
       ...(quorumLostAt === undefined ? {} : { since: quorumLostAt }),
-      advice: 'look at the other nodes and the network between; systole quorum status says who is missing',
     },
     ...(loss === undefined || loss === reason
       ? []
       : [{ ...rest, code: 'configuration.lost', level: 'error' as const, text: loss }]),
   ];
+}
+
+function whoIsMissing(nodes: StatusReport['nodes']): Pick<Trouble, 'cause' | 'advice'> {
+  const missing = nodes.filter(({ kind, state }) => kind === 'member' && state === 'offline').map(({ name }) => name);
+  return {
+    ...(missing.length === 0 ? {} : { cause: `${listed(missing)} ${missing.length === 1 ? 'is' : 'are'} missing` }),
+    advice: 'look at the other nodes and the network between; systole quorum status says who is missing',
+  };
+}
+
+function keptOut({ node, nodes }: StatusReport): Pick<Trouble, 'cause' | 'advice'> | undefined {
+  const others = nodes.filter(({ keepsOut }) => keepsOut === true).map(({ name }) => name);
+  if (others.length === 0) return undefined;
+  return {
+    cause: `the cluster goes on with quorum on ${listed(others)}, and does not let ${node} in at present`,
+    advice: `systole status on ${others[0]} says why; if ${node} was lost too often, there: systole node readmit ${node}`,
+  };
 }
 
 const corosyncTroubles = ({ node }: StatusReport, { isWithoutCorosync = false }: TroubleFacts): readonly Trouble[] =>

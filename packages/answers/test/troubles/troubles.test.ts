@@ -147,6 +147,13 @@ describe('the status', () => {
     );
   });
 
+  test('tells a node that is kept out that the others run, and advises nobody to call them off', () => {
+    const others = ['n2', 'n3'].map((name) => node(name, { state: 'offline', unclean: true, keepsOut: true }));
+    const text = said({ quorate: false, nodes: [node('n1'), ...others] });
+    expect(text).toMatch(/goes on with quorum on n2.* n3, and does not let n1 in.*systole node readmit n1/);
+    expect(text).not.toMatch(/unclean|clearstate|missing/);
+  });
+
   test('tells a node that is kept out from one that is off, and of a machine that has its name', () => {
     const kept = node('n2', { state: 'offline', keptOutMs: 25_000 });
     expect(said({ nodes: [node('n1'), kept] })).toMatch(/n2 runs, but was lost too often.*25s.*node readmit n2/);

@@ -34,12 +34,13 @@ export function quorumReport(
 export const peerFacts = (
   { peers }: EngineStatus,
   nameOf: (id: number) => string | undefined,
-): ReadonlyMap<string, Pick<NodeRow, 'keptOutMs' | 'claimedFrom' | 'release'>> =>
+): ReadonlyMap<string, Pick<NodeRow, 'keptOutMs' | 'keepsOut' | 'claimedFrom' | 'release'>> =>
   new Map(
-    peers.map(({ node, heard, dampedMs, claimedFrom, release }) => [
+    peers.map(({ node, heard, dampedMs, keepsOut, claimedFrom, release }) => [
       nameOf(node) ?? '',
       {
         ...(heard && dampedMs !== undefined ? { keptOutMs: dampedMs } : {}),
+        ...(keepsOut === undefined ? {} : { keepsOut }),
         ...(heard && release !== undefined ? { release } : {}),
         ...(claimedFrom === undefined ? {} : { claimedFrom }),
       },

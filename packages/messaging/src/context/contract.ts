@@ -240,6 +240,8 @@ export interface PeerStatus {
   readonly clockSkewMs?: number;
   /** Merging with this peer is held back until then (milliseconds from now). */
   readonly dampedMs?: number;
+  /** It is in a quorate view that does not let this node in at present. */
+  readonly keepsOut?: true;
   /** It speaks no protocol that this node does, and is in no view with it: its release is an earlier or a later one. */
   readonly release?: 'earlier' | 'later';
   /** Another machine calls itself by this peer's name, from there, and has to wait. */

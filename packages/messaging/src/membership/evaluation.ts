@@ -110,12 +110,22 @@ export class Evaluation {
     const member = this.#membership.view.members.find(({ node }) => node === peer.node);
     // Another incarnation of a member: the old one goes by one change of view, the new one comes by the next.
     if (member !== undefined && member.incarnation !== peer.incarnation) return false;
-    if (this.#damping.isEvicted(peer.node)) return false;
+    if (this.#damping.isEvicted(peer.node) || this.isRefused(peer.node)) return false;
     if (member !== undefined) return true;
     if (peer.revision !== configuration.revision) return false;
     const { min: protocolMin, max: protocolMax } = configuration.protocol;
     if (!haveCommonProtocol(peer, { protocolMin, protocolMax })) return false;
     return this.#damping.heldOutMs(peer.node) === 0 || this.#quorum.decision?.ok !== true;
+  }
+
+  /** A view with this node was refused by one that is still there, and still has quorum without it. */
+  isRefused(node: NodeId): boolean {
+    const by = this.#damping.refuserOf(node);
+    const peer = by && this.#peers.get(by.node);
+    if (peer === undefined || peer.incarnation !== by?.incarnation || !this.#peers.isHeard(peer)) return false;
+    const isWithUs = this.#membership.view.members.some((member) => member.node === peer.node);
+    if (isWithUs && !this.#membership.leftUsBehind.has(peer.node)) return this.#quorum.decision?.ok === true;
+    return peer.heartbeat?.quorate === true;
   }
 
   /** Which nodes hear each other, as a graph over the bits of the node list. */

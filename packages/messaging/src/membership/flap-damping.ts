@@ -7,14 +7,19 @@
  * - A laggard (it held everyone's messages up for three seconds) is put out of the view, and waits 10 s.
  *
  * Never where the merge is needed for quorum; the caller sees to that.
+ *
+ * A node whose attempt is refused for this has promised, and delivers nothing until it is in another view. So it makes one without
+ * the nodes that it wanted to gain, and leaves it to who refused to bring them together: that one knows when.
  */
 import type { NodeId } from '@systole/kernel';
 import { type EngineContext, never } from '../context/engine-context.ts';
+import type { Identity } from '../view/view.ts';
 
 /** So long a member that was too slow to acknowledge messages stays out. */
 export const laggardHoldMs = 10_000;
 const windowMs = 600_000;
 const steps = [10_000, 30_000, 60_000, 120_000, 300_000] as const;
+const longestMs = Math.max(...steps);
 const tolerated = 4;
 const remembered = 8;
 
@@ -24,6 +29,8 @@ export class FlapDamping {
   /** Members to be put out, until then at the latest. */
   readonly #evicted = new Map<NodeId, number>();
   readonly #departures = new Map<NodeId, number[]>();
+  /** Nodes that this one wanted to gain, and who refused that. */
+  readonly #refused = new Map<NodeId, { readonly by: Identity; readonly until: number }>();
 
   constructor(context: EngineContext) {
     this.#context = context;
@@ -61,8 +68,24 @@ export class FlapDamping {
     this.#heldOut.set(node, Math.max(this.#heldOut.get(node) ?? never, until));
   }
 
+  refused(nodes: readonly NodeId[], by: Identity): void {
+    for (const node of nodes) this.#refused.set(node, { by, until: this.#context.now + longestMs });
+  }
+
+  /** Who has refused a view with this node, so lately that it may do so again. */
+  refuserOf(node: NodeId): Identity | undefined {
+    const refusal = this.#refused.get(node);
+    return refusal !== undefined && refusal.until > this.#context.now ? refusal.by : undefined;
+  }
+
+  /** A view of these is installed: nobody has refused it. */
+  joined(members: readonly Identity[]): void {
+    for (const { node } of members) this.#refused.delete(node);
+  }
+
   /** An operator's word: all is forgiven. */
   readmit(node: NodeId): void {
+    this.#refused.clear();
     this.#departures.delete(node);
     this.#heldOut.delete(node);
     this.#evicted.delete(node);

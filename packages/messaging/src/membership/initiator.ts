@@ -22,6 +22,8 @@ interface MembershipState {
   readonly loopback: Frame[];
   send(node: NodeId, frame: Frame): void;
   learnNumber(number: number): void;
+  /** A quorate view will not have these together. False: all of them are with this node already. */
+  mergeRefused(members: readonly Identity[], by: NodeId): boolean;
   /** The attempt of this tag is over without a view: another one is needed. */
   attemptAbandoned(tag: ViewTag): void;
 }
@@ -125,10 +127,11 @@ export class Initiator {
       const peer = this.#peers.get(from);
       for (const node of frame.missing) peer?.cannotHear.set(node, peer.heartbeat?.number ?? 0);
     }
+    const goesOnWithFewer = frame.why === 'wouldDrop' && this.#membership.mergeRefused(attempt.members, from);
     const waits = {
       stale: backoff.stale + Math.floor((random * 4) / 5),
       cannotHear: this.#context.timing.heartbeatMs + random,
-      wouldDrop: backoff.wouldDrop,
+      wouldDrop: goesOnWithFewer ? backoff.stale + random : backoff.wouldDrop,
       version: backoff.wouldDrop,
       configuration: backoff.wouldDrop,
     };

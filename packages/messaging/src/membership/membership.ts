@@ -28,7 +28,7 @@ import { CurrentView } from './current-view.ts';
 import { Acceptor } from './acceptor.ts';
 import type { Sequencer } from '../order/sequencer.ts';
 import type { QuorumTracker } from '../quorum/quorum-tracker.ts';
-import type { View, ViewTag } from '../view/view.ts';
+import type { Identity, View, ViewTag } from '../view/view.ts';
 import { sameTag } from '../view/view-tag.ts';
 
 export class Membership {
@@ -270,6 +270,20 @@ export class Membership {
     this.wantAnother();
   }
 
+  /** See `flap-damping.ts`. */
+  mergeRefused(members: readonly Identity[], by: NodeId): boolean {
+    const refuser = members.find(({ node }) => node === by);
+    const gained = members.map(({ node }) => node).filter((node) => !this.isMember(node) || this.leftUsBehind.has(node));
+    if (refuser === undefined || gained.length === 0) return false;
+    this.#damping.refused(gained, refuser);
+    return true;
+  }
+
+  /** The node is in a quorate view that has refused this one. */
+  keepsOut(peer: Peer): boolean {
+    return peer.heartbeat?.quorate === true && this.#peers.isHeard(peer) && this.#evaluation.isRefused(peer.node);
+  }
+
   /** An attempt is over without a view: its promises bind, so there must be another. */
   wantAnother(): void {
     this.needChange = true;
@@ -326,6 +340,7 @@ export class Membership {
   #installed({ tag, members }: View): void {
     this.needChange = false;
     this.leftUsBehind.clear();
+    this.#damping.joined(members);
     for (const [node, incarnation] of this.leaving) {
       if (!members.some((member) => member.node === node && member.incarnation === incarnation)) continue;
       this.scheduleEvaluation(); // it announced its leave while the view was made: the next one goes without it
