@@ -88,6 +88,12 @@ const SHRINK_MAX_MS = 60_000;
 /** Where plans that broke a law are kept; a fixed one moves to `test/simulation/scenarios`. */
 const FOLDER = 'sim-failures';
 
+// Piped into `head`: nobody reads on.
+process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+  if (error.code !== 'EPIPE') throw error;
+  process.exit();
+});
+
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
 
 if (values.help) say(usage);

@@ -25,12 +25,12 @@ export async function underSystole(database: Database): Promise<Contender> {
     },
     move: (from, to) => database.move(cluster, from, to),
     mend: async (node, fault) => {
-      await cluster.runsOn(
-        'address',
-        nodes.find((other) => other !== node),
-      );
+      const other = nodes.find((each) => each !== node);
+      await cluster.runsOn('address', other);
       const overlaps = cluster.watch.overlaps();
       if (overlaps.length > 0) throw new Error(`two nodes had the address: ${JSON.stringify(overlaps)}`);
+      // The same node loses its power again and again.
+      await lab.systole(other ?? '', 'node', 'readmit', node);
       await database.mend(cluster, node, fault);
     },
     [Symbol.asyncDispose]: () => opened.disposeAsync(),

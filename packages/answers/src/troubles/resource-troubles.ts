@@ -25,6 +25,7 @@ export function resourceTroubles(report: StatusReport, facts: TroubleFacts): rea
       return found;
     }),
     ...nowhereTroubles(report, facts),
+    ...unpromotedTroubles(report),
     ...unmanagedNotes(report, facts),
   ];
 }
@@ -153,6 +154,25 @@ function nowhereTroubles(report: StatusReport, { endings, leftovers }: TroubleFa
         ...(isAlone && isUnmanaged ? [manage(configured(report, name))] : []),
       ],
     };
+  });
+}
+
+/** Promotable clones that run, and have no promoted instance. Of several sites all but one are meant to be so. */
+function unpromotedTroubles({ transition, quorate, resources, site }: StatusReport): readonly Trouble[] {
+  if (transition.state !== 'idle' || !quorate) return [];
+  return [...Map.groupBy(resources, ({ within }) => within)].flatMap(([clone, rows]): readonly Trouble[] => {
+    if (clone === undefined || rows.some(({ role }) => role === 'Promoted')) return [];
+    if (!rows.some(({ role, flags }) => role === 'Unpromoted' && flags.length === 0)) return [];
+    return [
+      {
+        code: 'resource.unpromoted',
+        level: site === undefined ? 'warning' : 'note',
+        text: `${clone} runs, but is promoted nowhere`,
+        advice: `why: systole explain ${clone}`,
+        about: { resource: clone },
+        cures: [],
+      },
+    ];
   });
 }
 

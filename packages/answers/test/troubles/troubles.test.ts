@@ -147,6 +147,17 @@ describe('the status', () => {
     );
   });
 
+  test('says that a promotable clone has no promoted instance, unless none is wanted', () => {
+    const db = (role: string, flags: readonly string[] = []) =>
+      ({ id: 'db', rsc: 'db', within: 'dbs', role, nodes: ['n1'], flags, managed: true, failed: false }) as const;
+    expect(said({ resources: [db('Unpromoted'), db('Unpromoted')] })).toMatch(
+      /warning: dbs runs, but is promoted nowhere/,
+    );
+    expect(said({ resources: [db('Unpromoted'), db('Promoted')] })).toBe('');
+    expect(said({ resources: [db('Unpromoted', ['target-unpromoted'])] })).toBe('');
+    expect(said({ resources: [db('Started')] })).toBe('');
+  });
+
   test('tells a node that is kept out that the others run, and advises nobody to call them off', () => {
     const others = ['n2', 'n3'].map((name) => node(name, { state: 'offline', unclean: true, keepsOut: true }));
     const text = said({ quorate: false, nodes: [node('n1'), ...others] });

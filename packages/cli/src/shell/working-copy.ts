@@ -122,7 +122,7 @@ function statusOf(cib: Cib, { node, cluster, dc = node }: Identity): StatusRepor
     quorum: { state: hasQuorum ? 'held' : 'lost', reason: 'as it is in the copy' },
     cibVersion: formatVersion(cib.version),
     nodes: nodes.map((row) => ({ ...row, isDc: row.name === dc })),
-    resources: resourceRows(clusterState),
+    resources: resourceRows(clusterState, { completesClones: true }),
     transition: { state: 'idle', controller: 'copy' },
     fencing: [],
     failures: [],

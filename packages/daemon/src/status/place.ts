@@ -23,7 +23,7 @@ export function readWantedRole(written = 'started'): Result<readonly string[], s
 
 /**
  * A group runs where all that is in it does; a clone where one of its instances does. `known`: what is configured, since the
- * status leaves out clones that run nowhere.
+ * status leaves out clones that have no instances.
  */
 export function placeOf(
   { node, resources }: Pick<StatusReport, 'node' | 'resources'>,

@@ -19,7 +19,7 @@ export const statusRows = (
       isDc: row.name === dc,
     };
   }),
-  resources: resourceRows(clusterState),
+  resources: resourceRows(clusterState, { completesClones: true }),
 });
 
 export const failureRows = (clusterState: ClusterState, { status }: Cib): StatusReport['failures'] =>

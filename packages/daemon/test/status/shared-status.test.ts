@@ -85,3 +85,26 @@ test('a device that is made from a template can switch a node on like any other'
   const offline = (await troublesOf(one)).find(({ code }) => code === 'node.offline');
   expect(offline?.cures).toMatchObject([{ draft: { act: 'fence', node: 'n2', action: 'on' } }]);
 });
+
+test('a clone that runs nowhere has a row, and is a trouble unless it was stopped on purpose', async () => {
+  const one = new OneNode();
+  const agent = { class: 'ocf', provider: 'systole', type: 'dummy' };
+  const lists = { meta: [], parameters: [], operations: { list: [] }, utilization: [] };
+  for (const [id, meta] of [
+    ['web', []],
+    ['db', [{ id: 'db-meta', pairs: [pair('target-role', 'Stopped')] }]],
+  ] as const) {
+    const member = { kind: 'primitive', id, agent, ...lists };
+    const clone = { kind: 'clone', id: `${id}s`, meta, parameters: [], member };
+    const ban = { kind: 'location', id: `no-${id}`, resource: `${id}s`, node: 'n1', score: -1_000_000, rules: [] };
+    await change(one, ['resources'], clone, 'configure clone');
+    await change(one, ['constraints'], ban, 'configure location');
+  }
+  one.run(20_000);
+  expect(one.backend.status.report().resources).toMatchObject([
+    { id: 'db', within: 'dbs', role: 'Stopped', nodes: [], flags: ['disabled'] },
+    { id: 'web', within: 'webs', role: 'Stopped', nodes: [], flags: [] },
+  ]);
+  const nowhere = (await troublesOf(one)).filter(({ code }) => code === 'resource.nowhere');
+  expect(nowhere).toMatchObject([{ text: 'web runs nowhere' }]);
+});

@@ -273,7 +273,9 @@ export class Membership {
   /** See `flap-damping.ts`. */
   mergeRefused(members: readonly Identity[], by: NodeId): boolean {
     const refuser = members.find(({ node }) => node === by);
-    const gained = members.map(({ node }) => node).filter((node) => !this.isMember(node) || this.leftUsBehind.has(node));
+    const gained = members
+      .map(({ node }) => node)
+      .filter((node) => !this.isMember(node) || this.leftUsBehind.has(node));
     if (refuser === undefined || gained.length === 0) return false;
     this.#damping.refused(gained, refuser);
     return true;

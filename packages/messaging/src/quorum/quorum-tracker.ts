@@ -24,7 +24,7 @@ const exclusiveAfter = (leaseMs: number): number => Math.ceil(1.01 * leaseMs) + 
  * A new view that may act only with the device's vote waits so long for it before it counts as lost: an arbiter hears of
  * the view at once, waits 1.5 s at most for voters that it has not heard, and says no as long as the last reports of those
  * who are gone speak for the view before. (Simulator, seed 30006: services were stopped at each failover of two nodes and
- * an arbiter, and started again.)
+ * an arbiter, and started again.) Stonith's `withoutQuorumMs` must be longer.
  */
 const deviceWaitMs = 2000;
 

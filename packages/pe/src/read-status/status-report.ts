@@ -58,13 +58,37 @@ export interface ResourceReport {
 export interface ReportOptions {
   /** Operations that have been started and not finished show in the role: `Starting`; true unless said otherwise. */
   readonly showsPending?: boolean;
+  /**
+   * An anonymous clone has rows for its active instances only, and these have no flags. With this, what runs nowhere in it has
+   * one row, and rows say that no promotion is wanted.
+   */
+  readonly completesClones?: boolean;
 }
 
-export function reportStatus(clusterState: ClusterState, { showsPending = true }: ReportOptions = {}): StatusReport {
+export function reportStatus(clusterState: ClusterState, options: ReportOptions = {}): StatusReport {
+  const { showsPending = true, completesClones = false } = options;
   return {
     nodes: clusterState.nodes.map(reportNode),
-    resources: clusterState.roots.flatMap((root) => reportRoot(root, showsPending)),
+    resources: clusterState.roots.flatMap((root) => {
+      const rows = reportRoot(root, showsPending);
+      return completesClones && root.kind === 'clone' ? completed(root, rows) : rows;
+    }),
   };
+}
+
+const members = (child: PrimitiveInstance | GroupInstance): readonly PrimitiveInstance[] =>
+  child.kind === 'group' ? child.children : [child];
+
+const isToBeStopped = ({ meta }: PrimitiveInstance): boolean => meta.get('target-role')?.toLowerCase() === 'stopped';
+
+function completed(clone: CloneInstance, rows: readonly ResourceReport[]): readonly ResourceReport[] {
+  const first = clone.isUnique ? undefined : clone.children.find(({ isRemoved }) => !isRemoved);
+  if (first === undefined) return rows;
+  const unlisted = members(first).filter(({ configId }) => !rows.some(({ rsc }) => rsc === configId));
+  const staysUnpromoted = members(first).some((one) => one.isDisabled && !isToBeStopped(one));
+  const marked = (row: ResourceReport): ResourceReport =>
+    staysUnpromoted && row.flags.length === 0 ? { ...row, flags: ['target-unpromoted'] } : row;
+  return [...rows.map(marked), ...unlisted.map((one) => reportPrimitive(one, false, clone.id))];
 }
 
 /** The most urgent thing about a node is told first: unclean, then pending, standby, maintenance. */
@@ -115,8 +139,6 @@ export function isActive(instance: Instance, all: boolean): boolean {
 }
 
 function reportClone(clone: CloneInstance, showsPending: boolean): readonly ResourceReport[] {
-  const members = (child: PrimitiveInstance | GroupInstance): readonly PrimitiveInstance[] =>
-    child.kind === 'group' ? child.children : [child];
   const rows: ResourceReport[] = [];
   for (const child of clone.children) {
     if (clone.isUnique) {
@@ -124,7 +146,7 @@ function reportClone(clone: CloneInstance, showsPending: boolean): readonly Reso
         rows.push(...members(child).map((one) => reportPrimitive(one, showsPending, clone.id)));
       continue;
     }
-    const host = listedHost(child, members(child), showsPending);
+    const host = listedHost(child, showsPending);
     if (host === undefined) {
       if (!isActive(child, false) && !(showsPending && members(child).some((one) => one.pending !== undefined)))
         continue;
@@ -146,16 +168,12 @@ function reportClone(clone: CloneInstance, showsPending: boolean): readonly Reso
 const isShown = (row: ResourceReport): boolean => row.role !== 'Stopped' || row.flags.includes('failed');
 
 /** The node of an instance that is as it should be: wholly active on one node that is there, nothing else to say of it. */
-function listedHost(
-  child: PrimitiveInstance | GroupInstance,
-  members: readonly PrimitiveInstance[],
-  showsPending: boolean,
-): Node | undefined {
-  const all: readonly Instance[] = child.kind === 'group' ? [child, ...members] : members;
+function listedHost(child: PrimitiveInstance | GroupInstance, showsPending: boolean): Node | undefined {
+  const all: readonly Instance[] = child.kind === 'group' ? [child, ...child.children] : [child];
   if (showsPending && child.kind === 'primitive' && child.pending !== undefined) return undefined;
   if (!isActive(child, true)) return undefined;
   if (all.some((one) => one.isRemoved || !one.isManaged || one.isFailed)) return undefined;
-  const places = new Set(members.flatMap((one) => one.activeNodes));
+  const places = new Set(members(child).flatMap((one) => one.activeNodes));
   const [host] = places;
   return places.size === 1 && host !== undefined && (host.isOnline || !host.isUnclean) ? host : undefined;
 }
@@ -216,8 +234,7 @@ function report(
   if (node !== undefined && !node.isOnline && node.isUnclean) flags.push('unclean');
   if (node !== undefined && node === instance.lock?.node) flags.push('locked');
   if (showsPending && instance.pending?.operation === 'monitor') flags.push('monitoring');
-  if (instance.isDisabled)
-    flags.push(instance.meta.get('target-role')?.toLowerCase() === 'stopped' ? 'disabled' : 'target-unpromoted');
+  if (instance.isDisabled) flags.push(isToBeStopped(instance) ? 'disabled' : 'target-unpromoted');
   if (instance.isBlocked) flags.push('blocked');
   else if (instance.isMaintenance) flags.push('maintenance');
   else if (!instance.isManaged) flags.push('unmanaged');

@@ -1,7 +1,7 @@
 /** Resources of a status as programs are told of them: with their agents, and what is unusual as yes or no. */
 import type { ClusterState } from '../cluster-state/cluster-state.ts';
 import { type Replica, replicaOf } from '../cluster-state/nodes-and-instances.ts';
-import { reportStatus, type ResourceReport } from './status-report.ts';
+import { type ReportOptions, reportStatus, type ResourceReport } from './status-report.ts';
 
 export interface ResourceStatusRow extends ResourceReport {
   readonly id: string;
@@ -14,8 +14,8 @@ export interface ResourceStatusRow extends ResourceReport {
 
 const unmanaged: readonly string[] = ['unmanaged', 'maintenance', 'blocked'];
 
-export const resourceRows = (clusterState: ClusterState): readonly ResourceStatusRow[] =>
-  reportStatus(clusterState).resources.map((row) => {
+export const resourceRows = (clusterState: ClusterState, options?: ReportOptions): readonly ResourceStatusRow[] =>
+  reportStatus(clusterState, options).resources.map((row) => {
     const [instance] = clusterState.instancesByConfigId.get(row.rsc) ?? [clusterState.instanceById.get(row.rsc)];
     const replica = instance && replicaOf(instance);
     const agent = instance?.kind === 'primitive' ? (replica?.child ?? instance).agent : undefined;

@@ -2,7 +2,14 @@
 import { type Base, byNumber, type NodeId } from '@systole/kernel';
 import type { ViewName } from '../base/view-name.ts';
 import { votesOf } from '../base/base.ts';
-import { hasMoreToNote, type Newest, newestElsewhere, newestOutside, newestWith, numberTooLow } from '../base/newest-on.ts';
+import {
+  hasMoreToNote,
+  type Newest,
+  newestElsewhere,
+  newestOutside,
+  newestWith,
+  numberTooLow,
+} from '../base/newest-on.ts';
 import type { DeviceOptions, TieBreaker } from '../base/options.ts';
 
 /** The present view, as one of its members sees it. */

@@ -229,8 +229,7 @@ export class HttpWitness {
     this.#lookIn(now, waitMs);
     const view = this.#claimant;
     if (view === undefined || this.#isHeldBy(view, now)) return [];
-    if (this.#problem !== undefined)
-      return [verdictFor(view, 'wait', `the witness does not answer: ${this.#problem}`)];
+    if (this.#problem !== undefined) return [verdictFor(view, 'wait', `the witness does not answer: ${this.#problem}`)];
     if (!view.isNeeded) return [verdictFor(view, 'wait', notNeeded)];
     if (startAfterMs(view, this.#options.device) === undefined)
       return [verdictFor(view, 'deny', 'fewer than half of the votes are here')];
@@ -241,7 +240,6 @@ export class HttpWitness {
       verdictFor(view, 'deny', `the witness's vote is held for view ${other.number} of nodes ${members.join(', ')}`),
     ];
   }
-
 }
 
 /** Nobody has taken or renewed the vote between the two. */

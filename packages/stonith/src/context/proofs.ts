@@ -7,7 +7,7 @@ import type { FencingEvent } from './fencing-event.ts';
 
 /** A new DC asks within seconds. Later the target may have started again without having been heard. */
 const validMs = 30_000;
-/** Longer than a change of view and the wait for a quorum device take. */
+/** Longer than a change of view and the wait for a quorum device (messaging's `deviceWaitMs`) take. */
 const withoutQuorumMs = 2500;
 
 export class Proofs {
