@@ -93,6 +93,11 @@ describe('a change of a CIB in which a later release has set what this one does 
       'configuration.resources[web]: the id "web" is taken by resources[web]; ids are unique',
     ]);
   });
+
+  test('is refused with what is missing where it brings a clone of nothing', () => {
+    const clone = { kind: 'clone', id: 'webs', meta: [], parameters: [] };
+    expect(after({ resources: [...before.configuration.resources, clone] }).join()).toMatch(/resources\[webs].*member/);
+  });
 });
 
 test('a cluster gets no 33rd member, whereas one that has more, or remote nodes, can be changed', () => {

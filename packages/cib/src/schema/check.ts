@@ -36,17 +36,21 @@ export function checkChangedCib(before: Cib, after: Cib): Result<Cib, readonly P
 }
 
 function newProblems(before: Cib, after: Cib): readonly Problem[] {
-  const known = new Set(everyProblem(before).map(({ path, message }) => `${path}: ${message}`));
-  return everyProblem(after).filter(({ path, message }) => !known.has(`${path}: ${message}`));
+  const added = (problemsOf: (cib: Cib) => readonly Problem[]): readonly Problem[] => {
+    const known = new Set(problemsOf(before).map(({ path, message }) => `${path}: ${message}`));
+    return problemsOf(after).filter(({ path, message }) => !known.has(`${path}: ${message}`));
+  };
+  // References can be followed only in what has the right form.
+  const malformed = added(formProblems);
+  return malformed.length > 0 ? malformed : added((cib) => referenceProblems(cib.configuration, 'configuration.'));
 }
 
 const membersOf = ({ configuration }: Cib): Configuration['nodes'] =>
   configuration.nodes.filter(({ type }) => (type ?? 'member') === 'member');
 
-function everyProblem(cib: Cib): readonly Problem[] {
+function formProblems(cib: Cib): readonly Problem[] {
   const validate = validatorOf('cib', true);
-  const form = validate(cib) ? [] : (validate.errors ?? []).map((error) => toProblem(error, cib));
-  return [...form, ...referenceProblems(cib.configuration, 'configuration.')];
+  return validate(cib) ? [] : (validate.errors ?? []).map((error) => toProblem(error, cib));
 }
 
 /** The same for a configuration without status. */
