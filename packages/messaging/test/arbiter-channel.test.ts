@@ -47,6 +47,18 @@ describe('a sealed datagram', () => {
     expect(open(copy, 'b', 600_000)).toMatchObject({ ok: true });
   });
 
+  test.for([50, 200])(
+    'of the machine that other members confirm counts, after one of a copy with incarnation %i',
+    (incarnation) => {
+      const arbiter = box(arbiterId);
+      const [original, copy] = [box(3), box(3, { incarnation, random: seededRandom(50) })];
+      const open = (channel: ArbiterChannel, host: string, isConfirmed = false): boolean =>
+        arbiter.open(channel.seal(body), { host, now: 0, isConfirmed: () => isConfirmed }).ok;
+      expect([open(copy, 'b'), open(original, 'a')]).toEqual([true, false]);
+      expect([open(original, 'a', true), open(copy, 'b'), open(original, 'a')]).toEqual([true, false, true]);
+    },
+  );
+
   test.for<[string, () => Uint8Array, string]>([
     ['another cluster', () => box(3, { clusterName: 'other' }).seal(body), 'foreign'],
     ['another key', () => box(3, { keys: [key(8)] }).seal(body), 'unauthenticated'],

@@ -5,6 +5,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Lab } from '../../lab/cluster.ts';
 import { run, until } from '../../lab/command.ts';
 import { makeDisks, programs } from '../../netns/postgresql.ts';
@@ -13,6 +14,8 @@ import { backMs, type Contender } from './contender.ts';
 const nodes = ['n1', 'n2'] as const;
 const asPostgres = ['runuser', '-u', 'postgres', '--'];
 const psql = (host: string): string => `PGCONNECT_TIMEOUT=2 ${programs}/psql -h ${host} -U postgres -qtAc`;
+/** Patroni promotes no follower before it has noted in etcd that this is synchronous, which takes it some rounds. */
+const notedWithinMs = 3000;
 const unheard = (): void => undefined;
 
 export const hasPatroni: boolean = ['/usr/bin/patroni', '/usr/bin/etcd'].every((path) => existsSync(path));
@@ -52,7 +55,11 @@ async function pair(inStep: string, manage: (lab: Lab) => Promise<Managed>): Pro
       insert: `{ ${inserts.join(' ')} } | read -r _`,
       stored: async () =>
         new Set((await query(lab, await writable(lab), 'SELECT * FROM orders')).split('\n').map(Number)),
-      primary: () => nodeWhere(lab, follows),
+      primary: async () => {
+        const node = await nodeWhere(lab, follows);
+        await sleep(notedWithinMs);
+        return node;
+      },
       [Symbol.asyncDispose]: () => lab.close(),
     };
   } catch (error) {

@@ -328,6 +328,15 @@ export const variants: readonly Variant[] = [
     with: outdated,
   },
   {
+    name: 'a quorum device takes a machine for the one that had its name',
+    file: 'quorum/src/base/newest-on.ts',
+    find: 'lineage >= newestSince ||',
+    replace: 'true ||',
+    seeds: 600,
+    took: 0,
+    with: [...devices, '--copies'],
+  },
+  {
     name: 'a quorum device counts a member before the configuration is on its disk',
     file: 'quorum/src/base/newest-on.ts',
     find: 'new Set([...before, ...storedOn])',

@@ -49,6 +49,8 @@ interface Session {
 interface Arrival {
   readonly host: string;
   readonly now: number;
+  /** Other members confirm what this body says of its sender: that machine has the name, whichever was heard before. */
+  readonly isConfirmed?: (body: Uint8Array) => boolean;
 }
 
 /** After so long without a datagram of it a member may restart at another address: before, that is another machine. */
@@ -141,19 +143,24 @@ export class ArbiterChannel {
     const plain = cipher.open(datagram, header.counter);
     if (plain === undefined) return { ok: false, why: 'unauthenticated' };
     const { incarnation } = readPrefix(plain);
-    const present = this.#incarnations.get(header.sender) ?? 0;
-    if (incarnation < present) return { ok: false, why: 'replayed' };
-    if (arrival !== undefined) {
-      const last = this.#arrivals.get(header.sender);
-      const isTaken = last !== undefined && last.host !== arrival.host && arrival.now - last.now < returnMs;
-      if (incarnation > present && isTaken) return { ok: false, why: 'nameTaken' };
-      this.#arrivals.set(header.sender, arrival);
-    }
+    const body = new Uint8Array(plain.subarray(prefixBytes));
+    const why = this.#objection(header.sender, incarnation, arrival);
+    if (why !== undefined && arrival?.isConfirmed?.(body) !== true) return { ok: false, why };
+    if (arrival !== undefined) this.#arrivals.set(header.sender, arrival);
     const session = known ?? this.#remember(header.sender, name, cipher);
     if (session === undefined) return { ok: false, why: 'tooMany' };
     this.#incarnations.set(header.sender, incarnation);
     session.window.mark(header.counter);
-    return { ok: true, from: header.sender, body: new Uint8Array(plain.subarray(prefixBytes)) };
+    return { ok: true, from: header.sender, body };
+  }
+
+  /** Against a run of the sender other than the one that was heard last. */
+  #objection(sender: NodeId, incarnation: number, arrival: Arrival | undefined): DatagramRefusal | undefined {
+    const present = this.#incarnations.get(sender) ?? 0;
+    if (incarnation < present) return 'replayed';
+    const last = this.#arrivals.get(sender);
+    if (incarnation === present || arrival === undefined || last === undefined) return undefined;
+    return last.host !== arrival.host && arrival.now - last.now < returnMs ? 'nameTaken' : undefined;
   }
 
   #remember(sender: NodeId, name: string, cipher: SessionCipher): Session | undefined {

@@ -27,7 +27,7 @@ import {
   numberToExceed,
   numberTooLow,
 } from '../base/newest-on.ts';
-import { type ViewName, viewKey } from '../base/view-name.ts';
+import { sameView, type ViewName, viewKey } from '../base/view-name.ts';
 
 /** The last grant, kept on disk. */
 export interface GrantRecord extends Newest {
@@ -91,6 +91,18 @@ export class ArbiterServer {
     const key = viewKey(report.view);
     if (!this.#viewSince.has(key)) this.#viewSince.set(key, now);
     return this.#decide(now, report);
+  }
+
+  /**
+   * Another member reports the same active view. Its name covers the incarnations of all members, so the sender is the machine that
+   * the cluster knows, also where a copy of it was heard first (simulator, seed 1300271).
+   */
+  isConfirmed(report: ArbiterReport | undefined, now: number): boolean {
+    if (report === undefined) return false;
+    return [...this.#heard.values()].some(
+      ({ report: other, at }) =>
+        now - at < SILENT_MS && other.node !== report.node && other.active && sameView(other.view, report.view),
+    );
   }
 
   /** When a voter becomes silent or a wait ends, at the latest. */

@@ -62,7 +62,9 @@ export class ArbiterService {
 
   /** Takes any datagram; answers whether it was of this cluster. */
   received(datagram: Uint8Array, from: Address): boolean {
-    const opened = this.#channel.open(datagram, { host: from.host, now: this.#now() });
+    const now = this.#now();
+    const isConfirmed = (body: Uint8Array): boolean => this.#server.isConfirmed(decodeReport(body), now);
+    const opened = this.#channel.open(datagram, { host: from.host, now, isConfirmed });
     if (!opened.ok) {
       if (opened.why === 'foreign') return false;
       this.#count(opened.why);

@@ -89,7 +89,9 @@ export class Arbiter {
 
   arrived(from: number, datagram: Uint8Array): void {
     const session = this.#session;
-    const opened = session?.channel.open(datagram, { host: String(from), now: this.#now() });
+    const now = this.#now();
+    const isConfirmed = (body: Uint8Array): boolean => session?.server.isConfirmed(decodeReport(body), now) === true;
+    const opened = session?.channel.open(datagram, { host: String(from), now, isConfirmed });
     const report = opened?.ok === true ? decodeReport(opened.body) : undefined;
     if (session === undefined || opened?.ok !== true || report?.node !== opened.from) return;
     session.machines.set(opened.from, from);
