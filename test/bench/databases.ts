@@ -1,6 +1,6 @@
 /**
  * What a client of a database loses and waits for when it fails over, again and again:
- * `npm run bench -- databases [--only pgsql,paf,mariadb,galera,redis,patroni,repmgr] [--rounds 10] [--steps]`, root.
+ * `npm run bench -- databases [--only pgsql,pgsql-wait,paf,mariadb,galera,redis,patroni,repmgr] [--rounds 10] [--steps]`, root.
  *
  * Real servers in namespaces, configured as in `examples/`. A client inserts rows and notes which were acknowledged. In each round
  * the primary's power is cut, its server is killed, and it is moved in order; after each, what was acknowledged is compared with
@@ -18,7 +18,7 @@ import type { Fault } from './databases/database.ts';
 import { galera } from './databases/galera.ts';
 import { mariadb } from './databases/mariadb.ts';
 import { hasPatroni, hasRepmgr, patroni, repmgr } from './databases/postgresql-peers.ts';
-import { paf, pgsql } from './databases/postgresql.ts';
+import { paf, pgsql, pgsqlThatWaits } from './databases/postgresql.ts';
 import { redis } from './databases/redis.ts';
 import { underSystole } from './databases/under-systole.ts';
 import { Writer } from './databases/writer.ts';
@@ -26,6 +26,7 @@ import { Writer } from './databases/writer.ts';
 const peers = { ...(hasPatroni ? { patroni } : {}), ...(hasRepmgr ? { repmgr } : {}) };
 const contenders: Readonly<Record<string, (work: string) => Promise<Contender>>> = {
   pgsql: (work) => pgsql(work).then(underSystole),
+  'pgsql-wait': (work) => pgsqlThatWaits(work).then(underSystole),
   paf: (work) => paf(work).then(underSystole),
   mariadb: (work) => mariadb(work).then(underSystole),
   galera: (work) => galera(work).then(underSystole),

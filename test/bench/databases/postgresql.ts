@@ -1,4 +1,5 @@
 /** PostgreSQL with synchronous replication, under each of its two agents. */
+import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from '../../lab/command.ts';
 import { example } from '../../lab/example.ts';
@@ -13,6 +14,7 @@ import {
   programs,
   query,
 } from '../../netns/postgresql.ts';
+import { root } from '../../support/repository.ts';
 import type { Database } from './database.ts';
 
 const common = {
@@ -47,7 +49,14 @@ async function copyInPlace(cluster: TestCluster, disks: Disks, node: string): Pr
   await lab.systole(ask, 'node', 'online', node);
 }
 
-export async function pgsql(work: string): Promise<Database> {
+/** With the example's `pg_ctl-wait`, which the database's user must be able to read. */
+export async function pgsqlThatWaits(work: string): Promise<Database> {
+  const pgctl = join(work, 'pg_ctl-wait');
+  await copyFile(join(root, 'examples', 'postgresql', 'pg_ctl-wait'), pgctl);
+  return pgsql(work, { [`pgctl=${programs}/pg_ctl`]: `pgctl=${pgctl}` });
+}
+
+export async function pgsql(work: string, replaced: Readonly<Record<string, string>> = {}): Promise<Database> {
   const disks = pgsqlDisks(work);
   await makeDisks(disks);
   return {
@@ -55,7 +64,7 @@ export async function pgsql(work: string): Promise<Database> {
     nodes: disks.nodes,
     quorum: { two_node: true },
     // A machine of namespaces would be back from its reboot in the middle of the failover.
-    configuration: `${await example('postgresql/postgresql.crm')}property fencing-action=off\n`,
+    configuration: `${await example('postgresql/postgresql.crm', replaced)}property fencing-action=off\n`,
     prepare: prepare(work),
     isWhole: async ({ lab }) => {
       const asked = disks.nodes.find((node) => lab.machine(node).isOn) ?? '';
