@@ -4,6 +4,7 @@ import { outcomeInWords } from '@systole/kernel';
 import type { InstanceAnswer, PlaceAnswer } from '@systole/api';
 import type { Decision, PrimitiveInstance } from '@systole/pe';
 import { type ActionExplanation, type Change, explain, isPrimitive, noteInWords } from '@systole/pe';
+import { explainPromotion } from './explain-promotion.ts';
 
 type Instance = Decision['clusterState']['instances'][number];
 type Contribution = Decision['placement']['contributions'][number];
@@ -25,10 +26,10 @@ function explainInstance(decision: Decision, instance: PrimitiveInstance): Insta
   const where = clusterState.nodes.map((node) => explainPlace(decision, instance, node));
   return {
     resource: instance.id,
-    role: instance.role,
+    role: place?.role ?? instance.role,
     nodes: instance.activeNodes.map(({ name }) => name),
     ...(place?.node === undefined ? {} : { wanted: place.node.name }),
-    sentence: explained?.sentence ?? '',
+    sentence: [explained?.sentence ?? [], explainPromotion(decision, instance) ?? []].flat().join('; '),
     actions: explained?.actions ?? [],
     obstacles: [...blockedChange(explained?.change), ...obstacles(decision, instance)],
     where: where.toSorted((a, b) => (b.score ?? -Infinity) - (a.score ?? -Infinity)),
@@ -107,8 +108,11 @@ function obstacles({ clusterState }: Decision, instance: PrimitiveInstance): rea
   if (clusterState.options.isMaintenance) found.push('the whole cluster is in maintenance: systole maintenance off');
   else if (instance.isMaintenance)
     found.push(`it is in maintenance: systole resource maintenance ${instance.configId} off`);
-  if (instance.isDisabled)
-    found.push(`it is stopped on purpose (target-role): systole resource start ${instance.configId}`);
+  if (instance.isDisabled) {
+    const isStopped = instance.meta.get('target-role')?.toLowerCase() === 'stopped';
+    const [state, command] = isStopped ? ['stopped', 'start'] : ['unpromoted', 'promote'];
+    found.push(`it is ${state} on purpose (target-role): systole resource ${command} ${instance.configId}`);
+  }
   // What is blocked is not managed either; that it is blocked says more.
   if (!instance.isManaged && !instance.isMaintenance && !instance.isBlocked)
     found.push(`it is not managed: systole resource manage ${instance.configId}`);

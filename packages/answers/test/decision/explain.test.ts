@@ -32,6 +32,34 @@ function explained(name: string, parts: Parts, node?: string): string {
 const started = (id: string): string =>
   `<lrm_resource id="${id}" class="ocf" provider="pacemaker" type="Dummy"><lrm_rsc_op id="${id}_last_0" operation_key="${id}_start_0" operation="start" transition-key="1:1:0:x" transition-magic="0:0;1:1:0:x" call-id="5" rc-code="0" op-status="0" interval="0"/></lrm_resource>`;
 
+describe('an explanation of a promotable clone', () => {
+  const clone = (meta = ''): string =>
+    `<clone id="dbs"><meta_attributes id="m"><nvpair id="p" name="promotable" value="true"/>${meta}</meta_attributes>${dummy('db')}</clone>`;
+  const role = (node: string, score: string): string =>
+    `<rsc_location id="on-${node}" rsc="dbs" role="Promoted" node="${node}" score="${score}"/>`;
+
+  test('says that the agent has given no score', () => {
+    const text = explained('dbs', { resources: clone(), history: started('db') });
+    expect(text).toContain('is Unpromoted on n1');
+    expect(text).toContain('it is not promoted: its agent has given it no promotion score on n1');
+  });
+
+  test('names the instance that came first', () => {
+    const text = explained('dbs', { resources: clone(), constraints: role('n1', '51') + role('n2', '11') });
+    expect(text).toMatch(/will run on n1.*it is chosen for promotion, with the score 50/);
+    expect(text).toMatch(/will run on n2.*it is not promoted: its score for that is 10, and n1 with 50 came first/);
+  });
+
+  test('names a constraint or a target role that forbids it', () => {
+    expect(explained('dbs', { resources: clone(), constraints: role('n1', '-INFINITY') })).toContain(
+      'it is not promoted: location on-n1 gives -INFINITY there',
+    );
+    const text = explained('dbs', { resources: clone('<nvpair id="t" name="target-role" value="Unpromoted"/>') });
+    expect(text).toContain('it is not promoted: no promotion is wanted (target-role)');
+    expect(text).toContain('it is unpromoted on purpose (target-role): systole resource promote db');
+  });
+});
+
 describe('an explanation', () => {
   test('of what runs nowhere names the ban of each node that is available', () => {
     const ban = '<rsc_location id="no" rsc="web" node="n1" score="-INFINITY"/>';
