@@ -181,6 +181,8 @@ export interface ResourceRow {
   readonly agent?: string;
   /** The group, clone or bundle that it belongs to. */
   readonly within?: string;
+  /** The group in that clone. */
+  readonly group?: string;
   /** Of a bundle's replica: the resources on its host that have no rows, its container and its address. */
   readonly parts?: readonly string[];
   /** Of a bundle's replica: the primitive that runs in it, on the node that is called as the replica is. */

@@ -321,8 +321,8 @@ export const variants: readonly Variant[] = [
   {
     name: 'a quorum device votes for nodes that lack the newest configuration',
     file: 'quorum/src/base/newest-on.ts',
-    find: 'newestOn === undefined || goesOnWithout ||',
-    replace: 'true ||',
+    find: 'if (newestOn === undefined || goesOnWithout) return true;',
+    replace: 'return true;',
     seeds: 600,
     took: 9,
     with: outdated,

@@ -21,4 +21,6 @@ export const baseOf = (id: string): string => id.replace(/:\d+$/, '');
 
 /** The rows that are meant by a name: of that resource, of what is in that group, clone or bundle, or of replicas that have it. */
 export const rowsNamed = (rows: readonly ResourceRow[], name: string): readonly ResourceRow[] =>
-  rows.filter(({ id, within, inside, parts = [] }) => [id, baseOf(id), within, inside, ...parts].includes(name));
+  rows.filter(({ id, within, group, inside, parts = [] }) =>
+    [id, baseOf(id), within, group, inside, ...parts].includes(name),
+  );

@@ -1,8 +1,8 @@
 /** The answer to `GET /v1/status`, made from what the node knows and the policy engine reads in it. */
 import type { StatusReport } from '@systole/api';
-import { type Cib, connectedNodes, withClusterFacts, withQuorum } from '@systole/cib';
+import { type Cib, connectedNodes, parseBoolean, withClusterFacts, withQuorum } from '@systole/cib';
 import { movingResources, notedCopies, unseenGaveWay } from '@systole/crm';
-import { readClusterState } from '@systole/pe';
+import { type ClusterState, readClusterState } from '@systole/pe';
 import { alertFailures } from './alert-failures.ts';
 import { changesRefused, diskProblemOf } from './disk-problems.ts';
 import { fencingRow, fencingRows } from './fencing-rows.ts';
@@ -46,8 +46,20 @@ export function readCib(
     ...(moving.length === 0 ? {} : { moving }),
     modes: [...(isMaintenance ? ['maintenance' as const] : []), ...(stopsAll ? ['stop-all' as const] : [])],
     failures: failureRows(clusterState, cib),
-    messages: clusterState.messages,
+    messages: [...clusterState.messages, ...stoppedDevices(clusterState)],
   };
+}
+
+/** A fence device that is stopped on purpose is not used. Where all are, a node that is lost holds everything up. */
+function stoppedDevices({ options, instances }: ClusterState): StatusReport['messages'] {
+  if (!options.isFencingEnabled || parseBoolean(options.raw.get('have-watchdog') ?? '') === true) return [];
+  const devices = instances.filter(
+    (one) => one.kind === 'primitive' && one.agent.class === 'stonith' && !one.isRemoved,
+  );
+  const [first] = devices;
+  if (first === undefined || !devices.every(({ isDisabled }) => isDisabled)) return [];
+  const text = `nothing can fence a node, since all fence devices are stopped: systole resource start ${first.configId}`;
+  return [{ level: 'warning', text }];
 }
 
 /** Without its troubles, which are told by all of it. */

@@ -108,3 +108,17 @@ test('a clone that runs nowhere has a row, and is a trouble unless it was stoppe
   const nowhere = (await troublesOf(one)).filter(({ code }) => code === 'resource.nowhere');
   expect(nowhere).toMatchObject([{ text: 'web runs nowhere' }]);
 });
+
+test('that nothing can fence is a warning where every fence device is stopped', async () => {
+  const one = new OneNode();
+  const agent = { class: 'stonith', type: 'fence_dummy' };
+  const add = (id: string, pairs: readonly object[]): Promise<void> => {
+    const lists = { meta: [{ id: `${id}-meta`, pairs }], parameters: [], operations: { list: [] }, utilization: [] };
+    return change(one, ['resources'], { kind: 'primitive', id, agent, ...lists }, 'configure primitive');
+  };
+  const said = async (): Promise<string> => (await troublesOf(one)).map(({ text }) => text).join('\n');
+  await add('power', [pair('target-role', 'Stopped')]);
+  expect(await said()).toContain('all fence devices are stopped: systole resource start power');
+  await add('spare', []);
+  expect(await said()).not.toContain('nothing can fence');
+});

@@ -8,6 +8,7 @@ export interface ResourceStatusRow extends ResourceReport {
   readonly managed: boolean;
   readonly failed: boolean;
   readonly agent?: string;
+  readonly group?: string;
   readonly parts?: readonly string[];
   readonly inside?: string;
 }
@@ -21,12 +22,14 @@ export const resourceRows = (clusterState: ClusterState, options?: ReportOptions
     const agent = instance?.kind === 'primitive' ? (replica?.child ?? instance).agent : undefined;
     const parts =
       agent && [agent.class, agent.provider, agent.type].filter((part) => part !== undefined && part !== '');
+    const group = instance?.parent?.kind === 'group' ? instance.parent.configId : undefined;
     return {
       ...row,
       id: row.rsc,
       managed: !row.flags.some((flag) => unmanaged.includes(flag)),
       failed: row.flags.includes('failed'),
       ...(parts === undefined ? {} : { agent: parts.join(':') }),
+      ...(group === undefined || group === row.within ? {} : { group }),
       ...(replica === undefined ? {} : partsOf(replica, row.rsc)),
     };
   });

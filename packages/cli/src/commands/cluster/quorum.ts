@@ -6,7 +6,7 @@ import type { Context } from '../../shell/context.ts';
 export async function status(context: Context): Promise<void> {
   const [report, facts] = await Promise.all([context.client.status(), context.client.quorum()]);
   const rows = Object.entries(facts)
-    .filter(([name, value]) => !['names', 'memory', 'reason'].includes(name) && typeof value !== 'object')
+    .filter(([name, value]) => !['names', 'memory', 'reason', 'since'].includes(name) && typeof value !== 'object')
     .map(([name, value]) => [name, String(value)]);
   const missing = report.nodes.filter((node) => node.state !== 'online').map((node) => node.name);
   const { device } = report.quorum;

@@ -10,6 +10,7 @@ const report = {
   ],
   resources: [
     row('vm'),
+    { ...row('dlm', 'bases'), group: 'base' },
     row('web:0', 'webs'),
     row('web:1', 'webs'),
     { ...row('site-0', 'site'), parts: ['site-podman-0'], inside: 'www' },
@@ -38,6 +39,7 @@ async function cleaned(...args: readonly string[]): Promise<readonly object[]> {
 
 test('failures are forgotten of each instance of a clone, and of the connection to a guest node', async () => {
   expect(await cleaned('web')).toMatchObject([{ resource: 'web:0' }, { resource: 'web:1' }]);
+  expect(await cleaned('base')).toMatchObject([{ resource: 'dlm' }]);
   expect(await cleaned('g1')).toEqual([{ isWhole: false, resource: 'g1' }]);
   expect(await cleaned('n1')).toEqual([{ isWhole: false, node: 'n1' }]);
 });
