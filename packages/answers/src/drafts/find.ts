@@ -35,6 +35,15 @@ export function nodeItem(draft: Draft, name: string): ItemOf<'node'> {
   return item ?? { kind: 'node', id: name, value, hasId: false };
 }
 
+/** With the resources of each tag in its place. */
+export function untagged(draft: Draft, ids: readonly string[]): readonly string[] {
+  const named = ids.flatMap((id) => {
+    const item = draft.find(id);
+    return item?.kind === 'tag' ? item.value.members : [id];
+  });
+  return [...new Set(named)];
+}
+
 /** The resources and all that is in them. */
 export function namesWithin(draft: Draft, ids: readonly string[]): readonly string[] {
   return ids.flatMap((id) => {

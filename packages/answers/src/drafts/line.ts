@@ -6,11 +6,12 @@ import { definitionWords } from '../language/parse.ts';
 import { LanguageProblem } from '../language/problem.ts';
 import { completeWord, Session } from '../language/session.ts';
 import { didYouMean } from '../language/suggest.ts';
-import { hasField, withValue } from '../language/values.ts';
+import { hasField, readValue, withValue } from '../language/values.ts';
 import { type Statement, readText } from '../language/words.ts';
-import { setMaintenance, setNodeAttribute, setResourceMeta, setRole } from './edits.ts';
-import { findResource } from './find.ts';
+import { setMaintenance, setNodeAttribute } from './edits.ts';
+import { findResource, namesWithin, untagged } from './find.ts';
 import { banResource, clearPlacement, moveResource } from './placement.ts';
+import { setResourceMeta, setRole } from './resource-meta.ts';
 
 /** What a line may have to know. */
 export interface LineFacts {
@@ -123,17 +124,17 @@ const commands: Readonly<Record<string, LineCommand>> = {
   'node maintenance': nodeCommand('maintenance', 'true'),
   'node ready': nodeCommand('maintenance', undefined),
   'resource start': resourceCommand((draft, ids) => {
-    for (const id of ids) endRestart(draft, id);
+    endRestarts(draft, ids);
     setRole(draft, ids, 'Started');
   }),
   'resource stop': resourceCommand((draft, ids) => setRole(draft, ids, 'Stopped')),
   'resource promote': resourceCommand((draft, ids) => setRole(draft, ids, 'Promoted')),
   'resource demote': resourceCommand((draft, ids) => setRole(draft, ids, 'Unpromoted')),
   'resource restart': resourceCommand((draft, ids, facts) => {
-    if (ids.at(-1) === restartIsOver) for (const id of ids.slice(0, -1)) endRestart(draft, id);
-    else for (const id of ids) restart(draft, id, facts);
+    if (ids.at(-1) === restartIsOver) endRestarts(draft, ids.slice(0, -1));
+    else for (const id of untagged(draft, ids)) restart(draft, id, facts);
   }),
-  'resource manage': resourceCommand((draft, ids) => setResourceMeta(draft, ids, 'is-managed', undefined)),
+  'resource manage': resourceCommand((draft, ids) => setResourceMeta(draft, ids, 'is-managed', 'true')),
   'resource unmanage': resourceCommand((draft, ids) => setResourceMeta(draft, ids, 'is-managed', 'false')),
   'resource maintenance': {
     usage: 'RESOURCE on|off',
@@ -141,7 +142,7 @@ const commands: Readonly<Record<string, LineCommand>> = {
     edit: (draft, [id = '', state = 'on']) => {
       if (state !== 'on' && state !== 'off')
         throw new SystoleError('invalid', `maintenance is on or off, not "${state}"`);
-      setResourceMeta(draft, [id], 'maintenance', state === 'on' ? 'true' : undefined);
+      setResourceMeta(draft, [id], 'maintenance', String(state === 'on'));
     },
   },
   'resource param': {
@@ -196,9 +197,17 @@ const restartMinMs = 60_000;
  * resource is down may start it earlier.
  */
 function restart(draft: Draft, id: string, { now, stopMs }: LineFacts): void {
+  const until = now + Math.max(restartMinMs, 2 * (stopMs(id) ?? 0));
+  for (const each of namesWithin(draft, [id])) {
+    // A role of its own would count more.
+    if (each === id || readValue(findResource(draft, each), 'meta', 'target-role') !== undefined)
+      stopUntil(draft, each, until);
+  }
+}
+
+function stopUntil(draft: Draft, id: string, until: number): void {
   const item = findResource(draft, id);
   if (!('meta' in item.value)) return;
-  const until = now + Math.max(restartMinMs, 2 * (stopMs(id) ?? 0));
   const set = {
     id: restartSet(id),
     score: INFINITY,
@@ -220,6 +229,10 @@ function restart(draft: Draft, id: string, { now, stopMs }: LineFacts): void {
   const fresh = findResource(draft, id);
   const value = fresh.value as typeof item.value;
   draft.update({ ...fresh, value: { ...value, meta: [set, ...value.meta] } } as typeof fresh);
+}
+
+function endRestarts(draft: Draft, ids: readonly string[]): void {
+  for (const id of namesWithin(draft, untagged(draft, ids))) endRestart(draft, id);
 }
 
 /** Without what a restart has left. */

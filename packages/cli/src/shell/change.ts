@@ -2,7 +2,7 @@
 import { type Cib, diff, withQuorum } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/answers/language/draft';
-import { namesWithin } from '@systole/answers/drafts/find';
+import { namesWithin, untagged } from '@systole/answers/drafts/find';
 import type { Context } from './context.ts';
 import { present, setTimeZone } from './time-zone.ts';
 import { secretsIn, withoutSecrets } from '@systole/answers/language/redaction';
@@ -48,8 +48,9 @@ export async function changeConfiguration(
   edit(draft, cib);
   const after: Cib = { ...cib, configuration: draft.finish() };
   for (const remark of draft.remarks) context.remark(remark);
-  if (asks && !(await isAgreed(context, cib, after, namesWithin(draft, about)))) return undefined;
-  return await commit(context, command, cib, after, wants?.(subjectsOf(draft, about)));
+  const resources = untagged(draft, about);
+  if (asks && !(await isAgreed(context, cib, after, namesWithin(draft, resources)))) return undefined;
+  return await commit(context, command, cib, after, wants?.(subjectsOf(draft, resources)));
 }
 
 async function isAgreed(context: Context, before: Cib, after: Cib, own: readonly string[]): Promise<boolean> {

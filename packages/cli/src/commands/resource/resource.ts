@@ -9,8 +9,8 @@ import { didYouMean } from '@systole/answers/language/suggest';
 import { rowsNamed } from '@systole/answers/troubles/names';
 import { table } from '../../render/table.ts';
 import { formatSpan, formatTime } from '@systole/answers/text/time';
-import { type ResourceRole, setResourceMeta, setRole } from '@systole/answers/drafts/edits';
-import { findResource, namesWithin } from '@systole/answers/drafts/find';
+import { type ResourceRole, setResourceMeta, setRole } from '@systole/answers/drafts/resource-meta';
+import { findResource, namesWithin, untagged } from '@systole/answers/drafts/find';
 import { changeConfiguration, liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
@@ -157,8 +157,8 @@ async function changeRole(context: Context, word: string, ids: readonly string[]
 export async function safeStop(context: Context, ids: readonly string[]): Promise<void> {
   const cib = await liveCib(context);
   const draft = new Draft(cib.configuration);
-  for (const id of ids) draft.update(withValue(findResource(draft, id), 'meta', 'target-role', 'Stopped'));
-  const own = new Set(namesWithin(draft, ids));
+  setRole(draft, ids, 'Stopped');
+  const own = new Set(namesWithin(draft, untagged(draft, ids)));
   const { disturbances } = await import('@systole/answers/decision/plan');
   const isOwn = (text: string): boolean =>
     [...own].some((name) => new RegExp(`^stop ${name.replace(/[.]/g, '\\.')}(?::\\d+)? `).test(`${text} `));
@@ -173,12 +173,15 @@ export async function safeStop(context: Context, ids: readonly string[]): Promis
  * Stops, waits, takes the stop back, and waits until all runs again. What was wanted before is wanted again, whatever happens
  * meanwhile.
  */
-export async function restart(context: Context, ids: readonly string[]): Promise<void> {
+export async function restart(context: Context, given: readonly string[]): Promise<void> {
   const cib = await context.client.cib();
   const draft = new Draft(cib.configuration);
-  const roles = new Map(ids.map((id) => [id, readValue(findResource(draft, id), 'meta', 'target-role')]));
-  for (const [id, role] of roles) {
-    if (role?.toLowerCase() === 'stopped')
+  const ids = untagged(draft, given);
+  const roles = new Map(
+    namesWithin(draft, ids).map((id) => [id, readValue(findResource(draft, id), 'meta', 'target-role')]),
+  );
+  for (const id of ids) {
+    if (roles.get(id)?.toLowerCase() === 'stopped')
       throw new SystoleError('refused', `${id} is stopped; start it with resource start ${id}`);
   }
   const before = await context.client.status();
@@ -189,9 +192,7 @@ export async function restart(context: Context, ids: readonly string[]): Promise
   const halfway = await changeConfiguration(
     immediate,
     `resource restart ${ids.join(' ')} (stop)`,
-    (edit) => {
-      for (const id of ids) edit.update(withValue(findResource(edit, id), 'meta', 'target-role', 'Stopped'));
-    },
+    (edit) => setRole(edit, ids, 'Stopped'),
     ids,
   );
   if (halfway === undefined) return;
@@ -202,7 +203,7 @@ export async function restart(context: Context, ids: readonly string[]): Promise
     throw error;
   } finally {
     const done = await changeConfiguration(immediate, `resource restart ${ids.join(' ')} (start)`, (edit) => {
-      for (const id of ids) edit.update(withValue(findResource(edit, id), 'meta', 'target-role', roles.get(id)));
+      for (const [id, role] of roles) edit.update(withValue(findResource(edit, id), 'meta', 'target-role', role));
     });
     context.committed = done?.version;
   }
@@ -212,7 +213,7 @@ export async function restart(context: Context, ids: readonly string[]): Promise
 // --- managing --------------------------------------------------------------------------------------------------
 
 export const manage = (context: Context, ids: readonly string[]): Promise<void> =>
-  setMeta(context, 'manage', ids, 'is-managed', undefined);
+  setMeta(context, 'manage', ids, 'is-managed', 'true');
 export const unmanage = (context: Context, ids: readonly string[]): Promise<void> =>
   setMeta(context, 'unmanage', ids, 'is-managed', 'false');
 
@@ -220,15 +221,15 @@ export const maintenance = (context: Context, args: readonly string[]): Promise<
   const [id = '', state = 'on'] = args;
   const isOn = /^(?:on|true|yes)$/i.test(state);
   if (!isOn && !/^(?:off|false|no)$/i.test(state)) throw new UsageError(`maintenance is on or off, not "${state}"`);
-  return setMeta(context, `maintenance ${isOn ? 'on' : 'off'}`, [id], 'maintenance', isOn ? 'true' : undefined);
+  return setMeta(context, `maintenance ${isOn ? 'on' : 'off'}`, [id], 'maintenance', String(isOn));
 };
 
 const setMeta = async (
   context: Context,
   word: string,
   ids: readonly string[],
-  name: string,
-  value: string | undefined,
+  name: 'is-managed' | 'maintenance',
+  value: string,
 ): Promise<void> => {
   await changeConfiguration(context, `resource ${word} ${ids.join(' ')}`, (draft) => {
     setResourceMeta(draft, ids, name, value);
