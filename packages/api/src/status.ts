@@ -149,6 +149,8 @@ export interface NodeRow {
   readonly state: 'online' | 'offline' | 'pending';
   readonly unclean?: true;
   readonly standby?: true;
+  /** Nobody has ordered that standby: an operation with `on-fail=standby` has failed there. */
+  readonly standbyByFailure?: true;
   readonly maintenance?: true;
   readonly health?: 'yellow' | 'red';
   /** Why it cannot keep a change of the configuration: its disk is full, or fails. */

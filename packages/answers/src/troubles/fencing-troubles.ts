@@ -33,14 +33,13 @@ export function absenceTroubles(node: NodeRow, report: StatusReport, facts: Trou
   if (unclean) {
     const what =
       state === 'online' ? 'it has to be fenced' : 'it was lost without shutting down, and its resources may still run';
-    const why = report.quorate ? 'no node is fencing it at present' : 'without quorum no node may fence it';
     const hasFailed = newestOf(report).some((row) => row.target === name && row.state !== 'ok');
     return [
       {
         code: 'node.unclean',
         level: 'error',
         text: `node ${name} is unclean: ${what}`,
-        cause: pending === undefined ? why : inWords(pending),
+        cause: pending === undefined ? whyNotFenced(report) : inWords(pending),
         ...(since === undefined ? {} : { since }),
         about,
         cures:
@@ -71,6 +70,13 @@ export function absenceTroubles(node: NodeRow, report: StatusReport, facts: Trou
   const text = `node ${name} runs, but was lost too often lately: it is kept out for another ${formatSpan(keptOutMs)}`;
   const advice = `mend what makes it come and go; then: systole node readmit ${name}`;
   return [{ code: 'node.keptOut', level: 'warning', text, advice, about, cures: [] }];
+}
+
+function whyNotFenced({ quorate, modes = [] }: StatusReport): string {
+  if (!quorate) return 'without quorum no node may fence it';
+  return modes.includes('maintenance')
+    ? 'in maintenance the cluster fences nobody'
+    : 'no node is fencing it at present';
 }
 
 function otherRelease(name: string, release: 'earlier' | 'later'): Trouble {

@@ -34,6 +34,7 @@ export function nodeTroubles(node: NodeRow, report: StatusReport, facts: Trouble
         cures: [endNodeMaintenance(name)],
       },
     ];
+  if (node.standbyByFailure === true) return [standbyByFailure(node, report)];
   if (node.standby === true) return [standby(node, report, facts)];
   if (health === undefined) return [];
   const text = `node ${name} says that its health is ${health}`;
@@ -77,6 +78,19 @@ function offline({ name }: NodeRow, { departures, devicesFor }: TroubleFacts): T
       : 'start it, or its daemon: systole cluster start',
     about: { node: name },
     cures: devicesFor(name).length === 0 ? [] : [switchOn(name)],
+  };
+}
+
+/** It ends with the failure; `node online` changes nothing. */
+function standbyByFailure({ name }: NodeRow, { failures }: StatusReport): Trouble {
+  const failed = [...new Set(failures.filter(({ node }) => node === name).map(({ resource }) => resource))];
+  return {
+    code: 'node.standby',
+    level: 'warning',
+    text: `node ${name} is in standby`,
+    cause: 'an operation with on-fail=standby has failed there',
+    about: { node: name },
+    cures: failed.slice(0, 2).map((resource) => cleanUp(resource, name)),
   };
 }
 

@@ -33,6 +33,7 @@ describe('the status', () => {
     );
     expect(said({ ...unclean })).toMatch(/no node is fencing it at present.*clearstate n2/);
     expect(said({ ...unclean, quorate: false })).toMatch(/without quorum no node may fence it/);
+    expect(said({ ...unclean, modes: ['maintenance'] })).toMatch(/in maintenance the cluster fences nobody/);
     // Devices that all fail are tried again and again: only a person can end that.
     const again = [fencing(), fencing({ id: 'f0', state: 'failed', reason: 'no answer' })];
     expect(said({ ...unclean, fencing: again })).toMatch(/being fenced.*clearstate n2/);
@@ -145,6 +146,13 @@ describe('the status', () => {
     expect(said({ transition: { state: 'busy', controller: 'dc.integrating', waitsFor } })).toMatch(
       /note: nothing is begun before .*: n2 may still be booting/,
     );
+  });
+
+  test('ends a standby that a failure has caused by a cleanup', () => {
+    const failures = [{ resource: 'web', node: 'n1', operation: 'monitor', intervalMs: 1000, count: 1, last: 0 }];
+    const text = said({ nodes: [node('n1', { standby: true, standbyByFailure: true })], failures });
+    expect(text).toMatch(/n1 is in standby: an operation with on-fail=standby.*systole resource cleanup web n1/);
+    expect(text).not.toContain('node online');
   });
 
   test('says that a promotable clone has no promoted instance, unless none is wanted', () => {

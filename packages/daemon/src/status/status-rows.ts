@@ -11,10 +11,12 @@ export const statusRows = (
   problems: (node: string) => Pick<NodeRow, 'diskProblem' | 'watchdogProblem'> = () => ({}),
 ): Pick<StatusReport, 'nodes' | 'resources'> => ({
   nodes: reportStatus(clusterState).nodes.map((row) => {
-    const machine = clusterState.nodeByName.get(row.name)?.connection?.launcher?.id;
+    const node = clusterState.nodeByName.get(row.name);
+    const machine = node?.connection?.launcher?.id;
     return {
       ...row,
       ...(machine === undefined ? {} : { machine }),
+      ...(row.standby === true && node?.isStandbyByFailure === true ? { standbyByFailure: true } : {}),
       ...problems(row.name),
       isDc: row.name === dc,
     };
