@@ -182,12 +182,15 @@ export class Requests {
     }
   }
 
-  /** How long the target's watchdog takes, where it can be relied on. */
+  /**
+   * How long the target's watchdog takes, where it can be relied on. A DC that has to be fenced resets itself so, and the next one
+   * waits for its silence (simulator, seed 1402520).
+   */
   #watchdogMs(target: string): number {
     const { watchdogTimeoutMs, watchdogNodes } = this.#context.fencer;
     const isTrusted = watchdogNodes === undefined || watchdogNodes.some((name) => sameName(name, target));
     const isProof = isTrusted && this.#context.watchdogDoubt(target) === undefined;
-    return isProof && !sameName(target, this.#context.self) ? watchdogTimeoutMs : 0;
+    return isProof ? watchdogTimeoutMs : 0;
   }
 
   confirmDown(input: ConfirmDown): void {
