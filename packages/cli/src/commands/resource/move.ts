@@ -2,7 +2,7 @@
  * Moving resources by constraints, and leaving none behind. A move sets a preference, waits until the resource is
  * there, and takes the preference back if the resource would stay without it.
  */
-import type { ResourceRow } from '@systole/api';
+import type { ResourceRow, Trouble } from '@systole/api';
 import { type Cib, type Configuration, diff, INFINITY } from '@systole/cib';
 import { parseDuration, SystoleError } from '@systole/kernel';
 import { fromConfiguration, toConfiguration } from '@systole/answers/language/items';
@@ -58,11 +58,21 @@ export async function move(context: Context, args: readonly string[]): Promise<v
     await waitUntilIdle(context, waitMs, wanted);
   } catch (error) {
     // `failed`: the cluster is idle and has not moved it, so it will not. Otherwise it may still do so.
-    if (error instanceof SystoleError && error.code === 'failed') await takeBack(context, command, id, ids);
-    else context.remark(`${ids.join(', ')} stays until: systole resource clear ${id}`);
+    if (error instanceof SystoleError && error.code === 'failed') {
+      await takeBack(context, command, id, ids);
+      throw notMoved(error, id);
+    }
+    context.remark(`${ids.join(', ')} stays until: systole resource clear ${id}`);
     throw error;
   }
   await takeBack(context, command, id, ids);
+}
+
+/** Without the note on a preference that has been taken back since. */
+function notMoved({ code, message, details }: SystoleError, id: string): SystoleError {
+  const all = (details['troubles'] ?? []) as readonly Trouble[];
+  const troubles = all.filter((one) => one.code !== 'move.leftover' || one.about.resource !== id);
+  return new SystoleError(code, `${message}; why: systole explain ${id}`, { details: { ...details, troubles } });
 }
 
 const keptOff = (id: string, node: string): WantedState => ({

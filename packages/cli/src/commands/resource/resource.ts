@@ -6,7 +6,7 @@ import { Draft } from '@systole/answers/language/draft';
 import { fromConfiguration } from '@systole/answers/language/items';
 import { printItems } from '@systole/answers/language/print';
 import { didYouMean } from '@systole/answers/language/suggest';
-import { rowsNamed } from '@systole/answers/troubles/names';
+import { baseOf, rowsNamed } from '@systole/answers/troubles/names';
 import { table } from '../../render/table.ts';
 import { formatSpan, formatTime } from '@systole/answers/text/time';
 import { type ResourceRole, setResourceMeta, setRole } from '@systole/answers/drafts/resource-meta';
@@ -295,17 +295,21 @@ const partsOfReplicas = (
 
 export async function failCount(context: Context, args: readonly string[]): Promise<void> {
   const [id = '', action = '', node, value] = args;
-  const report = await context.client.status();
-  const failures = report.failures.filter(
-    (failure) =>
-      (failure.resource === id || failure.resource.replace(/:\d+$/, '') === id) &&
-      (node === undefined || failure.node === node),
-  );
   if (action === 'show') {
-    rowsOf(report.resources, id);
+    const report = await context.client.status();
+    // Of a group or a clone, those of all that is in it.
+    const names = new Set([
+      id,
+      ...rowsOf(report.resources, id)
+        .filter(({ within, group }) => [within, group].includes(id))
+        .map((row) => baseOf(row.id)),
+    ]);
+    const failures = report.failures.filter(
+      ({ resource, node: where }) => (names.has(resource) || names.has(baseOf(resource))) && (node ?? where) === where,
+    );
     const rows = failures.map((failure) => [
       failure.node,
-      failure.operation,
+      baseOf(failure.resource) === baseOf(id) ? failure.operation : `${failure.operation} of ${failure.resource}`,
       failure.count >= 1_000_000 ? 'INFINITY' : String(failure.count),
     ]);
     context.answer(failures, rows.length === 0 ? `${id} has no failures` : table(rows));

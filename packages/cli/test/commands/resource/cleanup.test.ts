@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { cleanUp } from '../../../src/commands/resource/resource.ts';
+import { cleanUp, failCount } from '../../../src/commands/resource/resource.ts';
 import type { Context } from '../../../src/shell/context.ts';
 
 const row = (id: string, within?: string) => ({ id, nodes: ['n1'], ...(within === undefined ? {} : { within }) });
@@ -17,7 +17,7 @@ const report = {
   ],
   // Failures of all instances have the name of the resource.
   failures: [
-    { resource: 'web', node: 'n1' },
+    { resource: 'web', node: 'n1', operation: 'start', count: 1 },
     { resource: 'g1', node: 'n1' },
   ],
 };
@@ -50,4 +50,16 @@ test('failures of a bundle are forgotten of its connections, its containers and 
     { resource: 'site-podman-0', node: 'n1' },
     { resource: 'www', node: 'site-0' },
   ]);
+});
+
+test('the fail count of a clone is that of what is in it', async () => {
+  const shown = async (...args: readonly string[]): Promise<unknown> => {
+    let answered: unknown;
+    const client = { status: () => Promise.resolve(report) };
+    await failCount({ client, answer: (value: unknown) => (answered = value) } as unknown as Context, args);
+    return answered;
+  };
+  expect(await shown('webs', 'show')).toMatchObject([{ resource: 'web', node: 'n1' }]);
+  expect(await shown('webs', 'show', 'n2')).toEqual([]);
+  expect(await shown('vm', 'show')).toEqual([]);
 });
