@@ -7,7 +7,7 @@ import { parseBoolean } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import type { Draft } from '../language/draft.ts';
 import type { Item } from '../language/items.ts';
-import { readValue, withValue } from '../language/values.ts';
+import { hasSharedSet, readValue, valuesByRule, withValue } from '../language/values.ts';
 import { findResource, namesWithin, untagged } from './find.ts';
 
 export type ResourceRole = 'Started' | 'Stopped' | 'Promoted' | 'Unpromoted';
@@ -49,8 +49,12 @@ export function setResourceMeta(draft: Draft, ids: readonly string[], name: Attr
 
 function write(draft: Draft, id: string, name: Attribute, value: string): void {
   const item = findResource(draft, id);
-  const isImplied = value === attributes[name].usual && isSame(inherited(draft, item, name) ?? value, value);
+  const isInherited = !hasSharedSet(item, 'meta') && isSame(inherited(draft, item, name) ?? value, value);
+  const isImplied = value === attributes[name].usual && isInherited;
   draft.update(withValue(item, 'meta', name, isImplied ? undefined : value));
+  const byRule = valuesByRule(item, 'meta', name).find((other) => !isSame(other, value));
+  if (byRule !== undefined)
+    draft.remark(`a rule sets ${name}=${byRule} for ${id}, and may count more: systole configure show ${id}`);
 }
 
 /** A member of a group that is held back by itself stays so. */

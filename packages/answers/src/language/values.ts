@@ -1,4 +1,4 @@
-/** One value of an item: read, set, removed. Values go into the first set that always applies; one is made if needed. */
+/** One value of an item: read, set, removed. A value goes into all sets that have it and always apply, else into the first of these. */
 import type { AttributeSet } from '@systole/cib';
 import type { Item } from './items.ts';
 
@@ -10,20 +10,25 @@ const setsOf = (item: Item, field: ValueField): readonly AttributeSet[] =>
 /** Whether items of this kind have such values. */
 export const hasField = (item: Item, field: ValueField): boolean => field in (item.value as object);
 
-/** The value that applies always; what rules say is left out. */
-export function readValue(item: Item, field: ValueField, name: string): string | undefined {
-  for (const set of setsOf(item, field)) {
-    const pair = set.rule === undefined ? set.pairs.find((each) => each.name === name) : undefined;
-    if (pair !== undefined) return pair.value;
-  }
-  return undefined;
-}
+/** It takes values from a set of another item. */
+export const hasSharedSet = (item: Item, field: ValueField): boolean =>
+  setsOf(item, field).some(({ idRef }) => idRef !== undefined);
 
-/** All values that apply always, earlier sets first. */
+/** The values that rules give, when they hold. */
+export const valuesByRule = (item: Item, field: ValueField, name: string): readonly string[] =>
+  setsOf(item, field)
+    .flatMap(({ rule, pairs }) => (rule === undefined ? [] : pairs))
+    .flatMap((pair) => (pair.name === name ? (pair.value ?? []) : []));
+
+/** The value that applies always; what rules say is left out. */
+export const readValue = (item: Item, field: ValueField, name: string): string | undefined =>
+  readValues(item, field).get(name);
+
+/** All values that apply always. As in the policy engine, the set with the highest score counts, and of equal ones the last. */
 export function readValues(item: Item, field: ValueField): ReadonlyMap<string, string> {
   const values = new Map<string, string>();
-  for (const set of setsOf(item, field)) {
-    if (set.rule !== undefined) continue;
+  const sets = setsOf(item, field).filter(({ rule }) => rule === undefined);
+  for (const set of sets.toReversed().toSorted((a, b) => (b.score ?? 0) - (a.score ?? 0))) {
     for (const { name, value } of set.pairs)
       if (name !== undefined && value !== undefined && !values.has(name)) values.set(name, value);
   }
@@ -43,12 +48,16 @@ const without = (sets: readonly AttributeSet[], name: string): readonly Attribut
     .filter((set) => set.pairs.length > 0 || set.rule !== undefined || set.idRef !== undefined);
 
 function having(sets: readonly AttributeSet[], name: string, value: string): readonly AttributeSet[] {
-  const found = sets.findIndex((set) => set.rule === undefined && set.pairs.some((pair) => pair.name === name));
-  const at = found === -1 ? sets.findIndex((set) => set.rule === undefined && set.idRef === undefined) : found;
+  const isThere = (set: AttributeSet): boolean =>
+    set.rule === undefined && set.pairs.some((pair) => pair.name === name);
+  const changed = sets.map((set) =>
+    isThere(set) ? { ...set, pairs: set.pairs.map((pair) => (pair.name === name ? { ...pair, value } : pair)) } : set,
+  );
+  // A set that is another's may have the name, too. Of equal sets the later counts.
+  const from = sets.findLastIndex(({ idRef }) => idRef !== undefined) + 1;
+  if (sets.slice(from).some(isThere)) return changed;
+  const at = sets.findIndex((set, index) => index >= from && set.rule === undefined);
   const set = sets[at];
-  if (set === undefined) return [...sets, { pairs: [{ name, value }] }];
-  const index = set.pairs.findIndex((pair) => pair.name === name);
-  const pairs =
-    index === -1 ? [...set.pairs, { name, value }] : set.pairs.with(index, { ...set.pairs[index], name, value });
-  return sets.with(at, { ...set, pairs });
+  if (set === undefined) return [...changed, { pairs: [{ name, value }] }];
+  return changed.with(at, { ...set, pairs: [...set.pairs, { name, value }] });
 }

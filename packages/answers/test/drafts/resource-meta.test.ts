@@ -68,6 +68,26 @@ test.for([
   expect(after(script, (draft) => setResourceMeta(draft, ['a'], 'is-managed', 'true')).unmanaged).toEqual([]);
 });
 
+test.for([
+  ['two sets', dummy('a', 'target-role=Started meta target-role=Started')],
+  ['a set with a higher score', dummy('a', '1: target-role=Started meta 5: target-role=Started')],
+  ["another's set", `${dummy('b', '$id=shared target-role=Started')}${dummy('a', 'priority=1 meta $id-ref=shared')}`],
+])('a resource is stopped although %s may say otherwise', ([, script = '']) => {
+  expect(after(script, (draft) => setRole(draft, ['a'], 'Stopped')).stopped).toEqual(['a']);
+});
+
+test("a resource is started although another's set says that it is stopped", () => {
+  const script = `${dummy('b', '$id=shared target-role=Stopped')}${dummy('a', '$id-ref=shared')}`;
+  expect(after(script, (draft) => setRole(draft, ['a'], 'Started')).stopped).toEqual(['b']);
+});
+
+test('a rule that may count more than the order is named', () => {
+  const script = dummy('a', '10: rule #uname eq n1 target-role=Started');
+  expect(after(script, (draft) => setRole(draft, ['a'], 'Stopped')).remarks).toEqual([
+    'a rule sets target-role=Started for a, and may count more: systole configure show a',
+  ]);
+});
+
 test('a tag stands for its resources', () => {
   const script = `${dummy('a')}${dummy('b')}${dummy('c')}group g b\ntag night a g`;
   expect(after(script, (draft) => setRole(draft, ['night'], 'Stopped')).stopped).toEqual(['a', 'b']);
