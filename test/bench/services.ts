@@ -161,8 +161,12 @@ async function measured(plan: Plan, manager: Manager): Promise<readonly Death[]>
 async function death(lab: Lab, name: string, { probe, end }: Service, plan: Plan): Promise<Death> {
   const seen: Change[] = [];
   const program = join(root, 'test', 'lab', 'connection-probe.ts');
-  const client = lab.client.start([process.execPath, program, ...probe], (line, stream) => {
+  // It outlives the program that enters its machine, so it tells its own pid first.
+  const pid = Promise.withResolvers<string>();
+  const argv = ['sh', '-c', 'echo $$ >&2; exec "$@"', 'sh', process.execPath, program, ...probe];
+  const client = lab.client.start(argv, (line, stream) => {
     if (stream === 'stdout') seen.push(JSON.parse(line) as Change);
+    else pid.resolve(line);
   });
   try {
     const isThere = (): boolean => seen.at(-1)?.isThere === true;
@@ -179,7 +183,7 @@ async function death(lab: Lab, name: string, { probe, end }: Service, plan: Plan
     const unnoticed = failed === undefined ? undefined : failed.time - Number(failed['execMs']) - endedAt;
     return { service: name, away: back - gone, unnoticed };
   } finally {
-    client.process.kill();
+    await lab.client.run('kill', await pid.promise);
     await client.ended;
   }
 }
