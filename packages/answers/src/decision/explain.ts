@@ -3,7 +3,7 @@ import { formatScore, INFINITY, type OperationRecord } from '@systole/cib';
 import { outcomeInWords } from '@systole/kernel';
 import type { InstanceAnswer, PlaceAnswer } from '@systole/api';
 import type { Decision, PrimitiveInstance } from '@systole/pe';
-import { type ActionExplanation, type Change, explain, isPrimitive, noteInWords } from '@systole/pe';
+import { type ActionExplanation, type Change, explain, isPrimitive, noteInWords, topOf } from '@systole/pe';
 import { explainPromotion } from './explain-promotion.ts';
 
 type Instance = Decision['clusterState']['instances'][number];
@@ -110,8 +110,11 @@ function obstacles({ clusterState }: Decision, instance: PrimitiveInstance): rea
     found.push(`it is in maintenance: systole resource maintenance ${instance.configId} off`);
   if (instance.isDisabled) {
     const isStopped = instance.meta.get('target-role')?.toLowerCase() === 'stopped';
-    const [state, command] = isStopped ? ['stopped', 'start'] : ['unpromoted', 'promote'];
-    found.push(`it is ${state} on purpose (target-role): systole resource ${command} ${instance.configId}`);
+    found.push(
+      isStopped
+        ? `it is stopped on purpose (target-role): systole resource start ${instance.configId}`
+        : `it is unpromoted on purpose (target-role): systole resource promote ${topOf(instance, false).configId}`,
+    );
   }
   // What is blocked is not managed either; that it is blocked says more.
   if (!instance.isManaged && !instance.isMaintenance && !instance.isBlocked)

@@ -56,7 +56,7 @@ describe('an explanation of a promotable clone', () => {
     );
     const text = explained('dbs', { resources: clone('<nvpair id="t" name="target-role" value="Unpromoted"/>') });
     expect(text).toContain('it is not promoted: no promotion is wanted (target-role)');
-    expect(text).toContain('it is unpromoted on purpose (target-role): systole resource promote db');
+    expect(text).toContain('it is unpromoted on purpose (target-role): systole resource promote dbs');
   });
 });
 
