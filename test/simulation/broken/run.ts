@@ -44,10 +44,10 @@ function copyOf({ name, file, find, replace }: Variant): string {
 
 /** How a law broke, and after how many seeds; undefined if none did. */
 function caught(
-  { seeds, with: having = [] }: Variant,
+  { first = FIRST_SEED, seeds, with: having = [] }: Variant,
   copy: string,
 ): { readonly took: number; readonly law: string } | undefined {
-  const words = ['--first', String(FIRST_SEED), '--seeds', String(seeds), '--jobs', '1', '--no-shrink', ...having];
+  const words = ['--first', String(first), '--seeds', String(seeds), '--jobs', '1', '--no-shrink', ...having];
   const { status, stdout } = spawnSync(process.execPath, [join(copy, 'packages/simulator/src/main.ts'), ...words], {
     encoding: 'utf8',
     cwd: copy,
@@ -56,7 +56,7 @@ function caught(
   if (status === 0) return undefined;
   const [, seed, law] = /^seed (\d+): law (\S+) broken/m.exec(stdout) ?? [];
   if (seed === undefined || law === undefined) throw new Error(stdout.slice(-2000));
-  return { took: Number(seed) - FIRST_SEED + 1, law };
+  return { took: Number(seed) - first + 1, law };
 }
 
 let survivors = 0;

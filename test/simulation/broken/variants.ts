@@ -9,6 +9,8 @@ export interface Variant {
   readonly file: string;
   readonly find: string;
   readonly replace: string;
+  /** Where so few plans show it that a search would take thousands of seeds: the one that found it. */
+  readonly first?: number;
   readonly seeds: number;
   readonly took: number;
   /** What the clusters must have, in the simulator's words. */
@@ -332,9 +334,9 @@ export const variants: readonly Variant[] = [
     file: 'quorum/src/base/newest-on.ts',
     find: 'lineage >= newestSince ||',
     replace: 'true ||',
-    seeds: 600,
-    took: 0,
-    with: [...devices, '--copies'],
+    first: 1_003_033,
+    seeds: 1,
+    took: 1,
   },
   {
     name: 'a quorum device counts a member before the configuration is on its disk',
