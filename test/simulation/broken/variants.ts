@@ -33,7 +33,7 @@ export const variants: readonly Variant[] = [
     find: 'if (!participants.every((node) => stopped.has(node))) return undefined;',
     replace: 'if (stopped.size === 0) return undefined;',
     seeds: 20,
-    took: 38,
+    took: 1,
     with: locks,
   },
   {
@@ -42,7 +42,7 @@ export const variants: readonly Variant[] = [
     find: 'if (!participants.every(isHere)) return undefined;',
     replace: "for (const node of participants) if (!isHere(node)) this.ended(node, 'down');",
     seeds: 100,
-    took: 9,
+    took: 2,
     with: locks,
   },
   {
@@ -51,7 +51,7 @@ export const variants: readonly Variant[] = [
     find: 'if (this.#here.length > 1) this.#context.emit({',
     replace: 'if (this.#here.length > 100) this.#context.emit({',
     seeds: 600,
-    took: 147,
+    took: 4,
     with: alerts,
   },
   {
@@ -69,7 +69,7 @@ export const variants: readonly Variant[] = [
     find: 'return hasKeptRules ? against.map(([id]) => id) : [];',
     replace: 'return [];',
     seeds: 300,
-    took: 1,
+    took: 11,
     with: outdated,
   },
   {
@@ -78,7 +78,7 @@ export const variants: readonly Variant[] = [
     find: 'if (isExpectedElsewhere || (peer.incarnation > 0 && this.#names.isTaken(peer, header.link, datagram.from))) {',
     replace: 'if (peer.incarnation < 0) {',
     seeds: 300,
-    took: 1,
+    took: 62,
     with: ['--copies'],
   },
   {
@@ -87,7 +87,7 @@ export const variants: readonly Variant[] = [
     find: "if (outcome === 'ok') {",
     replace: "if (outcome !== 'x') {",
     seeds: 300,
-    took: 3,
+    took: 2,
   },
   {
     name: 'a node that is lost needs no fencing',
@@ -111,15 +111,15 @@ export const variants: readonly Variant[] = [
     find: "return sequence <= this.stable && (entry.service === 'safe' || sequence <= this.durable);",
     replace: 'return sequence <= this.stable;',
     seeds: 300,
-    took: 6,
+    took: 40,
   },
   {
     name: 'a start needs no quorum',
     file: 'crm/src/member/local-quorum.ts',
     find: "if (this.#state === 'held') return this.isHeldNow;",
     replace: "if (this.#state !== 'unknown') return true;",
-    seeds: 300,
-    took: 133,
+    seeds: 500,
+    took: 245,
   },
   {
     name: 'the lease is ignored',
@@ -127,7 +127,7 @@ export const variants: readonly Variant[] = [
     find: 'if (!this.#context.policy.enough(nodes, this.memory, this.#deviceGranted, decision)) {',
     replace: 'if (nodes.length === 0) {',
     seeds: 600,
-    took: 54,
+    took: 67,
   },
   {
     // Not: that confirmations of the view before count on. Each member of the new view confirmed before it installed it, so
@@ -138,15 +138,15 @@ export const variants: readonly Variant[] = [
     replace:
       'if (this.#context.now - at > 10 * this.#context.timing.leaseMs) continue;\n      nodes.push(node);\n      if (at !== forever) this.#leaseEnds = Math.min(this.#leaseEnds, at + 10 * this.#context.timing.leaseMs + 1);',
     seeds: 600,
-    took: 134,
+    took: 67,
   },
   {
     name: "frames of another view's order are taken",
     file: 'messaging/src/frame-dispatch.ts',
     find: '!sameTag(frame.view, membership.view.tag) ||',
     replace: '',
-    seeds: 300,
-    took: 111,
+    seeds: 500,
+    took: 206,
   },
   {
     // Not: that an earlier incarnation of a member counts as the present one. Its departure takes it out of the cluster before.
@@ -156,7 +156,7 @@ export const variants: readonly Variant[] = [
     replace:
       '    transientAttributes: attributeSet(id, kept(before, attributes)),\n    history: [...history, ...(nodeState(cib, name)?.history ?? [])].filter((each, at, all) => all.findLast(({ id }) => id === each.id) === each || at < 0),\n',
     seeds: 300,
-    took: 2,
+    took: 5,
   },
   {
     name: 'the watchdog is always fed',
@@ -164,7 +164,7 @@ export const variants: readonly Variant[] = [
     find: 'return this.#isQuorate || (!isLost && this.#hasHeldLately);',
     replace: 'return true;',
     seeds: 600,
-    took: 223,
+    took: 120,
   },
   {
     name: "a watchdog's silence proves at once that it has fired",
@@ -221,7 +221,7 @@ export const variants: readonly Variant[] = [
     find: 'Number(length) === content.length && checksum === crc32(content).toString(16);',
     replace: 'Number(length) === content.length && checksum !== undefined;',
     seeds: 300,
-    took: 25,
+    took: 5,
   },
   {
     name: 'a result is entered for the node that hears of it',
@@ -237,7 +237,7 @@ export const variants: readonly Variant[] = [
     find: "yield { type: 'pause', ms: expected.ms };",
     replace: "yield { type: 'pause', ms: 0 };",
     seeds: 300,
-    took: 4,
+    took: 5,
     with: fenceDisks,
   },
   {
@@ -246,7 +246,7 @@ export const variants: readonly Variant[] = [
     find: 'if (newest === undefined || this.#isStill(newest)) return undefined;',
     replace: 'if (newest !== undefined || newest === undefined) return undefined;',
     seeds: 1000,
-    took: 23,
+    took: 42,
     with: witnessDisk,
   },
   {
@@ -255,7 +255,7 @@ export const variants: readonly Variant[] = [
     find: 'if (bringsItsOwn(request)) return request;',
     replace: "if (request.operation !== '') return request;",
     seeds: 100,
-    took: 1,
+    took: 3,
     with: reconfigured,
   },
   {
@@ -264,7 +264,7 @@ export const variants: readonly Variant[] = [
     find: 'if (bringsItsOwn(request)) return request;',
     replace: "if (bringsItsOwn(request) || request.operation === 'monitor') return request;",
     seeds: 100,
-    took: 1,
+    took: 22,
     with: reconfigured,
   },
   {
@@ -273,7 +273,7 @@ export const variants: readonly Variant[] = [
     find: '    agent: origin.agent,\n',
     replace: '',
     seeds: 100,
-    took: 1,
+    took: 8,
     with: reconfigured,
   },
   {
@@ -282,7 +282,7 @@ export const variants: readonly Variant[] = [
     find: "if (state.agent.class === 'stonith') state.startedWith = undefined;",
     replace: 'state.startedWith = undefined;',
     seeds: 100,
-    took: 1,
+    took: 45,
     with: reconfigured,
   },
   {
@@ -291,7 +291,7 @@ export const variants: readonly Variant[] = [
     find: '...(state.startedWith === undefined ? {} : { startedWith: state.startedWith }),',
     replace: '',
     seeds: 100,
-    took: 1,
+    took: 3,
     with: reconfigured,
   },
   {
@@ -309,7 +309,7 @@ export const variants: readonly Variant[] = [
     find: 'if (removed.length === 0) return;',
     replace: 'if (removed.length >= 0) return;',
     seeds: 300,
-    took: 17,
+    took: 4,
     with: reconfigured,
   },
   {
@@ -343,8 +343,8 @@ export const variants: readonly Variant[] = [
     file: 'quorum/src/base/newest-on.ts',
     find: 'new Set([...before, ...storedOn])',
     replace: 'new Set([...before, ...members])',
-    seeds: 600,
-    took: 208,
+    seeds: 1200,
+    took: 556,
     with: devices,
   },
   {
@@ -353,7 +353,7 @@ export const variants: readonly Variant[] = [
     find: 'return highest >= view.number ? highest : undefined;',
     replace: 'return undefined;',
     seeds: 600,
-    took: 17,
+    took: 55,
     with: devices,
   },
   {
