@@ -18,7 +18,8 @@ export function compareValues(a: string | undefined, b: string | undefined, type
 }
 
 const ignoringCase = (a: string, b: string): number => {
-  const [left, right] = [a.toLowerCase(), b.toLowerCase()];
+  const left = a.toLowerCase();
+  const right = b.toLowerCase();
   return left < right ? -1 : Number(left > right);
 };
 

@@ -15,7 +15,7 @@ import type {
 import { parseDuration } from '@systole/kernel';
 import type { AgentName } from '../model/resources.ts';
 import { addDuration, parseDateTime } from './calendar.ts';
-import { compareValues } from './compare.ts';
+import { compareValues, type ValueType } from './compare.ts';
 import { evaluateSpecification } from './date-specification.ts';
 import type { References } from './references.ts';
 
@@ -70,8 +70,7 @@ function evaluateAttribute(expression: AttributeExpression, context: RuleContext
   const reference = referenceValue(expression.value, expression.valueSource, context);
   const isOrder = expression.operation !== 'eq' && expression.operation !== 'ne';
   if (isOrder && (actual === undefined || reference === undefined)) return false;
-  const isFraction = [actual, reference].some((value) => value?.includes('.'));
-  const type = expression.valueType ?? (isOrder ? (isFraction ? 'number' : 'integer') : 'string');
+  const type = expression.valueType ?? (isOrder ? numberType(actual, reference) : 'string');
   const order = compareValues(actual, reference, type);
   switch (expression.operation) {
     case 'eq':
@@ -88,6 +87,9 @@ function evaluateAttribute(expression: AttributeExpression, context: RuleContext
       return order >= 0;
   }
 }
+
+const numberType = (...values: readonly (string | undefined)[]): ValueType =>
+  values.some((value) => value?.includes('.')) ? 'number' : 'integer';
 
 const withSubmatches = (name: string, submatches: RuleContext['submatches']): string =>
   submatches === undefined ? name : name.replace(/%(\d)/g, (_, digit: string) => submatches[Number(digit)] ?? '');

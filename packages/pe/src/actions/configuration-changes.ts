@@ -41,32 +41,44 @@ export interface PostponedEntry {
 export function checkHistories(plan: Plan): readonly PostponedEntry[] {
   const postponed: PostponedEntry[] = [];
   const owners = ownersByName(plan);
-  const active = activeByNode(plan);
   const fenced = new Set(plan.placement.fencing.map(({ node }) => node));
   for (const node of plan.clusterState.nodes) {
     const isClean = !node.isUnclean && !fenced.has(node);
     const isAvailable = node.isOnline && !node.isShutdown && isClean && !node.isStandby && !node.isMaintenance;
     if (!isAvailable && !node.isMaintenance) continue;
-    const activeHere = active.get(node);
-    for (const recorded of plan.clusterState.recorded.get(node.name)?.values() ?? []) {
-      const owned = owners.get(recorded.id);
-      if (owned === undefined) continue;
-      // Of the many instances of a clone only the one that is active here has something to compare.
-      const isPlain = !owned.hasRemoved && owned.agents.every((agent) => isSameAgent(agent, recorded.agent));
-      const subjects = isPlain ? activeHere?.get(recorded.id) : ownersOf(owned.subjects, node, recorded);
-      if (subjects === undefined || recorded.operations.length === 0) continue;
-      for (const subject of subjects) {
-        for (const entry of checkHistory(plan, subject, node, recorded)) postponed.push({ subject, node, entry });
-      }
+    for (const { subject, recorded } of toCheckOn(plan, node, owners)) {
+      for (const entry of checkHistory(plan, subject, node, recorded)) postponed.push({ subject, node, entry });
     }
   }
   return postponed;
 }
 
+/** The resources that go by one name. */
 interface Owners {
   readonly subjects: Subject[];
-  readonly agents: Partial<AgentName>[];
-  hasRemoved: boolean;
+  /** That of them all; undefined if they differ in it, or one is removed. */
+  agent: AgentName | undefined;
+  /** By `Node.index`: those that are active there. */
+  readonly active: (Subject[] | undefined)[];
+}
+
+interface OwnedHistory {
+  readonly subject: Subject;
+  readonly recorded: ResourceHistory;
+}
+
+/** A node has a history of each resource. Where the agent is as it was, only what is active there has something to compare. */
+function toCheckOn(plan: Plan, node: Node, owners: ReadonlyMap<string, Owners>): readonly OwnedHistory[] {
+  const found: OwnedHistory[] = [];
+  for (const recorded of plan.clusterState.recorded.get(node.name)?.values() ?? []) {
+    const owned = owners.get(recorded.id);
+    if (owned === undefined) continue;
+    const isPlain = owned.agent !== undefined && isSameAgent(owned.agent, recorded.agent);
+    const subjects = isPlain ? owned.active[node.index] : ownersOf(owned.subjects, node, recorded);
+    if (subjects === undefined || recorded.operations.length === 0) continue;
+    for (const subject of subjects) found.push({ subject, recorded });
+  }
+  return found;
 }
 
 /** The resources whose state was read from this history; if there are none, all that have its name. */
@@ -88,30 +100,13 @@ function ownersByName(plan: Plan): ReadonlyMap<string, Owners> {
     const { agent, isRemoved } = primitive(subject);
     for (const name of namesOf(subject)) {
       let known = owners.get(name);
-      if (known === undefined) owners.set(name, (known = { subjects: [], agents: [], hasRemoved: false }));
+      if (known === undefined) owners.set(name, (known = { subjects: [], agent, active: [] }));
       known.subjects.push(subject);
-      known.hasRemoved ||= isRemoved;
-      if (!known.agents.some((one) => isSameAgent(one, agent))) known.agents.push(agent);
+      if (isRemoved || (known.agent !== undefined && !isSameAgent(known.agent, agent))) known.agent = undefined;
+      for (const node of subject.of.activeNodes) (known.active[node.index] ??= []).push(subject);
     }
   }
   return owners;
-}
-
-function activeByNode(plan: Plan): ReadonlyMap<Node, ReadonlyMap<string, readonly Subject[]>> {
-  const active = new Map<Node, Map<string, Subject[]>>();
-  for (const subject of plan.subjects) {
-    if (!isPrimitive(subject)) continue;
-    for (const node of subject.of.activeNodes) {
-      let here = active.get(node);
-      if (here === undefined) active.set(node, (here = new Map<string, Subject[]>()));
-      for (const name of namesOf(subject)) {
-        const known = here.get(name);
-        if (known === undefined) here.set(name, [subject]);
-        else known.push(subject);
-      }
-    }
-  }
-  return active;
 }
 
 function checkHistory(plan: Plan, subject: Subject, node: Node, recorded: ResourceHistory): readonly HistoryEntry[] {

@@ -6,6 +6,7 @@
  * demands is there when the restart is drafted, and becomes required with it.
  */
 import type { Placement } from '../placement/placement.ts';
+import { keyOf } from '../graph/action-keys.ts';
 import type { Constraints, OrderEnd, OrderRelation } from '../constraints/constraint.ts';
 import { note } from '../graph/draft.ts';
 import { applyOrders } from '../graph/apply-orders.ts';
@@ -136,7 +137,7 @@ const meanings = {
 
 function orderAsConfigured(plan: Plan, { first, then, effects }: OrderRelation): void {
   const side = (end: OrderEnd): Side => {
-    if (end.type === 'action') return { subject: plan.subjectOf(end.resource), key: `${end.action}_0` };
+    if (end.type === 'action') return { subject: plan.subjectOf(end.resource), key: keyOf(end.action) };
     const draft = plan.point(end.gate.name);
     draft.requiredBefore = end.gate.required;
     return { draft };

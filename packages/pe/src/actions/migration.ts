@@ -1,5 +1,6 @@
 /** Live migration: a move that keeps the resource running, as `migrate_to` there, `migrate_from` here, and a stop. */
 import { withoutNumber } from '../config/values.ts';
+import { keyOf } from '../graph/action-keys.ts';
 import type { PrimitiveInstance, Node } from '../cluster-state/nodes-and-instances.ts';
 import { Flag, note, set } from '../graph/draft.ts';
 import { Means } from '../graph/link-meaning.ts';
@@ -50,7 +51,7 @@ export function draftMigration(plan: Plan, subject: Subject, current: Node): voi
   set(stop, Flag.migratable);
   set(from, Flag.migratable);
 
-  const on = (operation: string): { subject: Subject; key: string } => ({ subject, key: `${operation}_0` });
+  const on = (operation: string): { subject: Subject; key: string } => ({ subject, key: keyOf(operation) });
   const chain = Means.ordered | Means.unmigratableThenBlocks;
   // A migration waits for fencing as the start in its place would.
   (to ?? from).needs = start.needs;

@@ -6,6 +6,7 @@
 import { byCodeUnit } from '@systole/kernel';
 import { INFINITY } from '@systole/cib';
 import { clear, Flag, isOptional, isPseudo, isRunnable, note } from '../graph/draft.ts';
+import { keyOf } from '../graph/action-keys.ts';
 import { Means } from '../graph/link-meaning.ts';
 import type { Plan } from '../graph/plan.ts';
 import { Role } from '../graph/subject.ts';
@@ -32,10 +33,12 @@ interface Facts {
 
 /** Drafts all notifications of a clone, between the points that were drafted for it. */
 export function draftNotifications(plan: Plan, clone: Subject, notifications: Notifications): void {
-  for (const points of [notifications.start, notifications.stop, notifications.promote, notifications.demote]) {
-    if (points === undefined) continue;
-    const facts = collect(plan, clone, true);
-    const meta = describe(plan, clone, facts);
+  const { start, stop, promote, demote } = notifications;
+  const all = [start, stop, promote, demote].filter((points) => points !== undefined);
+  if (all.length === 0) return;
+  const facts = collect(plan, clone, true);
+  const meta = describe(plan, clone, facts);
+  for (const points of all) {
     if (facts.doing[points.about as Doing].length > 0) {
       for (const one of [points.pre, points.preDone, points.post, points.postDone]) {
         if (one !== undefined) clear(one, Flag.optional);
@@ -81,7 +84,7 @@ function add(plan: Plan, subject: Subject, withActions: boolean, facts: Facts): 
   if (subject.role === Role.promoted) facts.promoted.push(entry);
   if (!withActions) return;
   for (const doing of doings) {
-    for (const draft of subject.drafts.get(`${doing}_0`) ?? []) {
+    for (const draft of subject.drafts.get(keyOf(doing)) ?? []) {
       if (isOptional(draft) || draft.node === undefined) continue;
       const isLost = doing === 'stop' && plan.isUnclean(draft.node);
       if (isLost || isRunnable(draft)) facts.doing[doing].push({ subject, node: draft.node });
@@ -144,7 +147,7 @@ function notifyAll(
     return;
   }
   for (const doing of doings) {
-    for (const draft of subject.drafts.get(`${doing}_0`) ?? []) {
+    for (const draft of subject.drafts.get(keyOf(doing)) ?? []) {
       if (isOptional(draft) || draft.node === undefined) continue;
       for (const [name, value] of meta) note(draft, name, value);
     }

@@ -6,6 +6,7 @@
  * start that follows. What is needed from the start is drafted as required.
  */
 import { clear, Flag, isOptional, isRunnable, set } from '../graph/draft.ts';
+import { keyOf } from '../graph/action-keys.ts';
 import { Means } from '../graph/link-meaning.ts';
 import type { Plan } from '../graph/plan.ts';
 import { primitive, Role } from '../graph/subject.ts';
@@ -214,7 +215,7 @@ function draftDemotions(plan: Plan, subject: Subject, isOptionalStep: boolean): 
 /** Stop before start, demote before stop, start before promote, and how it depends on what it runs inside. */
 export function orderPrimitive(plan: Plan, subject: Subject): void {
   if (!subject.isManaged) return;
-  const on = (operation: string): { subject: Subject; key: string } => ({ subject, key: `${operation}_0` });
+  const on = (operation: string): { subject: Subject; key: string } => ({ subject, key: keyOf(operation) });
   plan.order(on('stop'), on('start'), Means.ordered | Means.firstImpliesThen | Means.restart);
   if (subject.top.of.isPromotable || subject.role > Role.unpromoted) {
     plan.order(on('demote'), on('stop'), Means.promotedThenImpliesFirst);
@@ -226,7 +227,7 @@ export function orderPrimitive(plan: Plan, subject: Subject): void {
 /** A history that is about to be written anew by a probe is not deleted. */
 function orderProbeInsteadOf(plan: Plan, subject: Subject, deletion: 'delete' | 'lrm_delete'): void {
   const meaning = Means.ifOnSameNode | Means.thenCancelsFirst;
-  plan.order({ subject, key: `${deletion}_0` }, { subject, key: 'monitor_0' }, meaning);
+  plan.order({ subject, key: keyOf(deletion) }, { subject, key: 'monitor_0' }, meaning);
 }
 
 /** A resource inside another starts after it and stops before it; a connection stops after its guest is probed. */

@@ -1,5 +1,6 @@
 /** Recurring operations: those of the role it will have are run, others cancelled; those for `Stopped` run elsewhere. */
 import type { OperationConfig } from '../config/operations.ts';
+import { keyOf } from '../graph/action-keys.ts';
 import { clear, Flag, isOptional, isRunnable, note, set } from '../graph/draft.ts';
 import { Means } from '../graph/link-meaning.ts';
 import type { Plan } from '../graph/plan.ts';
@@ -64,7 +65,7 @@ const roleOfOperation = (operation: OperationConfig): number => {
 function draftForActive(plan: Plan, subject: Subject, start: Draft, node: Node, operation: OperationConfig): void {
   const role = roleOfOperation(operation);
   if (role === Role.stopped) return;
-  const key = `${operation.name}_${operation.intervalMs}`;
+  const key = keyOf(operation.name, operation.intervalMs);
   const isRunning = isRunningUnchanged(plan, subject, key, node, start);
   const fits = role === Role.unknown ? subject.nextRole !== Role.promoted : subject.nextRole === role;
   if (!fits) {
@@ -80,7 +81,7 @@ function draftForActive(plan: Plan, subject: Subject, start: Draft, node: Node, 
   if (subject.nextRole === Role.promoted) monitor.expectedExitCode = RUNNING_PROMOTED;
   if (!subject.isManaged) return;
   const after = (what: string, meaning: number): void =>
-    plan.order({ subject, key: `${what}_0` }, { draft: monitor }, meaning);
+    plan.order({ subject, key: keyOf(what) }, { draft: monitor }, meaning);
   after('start', Means.firstImpliesThen | Means.unrunnableFirstBlocks);
   if (subject.isReloading) after('reload-agent', Means.firstImpliesThen | Means.unrunnableFirstBlocks);
   if (subject.nextRole === Role.promoted) after('promote', Means.ordered | Means.unrunnableFirstBlocks);
@@ -102,14 +103,14 @@ function cancelForRoleChange(plan: Plan, subject: Subject, operation: OperationC
     if (subject.nextRole === Role.promoted) before = 'promote';
     else if (subject.nextRole === Role.stopped) before = 'stop';
   }
-  if (before !== undefined) plan.order({ draft: cancel }, { subject, key: `${before}_0` }, Means.unrunnableFirstBlocks);
+  if (before !== undefined) plan.order({ draft: cancel }, { subject, key: keyOf(before) }, Means.unrunnableFirstBlocks);
 }
 
 /** A monitor for `Stopped` makes sure, on every other node, that the resource is not running there. */
 function draftForStopped(plan: Plan, subject: Subject, home: Node | undefined, operation: OperationConfig): void {
   if (roleOfOperation(operation) !== Role.stopped || !subject.of.isUnique) return;
   const { name, intervalMs } = operation;
-  const key = `${name}_${intervalMs}`;
+  const key = keyOf(name, intervalMs);
   for (const node of plan.clusterState.nodes) {
     if (node === home) {
       if (plan.findOn(subject, key, node).length === 0) continue;
@@ -142,7 +143,7 @@ export function draftCancel(plan: Plan, subject: Subject, operation: string, int
     node,
     isOptional: false,
     intervalMs,
-    key: `${operation}_${intervalMs}`,
+    key: keyOf(operation, intervalMs),
   });
   cancel.operation = 'cancel';
   cancel.cancels = operation;

@@ -72,8 +72,9 @@ function subjectsOf(clusterState: ClusterState, placement: Placement): readonly 
   const of = (instance: Instance): Growing => subjects[instance.index] as Growing;
   for (const subject of subjects) {
     const instance = subject.of;
-    subject.children = instance.children.map(of).toSorted((a, b) => byNumber(a.of.number ?? 0, b.of.number ?? 0));
-    if (instance.kind === 'group' || instance.kind === 'bundle') subject.children = instance.children.map(of);
+    if (instance.kind !== 'primitive') subject.children = instance.children.map(of);
+    if (instance.kind === 'clone')
+      subject.children = subject.children.toSorted((a, b) => byNumber(a.of.number ?? 0, b.of.number ?? 0));
     if (instance.parent !== undefined) subject.parent = of(instance.parent);
     subject.top = of(topOf(instance, false));
     const outermost = topOf(instance, true);

@@ -21,6 +21,8 @@ export interface Digests {
   readonly hasOwnParameters: boolean;
 }
 
+const noParameters: ReadonlyMap<string, string> = new Map();
+
 const notConfiguration: ReadonlySet<string> = new Set([
   'id',
   'crm_feature_set',
@@ -47,7 +49,7 @@ export function currentDigests(
   const config = findOperation(instance.operations, operation, intervalMs);
   const own =
     config === undefined || config.source.parameters.length === 0
-      ? new Map<string, string>()
+      ? noParameters
       : operationParameters(source, config.source.parameters, node);
   const values: Record<string, string> = hostName === undefined ? {} : { addr: hostName };
   const addMissing = (pairs: ReadonlyMap<string, string>): void => {
@@ -60,21 +62,22 @@ export function currentDigests(
   if (intervalMs > 0) {
     values['CRM_meta_timeout'] = metaOf(source, instance, node, operation, intervalMs, config).get('timeout') ?? '';
   }
-  const restart = record === undefined ? undefined : restartDigest(values, record);
+  const all = digestOf(values);
   return {
-    all: digestOf(values),
-    restart,
+    all,
+    restart: record?.restartDigest === undefined ? undefined : restartDigest(values, all, record.forceRestart),
     // Seldom asked for, and as dear as the other two.
     secure: () => secureDigest(source, instance, values, record),
     hasOwnParameters: intervalMs === 0 && own.size > 0,
   };
 }
 
-function restartDigest(values: Readonly<Record<string, string>>, record: OperationRecord): string | undefined {
-  if (record.restartDigest === undefined) return undefined;
-  if (record.forceRestart === undefined) return digestOf(values);
-  const counting = new Set(record.forceRestart.split(' '));
-  return digestOf(Object.fromEntries(Object.entries(values).filter(([name]) => counting.has(name))));
+/** `counting`: names with blanks between them; all count where there is no such list. */
+function restartDigest(values: Readonly<Record<string, string>>, all: string, counting: string | undefined): string {
+  if (counting === undefined) return all;
+  const names = counting.split(' ');
+  const kept = Object.entries(values).filter(([name]) => names.includes(name));
+  return kept.length === Object.keys(values).length ? all : digestOf(Object.fromEntries(kept));
 }
 
 const fenceParameter = /^pcmk_|^(?:provides|stonith-timeout)$/;

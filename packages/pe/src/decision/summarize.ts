@@ -5,6 +5,7 @@
  * Semantics: Pacemaker's rsc_action_default() (lib/pacemaker/pcmk_output.c).
  */
 import { currentNode } from '../actions/primitive.ts';
+import { keyOf } from '../graph/action-keys.ts';
 import type { Planned } from '../actions/plan-actions.ts';
 import { Flag, isOptional, isRunnable } from '../graph/draft.ts';
 import { Role } from '../graph/subject.ts';
@@ -79,7 +80,7 @@ function changesOf(plan: Plan, subject: Subject): readonly Change[] {
 
 /** The newest draft of an operation, on one node or on any. */
 function draftOf(subject: Subject, operation: string, node: Node | undefined): Draft | undefined {
-  const drafts = subject.drafts.get(`${operation}_0`) ?? [];
+  const drafts = subject.drafts.get(keyOf(operation)) ?? [];
   return drafts.find((draft) => node === undefined || draft.node === undefined || draft.node === node);
 }
 

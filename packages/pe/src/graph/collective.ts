@@ -3,6 +3,7 @@
  * needed, and can be reached, follows from the parts; and what it means for others is passed on to the parts.
  */
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
+import { keyOf } from './action-keys.ts';
 import { clear, Flag } from './draft.ts';
 import { assignedNode, presentNode, instancesOf } from './subject.ts';
 import type { Plan } from './plan.ts';
@@ -67,7 +68,7 @@ function groupFlags(plan: Plan, draft: Draft, group: Subject, node: Node | undef
   let flags: number = Flag.optional | Flag.runnable | Flag.pseudo;
   for (const member of group.children) {
     const operation = forPart(member, draft.operation);
-    const action = plan.newest(member, `${operation}_0`, node);
+    const action = plan.newest(member, keyOf(operation), node);
     if (action !== undefined) {
       if ((flags & Flag.optional) !== 0 && (action.flags & Flag.optional) === 0) {
         flags &= ~Flag.optional;
@@ -85,7 +86,7 @@ function groupFlags(plan: Plan, draft: Draft, group: Subject, node: Node | undef
 }
 
 function instanceFlags(plan: Plan, draft: Draft, instances: readonly Subject[], node: Node | undefined): number {
-  const key = `${instanceOperation(draft)}_0`;
+  const key = keyOf(instanceOperation(draft));
   let flags: number = Flag.optional | Flag.runnable | Flag.pseudo;
   let isAnyRunnable = false;
   for (const instance of instances) {

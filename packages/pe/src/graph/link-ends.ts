@@ -3,6 +3,7 @@
  * it, or about its part on one node, or about one instance after the other.
  */
 import { isTrue } from '../config/values.ts';
+import { keyOf } from './action-keys.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import { completionOf, flagsOf } from './collective.ts';
 import { Flag } from './draft.ts';
@@ -21,7 +22,7 @@ export function resolveEnd(plan: Plan, first: Draft, then: Draft): Draft {
   const key =
     subject.of.hasNotify && (isCollective(subject) || subject.bundle !== undefined)
       ? `confirmed-post_notify_${completion}_0`
-      : `${completion}_0`;
+      : keyOf(completion);
   return plan.newest(subject, key) ?? first;
 }
 

@@ -3,6 +3,7 @@
  * an order may be about actions that do not exist yet, or never will.
  */
 import type { Draft, Subject } from './plan-elements.ts';
+import { keyOf } from './action-keys.ts';
 import { Means } from './link-meaning.ts';
 import { isWithin } from './subject.ts';
 
@@ -43,10 +44,10 @@ export const requestByOperation = (
   meaning: number,
 ): OrderRequest => ({
   first,
-  firstKey: `${firstOperation}_0`,
+  firstKey: keyOf(firstOperation),
   firstDraft: undefined,
   then,
-  thenKey: `${thenOperation}_0`,
+  thenKey: keyOf(thenOperation),
   thenDraft: undefined,
   meaning,
 });

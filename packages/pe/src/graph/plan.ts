@@ -14,6 +14,7 @@ import type { ClusterState } from '../cluster-state/cluster-state.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import { InstancePlaces } from './instance-places.ts';
 import type { Draft, Link, Subject } from './plan-elements.ts';
+import { keyOf } from './action-keys.ts';
 import { deviceDigests, unfencingDevicesOf } from './device-digests.ts';
 import { changed, clear, Flag, isPseudo, note, set } from './draft.ts';
 import { Means } from './link-meaning.ts';
@@ -167,7 +168,7 @@ export class Plan {
     operation: string,
     options: { node?: Node | undefined; isOptional: boolean; intervalMs?: number; key?: string },
   ): Draft {
-    const { node, isOptional, intervalMs = 0, key = `${operation}_${intervalMs}` } = options;
+    const { node, isOptional, intervalMs = 0, key = keyOf(operation, intervalMs) } = options;
     let draft = this.#oldest(subject, key, node);
     if (draft === undefined) {
       draft = this.#make({ subject, operation, key, intervalMs, node, needs: needsOf(subject, operation) });

@@ -63,7 +63,9 @@ export function isWaitedFor(first: Draft, then: Draft, meaning: number): boolean
 
 /** Takes back orders that an operator must not give: between a guest's resource and what runs inside that guest. */
 export function dropInvalid(plan: Plan): void {
+  const hasGuests = plan.clusterState.nodes.some(({ kind }) => kind !== 'member');
   for (const draft of plan.drafts.toReversed()) {
+    if (!hasGuests && draft.operation !== 'migrate_to') continue;
     for (let at = draft.before.length - 1; at >= 0; at--) {
       const link = draft.before[at] as Link;
       if (link.active === Means.nothing) continue;

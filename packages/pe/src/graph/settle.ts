@@ -11,6 +11,7 @@
  */
 import { invariant } from '@systole/kernel';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
+import { keyOf } from './action-keys.ts';
 import { compatibleInstance, flagsOf, insideOf, instanceOperation } from './collective.ts';
 import { clear, Flag, giveReason, isOptional, isRunnable, set } from './draft.ts';
 import { has, Means } from './link-meaning.ts';
@@ -162,27 +163,28 @@ class Settlement {
       link.active = (link.active & ~Means.firstImpliesSameNodeThen) | Means.firstImpliesThen;
       node = first.node;
     }
-    const on = (subject: Subject, meaning: number, filter: number, flags = firstFlags): void => {
-      if (has(link.active, meaning)) changed |= this.#update(subject, first, then, node, flags, filter, meaning);
-    };
     const owner = then.subject;
+    const ifOptional = firstFlags & Flag.optional;
 
-    if (owner !== undefined) on(owner, Means.firstImpliesThen, Flag.optional, firstFlags & Flag.optional);
+    if (owner !== undefined)
+      changed |= this.#ifMeant(link, Means.firstImpliesThen, owner, node, ifOptional, Flag.optional);
     else if (has(link.active, Means.firstImpliesThen) && !has(firstFlags, Flag.optional) && isOptional(then)) {
       clear(then, Flag.optional);
       changed |= Then;
     }
-    if (owner !== undefined) on(owner, Means.restart, Flag.optional | Flag.runnable);
+    if (owner !== undefined)
+      changed |= this.#ifMeant(link, Means.restart, owner, node, firstFlags, Flag.optional | Flag.runnable);
     if (has(link.active, Means.thenImpliesFirst)) {
-      if (first.subject !== undefined) on(first.subject, Means.thenImpliesFirst, Flag.optional);
+      if (first.subject !== undefined)
+        changed |= this.#ifMeant(link, Means.thenImpliesFirst, first.subject, node, firstFlags, Flag.optional);
       else if (!has(firstFlags, Flag.optional) && isRunnable(first)) {
         clear(first, Flag.runnable);
         changed |= First;
       }
     }
     if (owner !== undefined) {
-      on(owner, Means.promotedThenImpliesFirst, Flag.optional, firstFlags & Flag.optional);
-      on(owner, Means.minRunnable, Flag.runnable);
+      changed |= this.#ifMeant(link, Means.promotedThenImpliesFirst, owner, node, ifOptional, Flag.optional);
+      changed |= this.#ifMeant(link, Means.minRunnable, owner, node, firstFlags, Flag.runnable);
     } else if (has(link.active, Means.minRunnable) && has(firstFlags, Flag.runnable) && counts !== undefined) {
       counts.runnable++;
     }
@@ -194,11 +196,11 @@ class Settlement {
       }
     }
     if (owner !== undefined) {
-      on(owner, Means.unrunnableFirstBlocks, Flag.runnable);
-      on(owner, Means.unmigratableThenBlocks, Flag.optional);
-      on(owner, Means.firstElseThen, Flag.optional);
-      on(owner, Means.ordered, Flag.runnable);
-      on(owner, Means.asymmetric, Flag.runnable);
+      changed |= this.#ifMeant(link, Means.unrunnableFirstBlocks, owner, node, firstFlags, Flag.runnable);
+      changed |= this.#ifMeant(link, Means.unmigratableThenBlocks, owner, node, firstFlags, Flag.optional);
+      changed |= this.#ifMeant(link, Means.firstElseThen, owner, node, firstFlags, Flag.optional);
+      changed |= this.#ifMeant(link, Means.ordered, owner, node, firstFlags, Flag.runnable);
+      changed |= this.#ifMeant(link, Means.asymmetric, owner, node, firstFlags, Flag.runnable);
     } else if (has(link.active, Means.unrunnableFirstBlocks) && !has(firstFlags, Flag.runnable) && isRunnable(then)) {
       clear(then, Flag.runnable);
       changed |= Then;
@@ -223,6 +225,17 @@ class Settlement {
       changed |= Then;
     }
     return changed;
+  }
+
+  #ifMeant(
+    link: Link,
+    meaning: number,
+    subject: Subject,
+    node: Node | undefined,
+    flags: number,
+    filter: number,
+  ): number {
+    return has(link.active, meaning) ? this.#update(subject, link.first, link.then, node, flags, filter, meaning) : 0;
   }
 
   /** Applies one meaning in the way of the resource's kind. */
@@ -254,7 +267,7 @@ class Settlement {
     meaning: number,
   ): number {
     let changed = this.#updatePair(first, then, flags, filter, meaning);
-    const key = `${then.operation}_0`;
+    const key = keyOf(then.operation);
     for (const member of then.subject?.children ?? []) {
       const action = this.#plan.newest(member, key, node);
       if (action !== undefined) changed |= this.#update(member, first, action, node, flags, filter, meaning);
@@ -275,7 +288,7 @@ class Settlement {
     const instances = instancesOf(then.subject);
     if (!canMatter(meaning, flags) && instances[0]?.kind === 'primitive') return 0;
     let changed = this.#updatePair(first, then, flags, filter, meaning);
-    const key = `${then.operation}_0`;
+    const key = keyOf(then.operation);
     for (const instance of instances) {
       const action = this.#plan.newest(instance, key, node);
       if (action === undefined || !has(flagsOf(this.#plan, action, node), Flag.runnable)) continue;
@@ -336,7 +349,7 @@ class Settlement {
       ? of.operation !== 'stop' && of.operation !== 'stopped'
       : ['promote', 'promoted', 'demote', 'demoted'].includes(of.operation);
     const inside = goesInside ? insideOf(instance) : undefined;
-    return this.#plan.newest(inside ?? instance, `${operation}_0`, inside === undefined ? node : undefined);
+    return this.#plan.newest(inside ?? instance, keyOf(operation), inside === undefined ? node : undefined);
   }
 
   #updatePair(first: Draft, then: Draft, flags: number, filter: number, meaning: number): number {
@@ -351,7 +364,7 @@ class Settlement {
     if (draft.operation !== 'start' && draft.operation !== 'promote') return;
     const whole = draft.subject.bundle ?? draft.subject.top;
     for (const child of whole.children) {
-      const own = this.#plan.newest(child, `${draft.operation}_0`);
+      const own = this.#plan.newest(child, keyOf(draft.operation));
       if (own === undefined || isRunnable(own)) return; // a part of it can
     }
     // What depends on it, and on that, and so on; a chain that is too long for the stack goes on from the list.
@@ -376,7 +389,7 @@ class Settlement {
   }
 
   #block(subject: Subject, operation: string, reason: Subject): void {
-    for (const draft of subject.drafts.get(`${operation}_0`) ?? []) {
+    for (const draft of subject.drafts.get(keyOf(operation)) ?? []) {
       if (!isRunnable(draft)) continue;
       clear(draft, Flag.runnable);
       giveReason(draft, `colocation with ${reason.id}`);

@@ -54,6 +54,7 @@ function gather(slot: Slot, by: Side): readonly Link[] {
   const lists: (readonly Link[])[] = [];
   collect(slot, slot, by, lists);
   const filled = lists.filter((list) => list.length > 0);
+  if (filled.length < 2) return filled[0] ?? [];
   const merged: Link[] = [...(filled[0] ?? [])];
   for (const list of filled.slice(1)) for (const link of list) insertLink(merged, link, by);
   return merged;

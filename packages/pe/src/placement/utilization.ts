@@ -33,10 +33,11 @@ export function release(nodeSlot: NodeSlot, instance: PrimitiveInstance): void {
   for (const [name, amount] of instance.utilization) nodeSlot.free.add(name, amount);
 }
 
-const hasRoom = (nodeSlot: NodeSlot, needed: ReadonlyMap<string, number>): boolean => {
-  for (const [name, amount] of needed) if (amount > (nodeSlot.free.byName.get(name) ?? 0)) return false;
-  return true;
-};
+/** Whether a node has so much left. */
+function roomFor(needed: ReadonlyMap<string, number>): (nodeSlot: NodeSlot) => boolean {
+  const amounts = Array.from(needed, ([name, amount]) => ({ name, amount }));
+  return ({ free }) => amounts.every(({ name, amount }) => amount <= (free.byName.get(name) ?? 0));
+}
 
 /**
  * Bans a resource from nodes without room. Where no node has room for all that must go together, the node with most
@@ -49,20 +50,18 @@ export function banInsufficient(state: PlacementState, slot: Slot): number {
   for (const each of together) addNeeds(each, together, needed);
 
   const usable = usableNodeSlots(state, slot);
-  let isAnyRoomy = false;
+  const hasRoomForAll = roomFor(needed);
+  const isAnyRoomy = usable.some(hasRoomForAll);
+  const hasRoom = isAnyRoomy ? hasRoomForAll : roomFor(primitiveOf(slot)?.utilization ?? new Map());
+  for (const nodeSlot of usable) {
+    if (!hasRoom(nodeSlot)) addScoreDeep(state, slot, nodeSlot.index, -INFINITY, { type: 'utilization' });
+  }
+  if (isAnyRoomy) return NOWHERE;
   let roomiest: NodeSlot | undefined;
   for (const nodeSlot of usable) {
-    isAnyRoomy = hasRoom(nodeSlot, needed);
-    if (isAnyRoomy) break;
     if (roomiest === undefined || nodeSlot.free.compare(roomiest.free) < 0) roomiest = nodeSlot;
   }
-  const own = primitiveOf(slot)?.utilization ?? new Map<string, number>();
-  for (const nodeSlot of usable) {
-    if (!hasRoom(nodeSlot, isAnyRoomy ? needed : own)) {
-      addScoreDeep(state, slot, nodeSlot.index, -INFINITY, { type: 'utilization' });
-    }
-  }
-  return isAnyRoomy ? NOWHERE : (roomiest?.index ?? NOWHERE);
+  return roomiest?.index ?? NOWHERE;
 }
 
 const usableNodeSlots = (state: PlacementState, slot: Slot): readonly NodeSlot[] =>

@@ -110,6 +110,7 @@ export function readSettings(reader: Reader, subject: Subject, parent: DraftInst
   const isMaintenance = isTrue(meta.get('maintenance')) || options.isMaintenance;
   const isPromotable = subject.isInClone && isTrue(meta.get('promotable'));
   const threshold = scoreOf(meta.get('migration-threshold'), INFINITY);
+  const required = needs(meta.get('requires')?.toLowerCase(), isFenceDevice, isConnection, options);
   return {
     meta,
     parameterSets: subject.parameters,
@@ -120,7 +121,9 @@ export function readSettings(reader: Reader, subject: Subject, parent: DraftInst
     multipleActive: multipleActiveOf(meta.get('multiple-active')),
     isCritical: !meta.has('critical') || isTrue(meta.get('critical')),
     allowsMigration: isTrue(allowMigrate) || (allowMigrate === undefined && isConnection && !meta.has('container')),
-    ...needs(meta.get('requires')?.toLowerCase(), isFenceDevice, isConnection, options),
+    needsQuorum: required.needsQuorum,
+    needsFencing: required.needsFencing,
+    needsUnfencing: required.needsUnfencing,
     isUnique: !subject.isInClone || isGloballyUnique(meta),
     isPromotable,
     hasNotify: isTrue(meta.get('notify')),
@@ -217,16 +220,15 @@ export function readPrimitiveSettings(
   const isConnection = isRemoteAgent(agent);
   const reconnectMs =
     isConnection && !settings.meta.has('container') ? reconnectInterval(reader, parameters) : undefined;
-  return {
-    ...settings,
-    ...(reconnectMs === undefined ? {} : { failureTimeoutMs: reconnectMs }),
+  return Object.assign(settings, {
+    failureTimeoutMs: reconnectMs ?? settings.failureTimeoutMs,
     agent,
     operations: operationsOf(reader, primitive, template).map(operationConfig),
-    utilization: readUtilization(reader, [...(template?.utilization ?? []), ...primitive.utilization], settings.meta),
+    utilization: readUtilization(reader, [...(template?.utilization ?? []), ...primitive.utilization]),
     isFenceDevice: agent.class.toLowerCase() === 'stonith',
     isConnection,
     reconnectMs: reconnectMs ?? 0,
-  };
+  });
 }
 
 function templateOf(reader: Reader, primitive: Primitive): Template | undefined {
@@ -247,11 +249,10 @@ function reconnectInterval(reader: Reader, parameters: readonly AttributeSet[]):
   return text === undefined ? undefined : durationOf(text);
 }
 
-function readUtilization(
-  reader: Reader,
-  sets: readonly AttributeSet[],
-  _meta: ReadonlyMap<string, string>,
-): ReadonlyMap<string, number> {
+const noAmounts: ReadonlyMap<string, number> = new Map();
+
+function readUtilization(reader: Reader, sets: readonly AttributeSet[]): ReadonlyMap<string, number> {
+  if (sets.length === 0) return noAmounts;
   const texts = new Map<string, string>();
   mergeSets(sets, reader.ruleContext, texts);
   return numbers(texts);
