@@ -340,6 +340,15 @@ describe('what one part of the cluster has acknowledged alone', () => {
     expect(play(new ArbiterServer(record, 0), [alone(2, 6)], 0, 8000).votes).toEqual({ 2: 'deny' });
   });
 
+  test('is not told as the reason to a view that is not active yet', () => {
+    const record = { grantNumber: 3, view: { number: 5, hash: 1 }, members: [1], newestOn: [1] };
+    const forming = half([1, 2], 7, { nodes: 2, active: false }).slice(0, 1);
+    const { verdicts } = play(new ArbiterServer(record, 0), [alone(2, 6), forming], 0, 1000);
+    expect(verdicts.get(2)).toMatchObject({ vote: 'deny', newestOn: [1] });
+    expect(verdicts.get(1)).toMatchObject({ vote: 'wait', reason: 'this view is not active yet' });
+    expect(verdicts.get(1)).not.toHaveProperty('newestOn');
+  });
+
   test('is known to a member that has met them only once the CIB is on its disk', () => {
     const record = { grantNumber: 3, view: { number: 5, hash: 1 }, members: [1], newestOn: [1] };
     const after = (storedOn: readonly number[]) => {

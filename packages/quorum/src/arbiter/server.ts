@@ -139,7 +139,8 @@ export class ArbiterServer {
       return effects;
     }
     if (asking === undefined) return [];
-    const newestOn = candidates.length === 0 ? undefined : newestOutside(this.#grant ?? {}, asking);
+    const isCandidate = candidates.some(({ view }) => sameView(view, asking.view));
+    const newestOn = isCandidate ? newestOutside(this.#grant ?? {}, asking) : undefined;
     const reason =
       newestOn !== undefined
         ? newestElsewhere(newestOn)
