@@ -49,7 +49,7 @@ export {
   trimmed,
   withoutKeys,
 } from './recording.ts';
-export type { Address, View, ViewTag } from './view/view.ts';
+export { type Address, lineageOf, type View, type ViewTag } from './view/view.ts';
 export { cryptoSeal, sessionKey } from './wire/aes-gcm-seal.ts';
 export { ArbiterChannel, arbiterId, arbiterMessageBytesMax, type DatagramRefusal } from './wire/arbiter-channel.ts';
 export { ByteReader, byteSource, ByteWriter } from './wire/bytes.ts';

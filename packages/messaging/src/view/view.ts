@@ -36,3 +36,7 @@ export interface Address {
   readonly host: string;
   readonly port: number;
 }
+
+/** The highest quorate view that any member has been in. `own`: this node's, which may have risen since the view was made. */
+export const lineageOf = ({ members }: View, own: number): number =>
+  Math.max(own, ...members.map(({ lineage }) => lineage));

@@ -5,7 +5,7 @@
  * arbiter as long as it has a majority. `lastManStanding` votes for any part, so one node and the arbiter are enough.
  */
 import { byCodeUnit, byNumber, inTurn, type NodeId } from '@systole/kernel';
-import { compareBase, votesOf } from '../base/base.ts';
+import { compareBase, nodeVotes, sumOfVotes } from '../base/base.ts';
 import type { TieBreaker } from '../base/options.ts';
 import type { ArbiterReport } from './messages.ts';
 import { type ViewName, viewKey } from '../base/view-name.ts';
@@ -39,8 +39,8 @@ function candidates(reports: readonly ArbiterReport[]): readonly Candidate[] {
     const report = reporters[0];
     if (report === undefined || !reporters.every((other) => agree(report, other))) continue;
     const here = report.members.filter((node) => (elsewhere.get(node) ?? key) === key);
-    const votes = here.reduce((sum, node) => sum + votesOf(report.base, node), 0);
-    const of = report.base.voters.reduce((sum, voter) => sum + voter.votes, 0);
+    const votes = sumOfVotes(report.base, here);
+    const of = nodeVotes(report.base);
     found.push({ view: report.view, reporters, report, votes, of });
   }
   return found;

@@ -25,9 +25,15 @@ export const compareBase = (a: Base, b: Base): number => a.generation - b.genera
 export const votesOf = (base: Base, node: NodeId): number =>
   base.voters.find((voter) => voter.node === node)?.votes ?? 0;
 
+/** What these nodes have together. */
+export const sumOfVotes = (base: Base, nodes: readonly NodeId[]): number =>
+  nodes.reduce((sum, node) => sum + votesOf(base, node), 0);
+
+/** What all nodes of the base have together. */
+export const nodeVotes = (base: Base): number => base.voters.reduce((sum, voter) => sum + voter.votes, 0);
+
 /** Every vote there is in the base, the device's included. */
-export const totalVotes = (base: Base): number =>
-  base.voters.reduce((sum, voter) => sum + voter.votes, base.deviceVotes);
+export const totalVotes = (base: Base): number => nodeVotes(base) + base.deviceVotes;
 
 /** Nodes of the base that have a vote, in ascending order. */
 export const votersWithVotes = (base: Base): readonly NodeId[] =>

@@ -10,7 +10,7 @@
  * without knowing of each other, so the device gives its vote to rising numbers only.
  */
 import { type Base, byNumber, type NodeId } from '@systole/kernel';
-import { totalVotes, votesOf } from './base.ts';
+import { sumOfVotes, totalVotes } from './base.ts';
 import { sameView, type ViewName } from './view-name.ts';
 
 /** The note, as all three devices keep it. */
@@ -39,8 +39,7 @@ interface Claimant {
   readonly goesOnWithout?: boolean;
 }
 
-const needNoDevice = (nodes: readonly NodeId[], base: Base): boolean =>
-  2 * nodes.reduce((sum, node) => sum + votesOf(base, node), 0) > totalVotes(base);
+const needNoDevice = (nodes: readonly NodeId[], base: Base): boolean => 2 * sumOfVotes(base, nodes) > totalVotes(base);
 
 /** Whether a view may have the vote, as far as that goes. */
 export function mayKnowNewest({ newestOn, newestSince = 0 }: Newest, claimant: Claimant): boolean {

@@ -20,7 +20,7 @@ import {
   type QuorumMemory,
   type QuorumReport,
 } from '@systole/kernel';
-import { bindingPending, describeBase, totalVotes, votersWithVotes, votesOf } from '../base/base.ts';
+import { bindingPending, describeBase, sumOfVotes, totalVotes, votersWithVotes, votesOf } from '../base/base.ts';
 import { forgetfulOf, membersOfHighestLineage, newestBase } from '../base/memory.ts';
 import type { QuorumOptions, TieBreaker } from '../base/options.ts';
 
@@ -130,7 +130,7 @@ interface TallyInput {
 /** Counts `members` against one base. */
 export function tally({ members, base, options, deviceGranted, tieFrom }: TallyInput): Tally {
   const total = totalVotes(base);
-  const got = members.reduce((sum, node) => sum + votesOf(base, node), deviceGranted ? base.deviceVotes : 0);
+  const got = sumOfVotes(base, members) + (deviceGranted ? base.deviceVotes : 0);
   const majority = Math.floor(total / 2) + 1;
   if (options.twoNode && base.deviceVotes === 0 && votersWithVotes(base).length === 2) {
     return { base, got, needed: 1, total, enough: got >= 1, by: got >= 1 ? 'twoNode' : 'none' };

@@ -1,7 +1,7 @@
 /** What a witness is told and says, whatever it stands on; and which views may ask for its vote at all. */
 import { type Base, byNumber, type NodeId } from '@systole/kernel';
 import type { ViewName } from '../base/view-name.ts';
-import { votesOf } from '../base/base.ts';
+import { nodeVotes, sumOfVotes } from '../base/base.ts';
 import {
   hasMoreToNote,
   type Newest,
@@ -58,8 +58,8 @@ export const CLOCK_MARGIN = 1.2;
 
 /** Undefined if this view must not have the vote; else how long it lets others go first. */
 export function startAfterMs(view: WitnessView, device: DeviceOptions): number | undefined {
-  const votes = view.members.reduce((sum, node) => sum + votesOf(view.base, node), 0);
-  const of = view.base.voters.reduce((sum, voter) => sum + voter.votes, 0);
+  const votes = sumOfVotes(view.base, view.members);
+  const of = nodeVotes(view.base);
   if (votes === 0 || (device.algorithm === 'ffsplit' && 2 * votes < of)) return undefined;
   if (2 * votes > of) return 0;
   const tie = tieNode(device.tieBreaker, view.base.voters.map(({ node }) => node).toSorted(byNumber));

@@ -14,6 +14,7 @@ import {
   type ClusterKey,
   type EngineInput,
   type EngineStatus,
+  lineageOf,
   type Seal,
 } from '@systole/messaging';
 import {
@@ -114,7 +115,7 @@ export class ArbiterConnection {
         members: view.members.map(({ node }) => node),
         active,
         base: memory.base,
-        lineage: Math.max(memory.lineage, ...view.members.map(({ lineage }) => lineage)),
+        lineage: lineageOf(view, memory.lineage),
         storedOn,
         acknowledgesAlone,
         goesOnWithout,

@@ -3,7 +3,7 @@
  * asks what the core wants to know, and makes of its verdict what the engine counts.
  */
 import { type Instant, instant } from '@systole/kernel';
-import type { EngineInput, EngineStatus } from '@systole/messaging';
+import { type EngineInput, type EngineStatus, lineageOf } from '@systole/messaging';
 import {
   type DiskEffect,
   type DiskInput,
@@ -59,7 +59,7 @@ export class WitnessConnection<Request extends object, Answer> {
       members,
       active,
       base: memory.base,
-      lineage: Math.max(memory.lineage, ...view.members.map(({ lineage }) => lineage)),
+      lineage: lineageOf(view, memory.lineage),
       isNeeded,
       storedOn,
       acknowledgesAlone: this.#alone === viewKey(view.tag),
