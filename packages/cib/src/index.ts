@@ -123,7 +123,7 @@ export { addDuration, parseDateTime } from './rules/calendar.ts';
 export { compareValues, compareVersionTexts } from './rules/compare.ts';
 export { specificationProblem } from './rules/date-specification.ts';
 export { evaluateRule, type RuleContext } from './rules/evaluate.ts';
-export { mergeSets, valuesOf } from './rules/merge-sets.ts';
+export { byPrecedence, mergeSets, valuesOf } from './rules/merge-sets.ts';
 export { references } from './rules/references.ts';
 export { editCib, editSelected, type SelectedEdit, type XmlEdit, type XmlEditProblem } from './xml/edit.ts';
 export { exportCib, exportConfiguration, schemaWritten } from './xml/export.ts';

@@ -1,5 +1,5 @@
 /** One value of an item: read, set, removed. A value goes into all sets that have it and always apply, else into the first of these. */
-import type { AttributeSet } from '@systole/cib';
+import { type AttributeSet, byPrecedence } from '@systole/cib';
 import type { Item } from './items.ts';
 
 export type ValueField = 'meta' | 'parameters' | 'utilization' | 'attributes';
@@ -24,11 +24,11 @@ export const valuesByRule = (item: Item, field: ValueField, name: string): reado
 export const readValue = (item: Item, field: ValueField, name: string): string | undefined =>
   readValues(item, field).get(name);
 
-/** All values that apply always. As in the policy engine, the set with the highest score counts, and of equal ones the last. */
+/** All values that apply always. Of several sets the same one counts as in the policy engine. */
 export function readValues(item: Item, field: ValueField): ReadonlyMap<string, string> {
   const values = new Map<string, string>();
   const sets = setsOf(item, field).filter(({ rule }) => rule === undefined);
-  for (const set of sets.toReversed().toSorted((a, b) => (b.score ?? 0) - (a.score ?? 0))) {
+  for (const set of byPrecedence(sets)) {
     for (const { name, value } of set.pairs)
       if (name !== undefined && value !== undefined && !values.has(name)) values.set(name, value);
   }

@@ -35,9 +35,14 @@ function inOrder(sets: readonly AttributeSet[], context: RuleContext, firstId?: 
   const resolved = sets.some((set) => set.idRef !== undefined)
     ? sets.flatMap((set) => (set.idRef === undefined ? [set] : (context.references.set(set.idRef) ?? [])))
     : sets;
-  if (resolved.length === 1) return resolved;
+  return byPrecedence(resolved, firstId);
+}
+
+/** The set whose values win comes first. */
+export function byPrecedence(sets: readonly AttributeSet[], firstId?: string): readonly AttributeSet[] {
+  if (sets.length === 1) return sets;
   const isFirst = (set: AttributeSet): number => (firstId !== undefined && set.id === firstId ? 0 : 1);
-  return resolved.toReversed().toSorted((a, b) => isFirst(a) - isFirst(b) || (b.score ?? 0) - (a.score ?? 0));
+  return sets.toReversed().toSorted((a, b) => isFirst(a) - isFirst(b) || (b.score ?? 0) - (a.score ?? 0));
 }
 
 /** The values of the sets whose rules hold. */
