@@ -1,7 +1,7 @@
 /** `npm run sim`: whole clusters in one process, under a seed. */
 import { spawn } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { availableParallelism } from 'node:os';
+import { availableParallelism, constants } from 'node:os';
 import { parseArgs } from 'node:util';
 import { describePlan, explainFailure, kindOf } from './failure.ts';
 import type { Plan } from './plan/plan.ts';
@@ -88,10 +88,10 @@ const SHRINK_MAX_MS = 60_000;
 /** Where plans that broke a law are kept; a fixed one moves to `test/simulation/scenarios`. */
 const FOLDER = 'sim-failures';
 
-// Piped into `head`: nobody reads on.
+// Piped into `head`: nobody reads on. It ends as other programs do then, since not all seeds have run.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code !== 'EPIPE') throw error;
-  process.exit();
+  process.exit(128 + constants.signals.SIGPIPE);
 });
 
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
