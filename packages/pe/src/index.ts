@@ -8,6 +8,7 @@ export {
   type GroupInstance,
   type Instance,
   isActiveRole,
+  isToBeStopped,
   type Node,
   type PrimitiveInstance,
   rank,

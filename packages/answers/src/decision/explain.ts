@@ -3,7 +3,15 @@ import { formatScore, INFINITY, type OperationRecord } from '@systole/cib';
 import { outcomeInWords } from '@systole/kernel';
 import type { InstanceAnswer, PlaceAnswer } from '@systole/api';
 import type { Decision, PrimitiveInstance } from '@systole/pe';
-import { type ActionExplanation, type Change, explain, isPrimitive, noteInWords, topOf } from '@systole/pe';
+import {
+  type ActionExplanation,
+  type Change,
+  explain,
+  isPrimitive,
+  isToBeStopped,
+  noteInWords,
+  topOf,
+} from '@systole/pe';
 import { explainPromotion } from './explain-promotion.ts';
 
 type Instance = Decision['clusterState']['instances'][number];
@@ -109,9 +117,8 @@ function obstacles({ clusterState }: Decision, instance: PrimitiveInstance): rea
   else if (instance.isMaintenance)
     found.push(`it is in maintenance: systole resource maintenance ${instance.configId} off`);
   if (instance.isDisabled) {
-    const isStopped = instance.meta.get('target-role')?.toLowerCase() === 'stopped';
     found.push(
-      isStopped
+      isToBeStopped(instance)
         ? `it is stopped on purpose (target-role): systole resource start ${instance.configId}`
         : `it is unpromoted on purpose (target-role): systole resource promote ${topOf(instance, false).configId}`,
     );

@@ -285,3 +285,6 @@ export const replicaOf = (instance: Instance): Replica | undefined =>
   instance.parent?.kind === 'bundle'
     ? instance.parent.replicas.find(({ container, remote }) => container === instance || remote === instance)
     : undefined;
+
+/** By its `target-role`. What `isDisabled` may also be only kept unpromoted. */
+export const isToBeStopped = ({ meta }: Instance): boolean => meta.get('target-role')?.toLowerCase() === 'stopped';

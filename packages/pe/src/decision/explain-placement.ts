@@ -4,7 +4,12 @@
  */
 import { formatScore, INFINITY } from '@systole/cib';
 import type { Contribution, ContributionSource, Place } from '../placement/placement.ts';
-import type { Instance, PrimitiveInstance, Node } from '../cluster-state/nodes-and-instances.ts';
+import {
+  type Instance,
+  isToBeStopped,
+  type Node,
+  type PrimitiveInstance,
+} from '../cluster-state/nodes-and-instances.ts';
 import type { Options } from '../config/options.ts';
 import type { Decision } from './schedule.ts';
 import { whyUnsupported } from '../read-configuration/unsupported-connections.ts';
@@ -68,7 +73,7 @@ const tieBreaks = {
 function whyUnplaced(decision: Decision, instance: PrimitiveInstance, place: Place | undefined): string {
   const { clusterState, placement } = decision;
   if (instance.isRemoved) return 'it is no longer configured';
-  if (instance.isDisabled) return 'target-role says Stopped';
+  if (isToBeStopped(instance)) return 'target-role says Stopped';
   if (clusterState.options.stopsAll) return 'stop-all-resources is set';
   if (place?.lock !== undefined) {
     return `it is locked to ${place.lock.node.name}, which was shut down, and waits for it (shutdown-lock)`;

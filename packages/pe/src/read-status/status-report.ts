@@ -12,6 +12,7 @@ import {
   topOf,
   type Node,
   type NodeKind,
+  isToBeStopped,
 } from '../cluster-state/nodes-and-instances.ts';
 import type { ClusterState } from '../cluster-state/cluster-state.ts';
 import { currentNode } from './read-cluster-state.ts';
@@ -78,8 +79,6 @@ export function reportStatus(clusterState: ClusterState, options: ReportOptions 
 
 const members = (child: PrimitiveInstance | GroupInstance): readonly PrimitiveInstance[] =>
   child.kind === 'group' ? child.children : [child];
-
-const isToBeStopped = ({ meta }: PrimitiveInstance): boolean => meta.get('target-role')?.toLowerCase() === 'stopped';
 
 function completed(clone: CloneInstance, rows: readonly ResourceReport[]): readonly ResourceReport[] {
   const first = clone.isUnique ? undefined : clone.children.find(({ isRemoved }) => !isRemoved);

@@ -149,6 +149,15 @@ describe('an explanation', () => {
     expect(explain(stopped, 'web')?.instances[0]?.sentence).toContain('target-role says Stopped');
   });
 
+  test('does not blame a target role that only forbids promotion', () => {
+    const roles = meta('webs', { promotable: 'true', 'target-role': 'Unpromoted', 'clone-max': '3' });
+    const decision = decide({ resources: `<clone id="webs">${roles}${dummy('web')}</clone>` });
+    const unplaced = explain(decision, 'webs')?.instances.filter(({ sentence }) => sentence.includes('will not run'));
+    expect(unplaced?.map(({ sentence }) => sentence)).toEqual([
+      expect.stringContaining('alpha (there are as many instances as there may be)'),
+    ]);
+  });
+
   test('says what holds it', () => {
     const unmanaged = decide({ ...running, resources: dummy('web', meta('web', { 'is-managed': 'false' })) });
     expect(explain(unmanaged, 'web')?.instances[0]?.held).toEqual(['web is not managed (is-managed=false)']);
