@@ -19,10 +19,12 @@ export interface ConnectedNode {
   readonly resource: string;
 }
 
+/** In any case. Asked of every history of every node, of which few have even the length. */
+const spells = (text: string | undefined, word: string): boolean =>
+  text?.length === word.length && text.toLowerCase() === word;
+
 export const isRemoteAgent = (agent: Partial<AgentName>): boolean =>
-  agent.type?.toLowerCase() === 'remote' &&
-  agent.class?.toLowerCase() === 'ocf' &&
-  agent.provider?.toLowerCase() === 'pacemaker';
+  spells(agent.type, 'remote') && spells(agent.class, 'ocf') && spells(agent.provider, 'pacemaker');
 
 export interface RemoteAddress {
   readonly server: string;

@@ -7,7 +7,7 @@
 import { clear, Flag, giveReason, isOptional, isRunnable } from './draft.ts';
 import { has, Means } from './link-meaning.ts';
 import { Role, roleOf } from './subject.ts';
-import type { Draft } from './plan-elements.ts';
+import type { Draft, Link } from './plan-elements.ts';
 
 /** Which of two actions a meaning has changed, as bits. */
 export const First = 1;
@@ -30,6 +30,13 @@ export function canMatter(meaning: number, flags: number): boolean {
       return true;
   }
 }
+
+const atRest = Flag.optional | Flag.runnable;
+const meansMoreAtRest = Means.unmigratableThenBlocks | Means.minRunnable | Means.firstImpliesSameNodeThen;
+
+/** Between two actions that can be done and need not be, as most are, few meanings do anything. */
+export const isAtRest = ({ first, then, active }: Link): boolean =>
+  (first.flags & then.flags & atRest) === atRest && !has(active, meansMoreAtRest);
 
 /** Carries one meaning out; `flags` are the first's as they count here, `filter` those that the meaning is about. */
 export function applyMeaning(first: Draft, then: Draft, flags: number, filter: number, meaning: number): number {

@@ -15,7 +15,7 @@ import { keyOf } from './action-keys.ts';
 import { compatibleInstance, flagsOf, insideOf, instanceOperation } from './collective.ts';
 import { clear, Flag, giveReason, isOptional, isRunnable, set } from './draft.ts';
 import { has, Means } from './link-meaning.ts';
-import { applyMeaning, canMatter, First, Then } from './apply-meaning.ts';
+import { applyMeaning, canMatter, First, isAtRest, Then } from './apply-meaning.ts';
 import type { Plan } from './plan.ts';
 import { instancesOf } from './subject.ts';
 import type { Draft, Link, Subject } from './plan-elements.ts';
@@ -136,6 +136,7 @@ class Settlement {
       set(first, Flag.optional);
       if (first.operation === 'reload-agent') first.subject.isReloading = false;
     }
+    if (first.subject?.kind === 'primitive' && then.subject?.kind === 'primitive' && isAtRest(link)) return 0;
     const real = resolveEnd(plan, first, then);
     if (real !== first) {
       // Others wait until all of a collective is done, not for its beginning.

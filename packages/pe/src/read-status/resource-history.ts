@@ -305,7 +305,8 @@ function resetRemote(reader: Reader, instance: DraftPrimitive, node: DraftNode, 
 
 /** `target-role` lowers what is wanted, never raises it. */
 function applyTargetRole(instance: DraftPrimitive): void {
-  const wanted = targetRole(instance.meta, topDraft(instance, false).isPromotable);
+  const { isPromotable } = topDraft(instance, false);
+  const wanted = instance.isDisabled || isPromotable ? targetRole(instance.meta, isPromotable) : undefined;
   if (wanted === undefined) return;
   if (instance.wantedRole === 'Unknown' || rank(wanted) < rank(instance.wantedRole)) instance.wantedRole = wanted;
 }
