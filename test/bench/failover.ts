@@ -1,6 +1,6 @@
 /**
  * How long a service is away after its machine has failed, beside Pacemaker:
- * `npm run bench -- failover [--trials 10] [--only crash,hang,partition] [--profile lan] [--agent ocf:heartbeat:IPaddr2] [--alone] [--steps]`, root.
+ * `npm run bench -- failover [--trials 10] [--only crash,hang,partition] [--profile lan] [--heartbeat MS] [--suspect MS] [--agent ocf:heartbeat:IPaddr2] [--alone] [--steps]`, root.
  *
  * Three built daemons in namespaces, fencing by the lab's power switch, an address as the service, a client that asks for it every
  * 5 ms. The time counts from the fault until another machine answers. `--steps`: what that time is made of.
@@ -13,6 +13,7 @@ import { sleep, until } from '../lab/command.ts';
 import { chosen, sideBySide } from '../lab/figures.ts';
 import { type Manager, managers, prepareForBoth } from '../lab/managers.ts';
 import { stepsBetween } from '../lab/steps.ts';
+import { timingFlags, timingOf } from '../lab/timing.ts';
 import { buildPrograms } from '../support/build.ts';
 
 const NODES = ['n1', 'n2', 'n3'];
@@ -47,7 +48,7 @@ export async function run(args: readonly string[]): Promise<void> {
     options: {
       trials: { type: 'string', default: '10' },
       only: { type: 'string' },
-      profile: { type: 'string', default: 'lan' },
+      ...timingFlags,
       agent: { type: 'string' },
       alone: { type: 'boolean', default: false },
       steps: { type: 'boolean', default: false },
@@ -60,7 +61,7 @@ export async function run(args: readonly string[]): Promise<void> {
       nodes: NODES,
       programs,
       prepare: prepareForBoth,
-      timing: { profile: values.profile },
+      timing: timingOf(values),
     });
     try {
       await manager.start(lab);

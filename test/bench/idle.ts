@@ -1,6 +1,6 @@
 /**
  * What a node costs that has nothing to do but look after itself and its resources:
- * `npm run bench -- idle [--resources 100] [--agent ocf:heartbeat:Dummy] [--rounds 4] [--seconds 30] [--rest 15] [--alone] [--against FOLDER]`, root.
+ * `npm run bench -- idle [--resources 100] [--agent ocf:heartbeat:Dummy] [--rounds 4] [--seconds 30] [--rest 15] [--heartbeat MS] [--suspect MS] [--alone] [--against FOLDER]`, root.
  *
  * Three machines made of namespaces with the built daemon, three with Pacemaker and Corosync beside them at the same time, so
  * that both meet the same hour. First with nothing configured, then with resources of one small agent, monitored every 10 s. It
@@ -14,6 +14,7 @@ import { sleep } from '../lab/command.ts';
 import { median, sideBySide } from '../lab/figures.ts';
 import { type Manager, managers, prepareForBoth, systole } from '../lab/managers.ts';
 import { memoryMB, spentMs } from '../lab/spent.ts';
+import { timingFlags, timingOf } from '../lab/timing.ts';
 import { buildPrograms } from '../support/build.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
@@ -62,6 +63,7 @@ export async function run(args: readonly string[]): Promise<void> {
       rest: { type: 'string', default: '15' },
       alone: { type: 'boolean', default: false },
       against: { type: 'string' },
+      ...timingFlags,
       agent: { type: 'string', default: 'ocf:heartbeat:Dummy' },
     },
   });
@@ -69,7 +71,13 @@ export async function run(args: readonly string[]): Promise<void> {
   const contenders: Contender[] = [];
   try {
     const open = async (manager: Manager, programs: string): Promise<void> => {
-      const lab = await Lab.open({ nodes, programs, prepare: prepareForBoth, agents: ['/usr/lib/ocf'] });
+      const lab = await Lab.open({
+        nodes,
+        programs,
+        timing: timingOf(values),
+        prepare: prepareForBoth,
+        agents: ['/usr/lib/ocf'],
+      });
       contenders.push({ manager, lab });
       await manager.start(lab);
     };
