@@ -2,6 +2,7 @@
 import type { Cib } from '@systole/cib';
 import type { KeepInput, ScheduleOutcome } from '@systole/crm';
 import type { Epoch } from '@systole/kernel';
+import type { Delta } from './delta.ts';
 import type { InputBounds } from './policy-inputs.ts';
 
 export interface Question {
@@ -11,8 +12,13 @@ export interface Question {
   readonly at: Epoch;
 }
 
+/** A question as it is sent: with what leads from the CIB of the one before it to its own. */
+export interface SentQuestion extends Omit<Question, 'cib'> {
+  readonly delta: Delta;
+}
+
 /** To the thread: a question, or that the last one was worth keeping. */
-export type PolicyInput = Question | KeepInput;
+export type PolicyInput = SentQuestion | KeepInput;
 
 /** Marks a question that only warms the engine up; its answer is dropped. */
 export const warming = -1;

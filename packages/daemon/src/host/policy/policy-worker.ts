@@ -1,9 +1,11 @@
 /** The policy engine's thread: questions in, answers out; and it keeps the inputs of what is carried out. */
 import type { StoredInput } from '@systole/api';
+import type { Cib } from '@systole/cib';
 import type { KeepInput } from '@systole/crm';
 import { schedule, type Transition, transitionDigest } from '@systole/pe';
 import { parentPort, workerData } from 'node:worker_threads';
 import { freeMemory } from '../system/free-memory.ts';
+import { withDelta } from './delta.ts';
 import { InputStore } from './policy-inputs.ts';
 import { type PolicyInput, type PolicyOutput, type PolicySetup, type Question, warming } from './policy-protocol.ts';
 
@@ -19,6 +21,9 @@ const store = new InputStore(folder, bounds);
 /** The last question that was not for warming up, and what was decided, or what the engine failed with. */
 let last: { readonly question: Question; readonly decided: Transition | string } | undefined;
 
+/** Of the last question, whatever it was for. */
+let received: Cib | undefined;
+
 const tell = (output: PolicyOutput): void => port.postMessage(output);
 
 port.on('message', (input: PolicyInput) => {
@@ -26,9 +31,10 @@ port.on('message', (input: PolicyInput) => {
     void keep(input);
     return;
   }
-  const { scheduleId, cib, at } = input;
+  const { scheduleId, delta, at } = input;
+  const cib = (received = withDelta(received, delta) as Cib);
   if (scheduleId === warming) warm(cib, at);
-  tell({ type: 'answer', scheduleId, outcome: outcomeOf(input) });
+  tell({ type: 'answer', scheduleId, outcome: outcomeOf({ type: 'ask', scheduleId, cib, at }) });
 });
 
 /** Again and again: what runs often is compiled, and that is what the first real question should find. */
@@ -56,7 +62,7 @@ async function keep({ scheduleId, transitionId, number, cause }: KeepInput): Pro
   try {
     if (last?.question.scheduleId !== scheduleId) throw new Error('the policy engine has been started again since');
     const { question, decided } = last;
-    last = undefined; // asked once; a large CIB need not stay in memory
+    last = undefined; // asked once; a large transition need not stay in memory
     const input: StoredInput = {
       format: 'systole-input/1',
       transition: transitionId,

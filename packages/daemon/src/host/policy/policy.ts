@@ -11,12 +11,14 @@ import type { Cib } from '@systole/cib';
 import type { KeepInput } from '@systole/crm';
 import type { Epoch } from '@systole/kernel';
 import { Worker } from 'node:worker_threads';
+import { deltaOf } from './delta.ts';
 import {
   type NotKept,
   type PolicyAnswer,
   type PolicyOutput,
   type PolicySetup,
   type Question,
+  type SentQuestion,
   warming,
 } from './policy-protocol.ts';
 
@@ -38,6 +40,8 @@ export class Policy {
   readonly #parts: PolicyParts;
   /** Absent after a crash, until the next question. */
   #worker: Worker | undefined;
+  /** The CIB of which that thread has a copy. */
+  #sent: Cib | undefined;
   #asked: Question | undefined;
   #waiting: Question | undefined;
 
@@ -53,7 +57,9 @@ export class Policy {
     }
     this.#asked = question;
     this.#worker ??= this.#start();
-    this.#worker.postMessage(question);
+    const { cib, ...rest } = question;
+    this.#worker.postMessage({ ...rest, delta: deltaOf(this.#sent, cib) } satisfies SentQuestion);
+    this.#sent = cib;
   }
 
   /** Lets the engine get used to this CIB, if it has nothing better to do. */
@@ -83,6 +89,7 @@ export class Policy {
     // that cannot even start (its file was missing in a built daemon) would be started for ever, at the cost of a core.
     worker.on('error', (error) => {
       this.#worker = undefined;
+      this.#sent = undefined;
       const scheduleId = this.#asked?.scheduleId;
       if (scheduleId !== undefined)
         this.#take({ type: 'answer', scheduleId, outcome: { type: 'failed', message: String(error) } });

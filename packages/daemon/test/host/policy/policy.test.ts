@@ -50,12 +50,12 @@ test('a policy engine that cannot start is started once a question, not for ever
   }
 });
 
-test('after a crash the next question is answered by a new engine', async () => {
+test('after a crash the next question is answered by a new engine, which is given the whole CIB', async () => {
   const { policy, answers } = policyRunning(`
     import { parentPort } from 'node:worker_threads';
-    parentPort.on('message', ({ scheduleId }) => {
+    parentPort.on('message', ({ scheduleId, delta }) => {
       if (scheduleId === 1) throw new Error('a mistake');
-      parentPort.postMessage({ type: 'answer', scheduleId, outcome: { type: 'failed', message: 'told' } });
+      parentPort.postMessage({ type: 'answer', scheduleId, outcome: { type: 'failed', message: delta.type } });
     });
   `);
   try {
@@ -63,7 +63,7 @@ test('after a crash the next question is answered by a new engine', async () => 
     policy.ask({ type: 'ask', scheduleId: 2, cib: emptyCib, at });
     await expect.poll(() => answers.length, { timeout: 25_000 }).toBe(2);
     expect(answers.map(({ scheduleId }) => scheduleId)).toEqual([1, 2]);
-    expect(answers[1]?.outcome).toEqual({ type: 'failed', message: 'told' });
+    expect(answers[1]?.outcome).toEqual({ type: 'failed', message: 'whole' });
   } finally {
     await policy.close();
   }
@@ -92,6 +92,26 @@ function cibWithWork(): Cib {
   if (!imported.ok) throw new Error(imported.error.message);
   return imported.value.cib;
 }
+
+test('each question is decided on its own CIB, also after one that was only for warming up', async () => {
+  const { policy, answers } = policyWith('/nowhere');
+  try {
+    const first = cibWithWork();
+    const withoutRule = { ...first, configuration: { ...first.configuration, constraints: [] } };
+    const withoutNode = { ...first, status: { ...first.status, nodes: first.status.nodes.slice(1) } };
+    const cibs = [first, withoutRule, withoutNode, first];
+    for (const [scheduleId, cib] of cibs.entries()) {
+      policy.warm(scheduleId % 2 === 0 ? withoutRule : emptyCib, at);
+      policy.ask({ type: 'ask', scheduleId, cib, at });
+      await expect.poll(() => answers.length, { timeout: 25_000 }).toBe(scheduleId + 1);
+    }
+    const expected = cibs.map((cib) => schedule(cib, { now: at }).transition.actions);
+    expect(answers.map(({ outcome }) => outcome.type === 'transition' && outcome.transition.actions)).toEqual(expected);
+    expect(new Set(expected.map((actions) => JSON.stringify(actions))).size).toBe(3);
+  } finally {
+    await policy.close();
+  }
+});
 
 const keep = (scheduleId: number, transitionId: string) =>
   ({ type: 'keepInput', scheduleId, transitionId, number: 4, cause: 'a test' }) as const;
