@@ -32,6 +32,7 @@ import { between, draw } from '../../determinism/random-choices.ts';
 import type { WorldEvent } from '../../reporting/world-event.ts';
 import { type DaemonHost, DaemonRun, type MakeNode } from './daemon-run.ts';
 import type { RemoteExecutors } from './remote-executors.ts';
+import { frozen } from './frozen.ts';
 import { LinkFile } from '../machines/link-file.ts';
 import type { Machine } from '../machines/machine.ts';
 import type { CorosyncNetwork } from '../network/corosync.ts';
@@ -519,7 +520,8 @@ export class Daemons {
 
   #schedule(machine: Machine, running: Running, effect: Extract<NodeEffect, { type: 'schedule' }>): void {
     const { events, seed, schedule } = this.#parts;
-    const { scheduleId, cib, at } = effect;
+    const { scheduleId, at } = effect;
+    const cib = frozen(effect.cib);
     const { daemon } = running;
     running.scheduled = scheduleId;
     events.after(between(2, 40, seed, 'schedule', machine.id, scheduleId), () =>
