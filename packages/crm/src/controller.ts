@@ -574,24 +574,26 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
         this.#dc.actionEnded(message.operationId, false, undefined);
         break;
       case 'cancelled':
-      case 'forgotten':
+      case 'forgotten': {
         // A result that was waited for will not come: what the transition has not got is planned anew.
         if (this.#dc.awaitsResult(message.operationId))
           this.#loop.news(`an operation of ${message.resource} on ${from} was taken back`);
         // In a transition these follow from its own stops; otherwise an operator has asked for them.
-        if (
-          !this.#dc.actionEnded(message.operationId, true, undefined) &&
-          hasChanged &&
-          this.#dc.progress === undefined
-        ) {
-          this.#loop.news(`history of ${message.resource} on ${from}`);
-        }
+        const wasOurs = this.#dc.actionEnded(message.operationId, true, undefined);
+        const reason = `history of ${message.resource} on ${from}`;
+        if (hasChanged && !wasOurs && this.#dc.progress === undefined) this.#loop.news(reason);
+        // Where nothing is known of a resource any more it is probed (simulator, seed 25).
+        if (hasChanged && wasOurs && message.type === 'forgotten') this.#loop.planAgainAfterwards(reason);
         break;
+      }
       case 'attributes': {
         const { operationId = '' } = message;
         const wasOurs = this.#dc.actionEnded(operationId, true, undefined);
         if (hasChanged && !wasOurs && message.isPrivate !== true)
           this.#loop.newsOfSettings(`attributes of ${message.node}: ${Object.keys(message.values).join(' ')}`);
+        // They counted for the transition that has cleared them: only the next one can start what they kept away.
+        if (hasChanged && wasOurs && message.failuresOf !== undefined)
+          this.#loop.planAgainAfterwards(`failures of ${message.failuresOf} on ${message.node} are cleared`);
         break;
       }
       case 'cleaned':

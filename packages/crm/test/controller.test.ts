@@ -399,6 +399,22 @@ describe('the DC', () => {
     expect(bus.digests(three).size).toBe(1);
   });
 
+  test('plans anew after it has cleared failures, which may have kept a resource from starting', () => {
+    const bus = cluster();
+    bus.plan = (cib) => transition(nodeState(cib, 'beta')?.history.length === 0 ? [action('beta', 'start')] : []);
+    bus.setOption('alpha', 'r1', 'cluster-name', 'x');
+    bus.run();
+    finish(bus, 'beta', 'web', 'start', 1, bus.effects('beta', 'execute')[0]?.operationId ?? '');
+
+    const hasFailed = (cib: Cib): boolean => transientAttributes(nodeState(cib, 'beta')).has('fail-count-web#start_0');
+    const clearing = { ...action('beta', 'clear_failcount'), kind: 'cluster' } as const;
+    bus.plan = (cib) => transition([hasFailed(cib) ? clearing : action('beta', 'start')]);
+    bus.setOption('alpha', 'r2', 'corrected', 'yes');
+    bus.run();
+    expect(bus.effects('beta', 'execute')).toHaveLength(2);
+    expect(bus.node('alpha').controller.transitions.records.at(-1)?.cause).toBe('failures of web on beta are cleared');
+  });
+
   test('pauses before each further transition once three in a row have failed', () => {
     const bus = cluster();
     bus.plan = () => transition([action('beta', 'monitor')]);

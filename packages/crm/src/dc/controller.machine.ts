@@ -25,7 +25,7 @@ export type ControllerEvent =
   /** The status or configuration is another than the one that was planned for. */
   | { readonly type: 'news'; readonly reason: string }
   /** The transition under way may go on; but another one may be needed after it. */
-  | { readonly type: 'settingsChanged' }
+  | { readonly type: 'outdated' }
   | { readonly type: 'scheduled'; readonly isEmpty: boolean }
   /** The policy engine has no answer for this CIB: it is not known whether anything is left to do. */
   | { readonly type: 'planFailed' }
@@ -120,7 +120,7 @@ export const controllerMachine = setup({
             news: {
               actions: ['setStale', { type: 'abortTransition', params: ({ event }) => ({ reason: event.reason }) }],
             },
-            settingsChanged: { actions: 'setStale' },
+            outdated: { actions: 'setStale' },
             unfit: {
               actions: [
                 'setStale',

@@ -73,9 +73,14 @@ export class DcLoop {
       this.news(reason);
       return;
     }
-    dc.noteCause(reason);
-    this.take({ type: 'settingsChanged' });
+    this.planAgainAfterwards(reason);
     dc.reconsider(reason);
+  }
+
+  /** The transition under way goes on, but more may be to do after it than it knows. */
+  planAgainAfterwards(reason: string): void {
+    this.#parts.dc.noteCause(reason);
+    this.take({ type: 'outdated' });
   }
 
   take(event: ControllerEvent): void {

@@ -4,6 +4,7 @@ import type { Law } from './law.ts';
 import { sparesWhoIsBack } from './s14-spared.ts';
 import { toldOnce } from './s17-alerts.ts';
 import { locksAreShared } from './s23-locks.ts';
+import { restsWhenDone } from './s24-rest.ts';
 import { oneMachineAName } from './s16-one-name.ts';
 import { exclusive } from './s1-exclusive.ts';
 import { oneDc } from './s10-one-dc.ts';
@@ -44,6 +45,7 @@ export const safetyLaws = (settings: ClusterSettings): readonly Law[] => [
   rotIsNoticed(),
   sparesWhoIsBack(),
   asStarted(),
+  restsWhenDone(),
   ...(settings.fencing ? [oneMachineAName()] : []),
   ...(settings.alerts === true ? [toldOnce()] : []),
   ...((settings.remotes ?? 0) + guestMachines(settings).length > 0

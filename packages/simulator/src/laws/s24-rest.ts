@@ -1,0 +1,47 @@
+/**
+ * S24: a DC rests only when nothing is left to do. Its periodic look at the cluster comes after 15 s here, and makes up for a
+ * question that was not asked; with the default it would come after 15 minutes.
+ */
+import { type Epoch, epoch } from '@systole/kernel';
+import { schedule } from '@systole/pe';
+import type { Law } from './law.ts';
+
+interface Rest {
+  /** When the policy engine was last asked, by the daemon's wall clock. */
+  askedAt: Epoch;
+  /** Its last transition has done all that it was to do. */
+  wasComplete: boolean;
+  /** It has rested until its periodic look. */
+  isLookingAgain: boolean;
+  /** What that look has found, and would have been found before. */
+  left: readonly string[];
+}
+
+export function restsWhenDone(): Law {
+  const rests = new Map<number, Rest>();
+  return {
+    id: 'S24',
+    statement: 'what a DC finds to do at its periodic look was not to be done when it came to rest',
+    see: (event, world) => {
+      if (event.type !== 'seen' || event.seen.part !== 'crm') return undefined;
+      const { effect } = event.seen;
+      const rest = rests.get(event.daemon) ?? { askedAt: epoch(0), wasComplete: true, isLookingAgain: false, left: [] };
+      rests.set(event.daemon, rest);
+      if (effect.type === 'schedule') {
+        const isSuspect = rest.isLookingAgain && rest.wasComplete;
+        const actions = isSuspect ? schedule(effect.cib, { now: rest.askedAt }).transition.actions : [];
+        rest.left = actions.filter(({ kind }) => kind !== 'pseudo').map(({ key, node }) => `${key} on ${node}`);
+        rest.askedAt = effect.at;
+        rest.isLookingAgain = false;
+      }
+      if (effect.type !== 'report') return undefined;
+      if (effect.event === 'controller.state' && effect.text === 'dc.idle → dc.integrating on recheck')
+        rest.isLookingAgain = true;
+      if (effect.event === 'transition.ended') rest.wasComplete = effect.fields?.['outcome'] === 'complete';
+      const isLate = effect.event === 'transition.started' && rest.left.length > 0 && effect.fields?.['actions'] !== 0;
+      return isLate
+        ? `${world.nameOf(event.machine)} has rested before ${rest.left.slice(0, 8).join(', ')}`
+        : undefined;
+    },
+  };
+}
