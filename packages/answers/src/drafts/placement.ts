@@ -22,11 +22,19 @@ export function moveResource(
   { node, at, until }: Target & { readonly node?: string; readonly at: readonly string[] },
 ): readonly string[] {
   const item = subjectOf(draft, id);
-  for (const old of temporary(draft, item.id)) draft.remove([old]);
+  for (const old of inTheWay(draft, item.id, node, at)) draft.remove([old]);
   const constraints =
     node === undefined ? at.map((each) => banOf(item, each, until)) : [preferenceOf(item, node, until)];
   for (const constraint of constraints) draft.update({ kind: 'constraint', id: constraint.id, value: constraint });
   return constraints.map((constraint) => constraint.id);
+}
+
+/** An earlier move, and a ban of where it is to go. Other bans stay, unless they leave it no node to go to. */
+function inTheWay(draft: Draft, id: string, node: string | undefined, at: readonly string[]): readonly string[] {
+  const earlier = temporary(draft, id);
+  const others = draft.items.filter((item) => item.kind === 'node' && !at.includes(item.id));
+  const hasNoNode = node === undefined && others.every((other) => earlier.includes(banId(id, other.id)));
+  return earlier.filter((old) => hasNoNode || old === preferId(id) || (node !== undefined && old === banId(id, node)));
 }
 
 export function banResource(draft: Draft, id: string, { node, until }: Target & { readonly node: string }): void {
