@@ -55,15 +55,21 @@ async function tellObstacles(context: Context, wanted: WantedState): Promise<voi
   if (report === undefined || wanted.unmet(report).length === 0) return;
   const rows = wanted.concerns(report).filter(({ nodes }) => nodes.length > 0);
   const held = rows.filter(({ flags }) => flags.some((flag) => obstacles.has(flag)));
-  const reasons = held.map(({ id, flags }) => `${id} is ${flags.filter((flag) => obstacles.has(flag)).join(', ')}`);
+  const reasons = held.map(
+    ({ id, flags }) => `${id} is ${flags.flatMap((flag) => obstacles.get(flag) ?? []).join(', ')}`,
+  );
   if (held.length === rows.length && held.some(({ flags }) => flags.includes('blocked')))
     throw await failure(report, 'failed', 'it is noted, but nothing can come of it now', reasons);
   if (held.length > 0)
     context.remark(`it is noted; the cluster leaves alone what it may not touch: ${reasons.join('; ')}`);
 }
 
-/** Flags of resources that the cluster does not touch. */
-const obstacles: ReadonlySet<string> = new Set(['blocked', 'unmanaged', 'maintenance']);
+/** Flags of resources that the cluster does not touch, in words. */
+const obstacles: ReadonlyMap<string, string> = new Map([
+  ['blocked', 'blocked'],
+  ['unmanaged', 'unmanaged'],
+  ['maintenance', 'in maintenance'],
+]);
 
 /** @throws SystoleError `timedOut`, or `failed` if the cluster is idle and `wanted` is not so. */
 export async function waitUntilIdle(context: Context, timeoutMs: number, wanted?: WantedState): Promise<void> {

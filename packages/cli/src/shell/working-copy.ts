@@ -110,7 +110,7 @@ async function whoAnswers(live: Transport): Promise<Identity> {
 function statusOf(cib: Cib, { node, cluster, dc = node }: Identity): StatusReport {
   const timeZone = clusterTimeZone();
   const clusterState = readClusterState(cib, Date.now(), { timeZone });
-  const { nodes } = reportStatus(clusterState);
+  const { nodes } = reportStatus(clusterState, { isComplete: true });
   const { hasQuorum = true } = cib.header;
   return {
     format: 'systole-status/1',
@@ -122,7 +122,7 @@ function statusOf(cib: Cib, { node, cluster, dc = node }: Identity): StatusRepor
     quorum: { state: hasQuorum ? 'held' : 'lost', reason: 'as it is in the copy' },
     cibVersion: formatVersion(cib.version),
     nodes: nodes.map((row) => ({ ...row, isDc: row.name === dc })),
-    resources: resourceRows(clusterState, { completesClones: true }),
+    resources: resourceRows(clusterState, { isComplete: true }),
     transition: { state: 'idle', controller: 'copy' },
     fencing: [],
     failures: [],

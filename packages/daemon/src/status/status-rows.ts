@@ -10,7 +10,7 @@ export const statusRows = (
   dc: string | undefined,
   problems: (node: string) => Pick<NodeRow, 'diskProblem' | 'watchdogProblem'> = () => ({}),
 ): Pick<StatusReport, 'nodes' | 'resources'> => ({
-  nodes: reportStatus(clusterState).nodes.map((row) => {
+  nodes: reportStatus(clusterState, { isComplete: true }).nodes.map((row) => {
     const node = clusterState.nodeByName.get(row.name);
     const machine = node?.connection?.launcher?.id;
     return {
@@ -21,7 +21,7 @@ export const statusRows = (
       isDc: row.name === dc,
     };
   }),
-  resources: resourceRows(clusterState, { completesClones: true }),
+  resources: resourceRows(clusterState, { isComplete: true }),
 });
 
 export const failureRows = (clusterState: ClusterState, { status }: Cib): StatusReport['failures'] =>

@@ -9,6 +9,7 @@ import {
   isToBeStopped,
   type Node,
   type PrimitiveInstance,
+  topOf,
 } from '../cluster-state/nodes-and-instances.ts';
 import type { Options } from '../config/options.ts';
 import type { Decision } from './schedule.ts';
@@ -72,6 +73,8 @@ const tieBreaks = {
 
 function whyUnplaced(decision: Decision, instance: PrimitiveInstance, place: Place | undefined): string {
   const { clusterState, placement } = decision;
+  const top = topOf(instance, false);
+  if (instance.isRemoved && top.kind === 'clone') return `${top.id} is to have no more than ${top.max} (clone-max)`;
   if (instance.isRemoved) return 'it is no longer configured';
   if (isToBeStopped(instance)) return 'target-role says Stopped';
   if (clusterState.options.stopsAll) return 'stop-all-resources is set';

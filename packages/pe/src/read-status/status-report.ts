@@ -60,19 +60,19 @@ export interface ReportOptions {
   /** Operations that have been started and not finished show in the role: `Starting`; true unless said otherwise. */
   readonly showsPending?: boolean;
   /**
-   * An anonymous clone has rows for its active instances only, and these have no flags. With this, what runs nowhere in it has
-   * one row, and rows say that no promotion is wanted.
+   * Also what Pacemaker's summary leaves out. There an anonymous clone has rows for its active instances only, without flags; with
+   * this, what runs nowhere in it has one row, and rows say that no promotion is wanted. A node's maintenance is told in any state.
    */
-  readonly completesClones?: boolean;
+  readonly isComplete?: boolean;
 }
 
 export function reportStatus(clusterState: ClusterState, options: ReportOptions = {}): StatusReport {
-  const { showsPending = true, completesClones = false } = options;
+  const { showsPending = true, isComplete = false } = options;
   return {
-    nodes: clusterState.nodes.map(reportNode),
+    nodes: clusterState.nodes.map((node) => reportNode(node, isComplete)),
     resources: clusterState.roots.flatMap((root) => {
       const rows = reportRoot(root, showsPending);
-      return completesClones && root.kind === 'clone' ? completed(root, rows) : rows;
+      return isComplete && root.kind === 'clone' ? completed(root, rows) : rows;
     }),
   };
 }
@@ -81,9 +81,14 @@ const members = (child: PrimitiveInstance | GroupInstance): readonly PrimitiveIn
   child.kind === 'group' ? child.children : [child];
 
 function completed(clone: CloneInstance, rows: readonly ResourceReport[]): readonly ResourceReport[] {
-  const first = clone.isUnique ? undefined : clone.children.find(({ isRemoved }) => !isRemoved);
+  const isUnwanted = clone.max === 0;
+  const first = clone.isUnique ? undefined : clone.children.find(({ isRemoved }) => isUnwanted || !isRemoved);
   if (first === undefined) return rows;
   const unlisted = members(first).filter(({ configId }) => !rows.some(({ rsc }) => rsc === configId));
+  if (isUnwanted) {
+    const stopped = { role: 'Stopped', nodes: [], flags: ['disabled'], within: clone.id } as const;
+    return [...rows, ...unlisted.map(({ configId }) => ({ rsc: configId, ...stopped }))];
+  }
   const staysUnpromoted = members(first).some((one) => one.isDisabled && !isToBeStopped(one));
   const marked = (row: ResourceReport): ResourceReport =>
     staysUnpromoted && row.flags.length === 0 ? { ...row, flags: ['target-unpromoted'] } : row;
@@ -91,10 +96,10 @@ function completed(clone: CloneInstance, rows: readonly ResourceReport[]): reado
 }
 
 /** The most urgent thing about a node is told first: unclean, then pending, standby, maintenance. */
-function reportNode(node: Node): NodeReport {
+function reportNode(node: Node, isComplete: boolean): NodeReport {
   const isPending = node.isPending && !node.isUnclean;
   const isStandby = !node.isUnclean && !node.isPending && node.isStandby;
-  const isMaintenance = !node.isUnclean && !node.isPending && !isStandby && node.isMaintenance;
+  const isMaintenance = node.isMaintenance && (isComplete || !(node.isUnclean || node.isPending || isStandby));
   return {
     name: node.name,
     kind: node.kind,
