@@ -580,10 +580,10 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
           this.#loop.news(`an operation of ${message.resource} on ${from} was taken back`);
         // In a transition these follow from its own stops; otherwise an operator has asked for them.
         const wasOurs = this.#dc.actionEnded(message.operationId, true, undefined);
-        const reason = `history of ${message.resource} on ${from}`;
-        if (hasChanged && !wasOurs && this.#dc.progress === undefined) this.#loop.news(reason);
+        if (hasChanged && !wasOurs && this.#dc.progress === undefined)
+          this.#loop.news(`history of ${message.resource} on ${from}`);
         // Where nothing is known of a resource any more it is probed (simulator, seed 25).
-        if (hasChanged && wasOurs && message.type === 'forgotten') this.#loop.planAgainAfterwards(reason);
+        if (hasChanged && wasOurs && message.type === 'forgotten') this.#loop.planAgainAfterwards('a deleted history');
         break;
       }
       case 'attributes': {
@@ -593,7 +593,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
           this.#loop.newsOfSettings(`attributes of ${message.node}: ${Object.keys(message.values).join(' ')}`);
         // They counted for the transition that has cleared them: only the next one can start what they kept away.
         if (hasChanged && wasOurs && message.failuresOf !== undefined)
-          this.#loop.planAgainAfterwards(`failures of ${message.failuresOf} on ${message.node} are cleared`);
+          this.#loop.planAgainAfterwards('cleared failures');
         break;
       }
       case 'cleaned':

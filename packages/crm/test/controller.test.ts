@@ -412,7 +412,7 @@ describe('the DC', () => {
     bus.setOption('alpha', 'r2', 'corrected', 'yes');
     bus.run();
     expect(bus.effects('beta', 'execute')).toHaveLength(2);
-    expect(bus.node('alpha').controller.transitions.records.at(-1)?.cause).toBe('failures of web on beta are cleared');
+    expect(bus.node('alpha').controller.transitions.records.at(-1)?.cause).toBe('cleared failures');
   });
 
   test('pauses before each further transition once three in a row have failed', () => {

@@ -47,7 +47,10 @@ function troublesOfOne(
     const advice = `systole explain ${id}`;
     return [{ code: 'resource.several', level: 'error', text, advice, about: { resource: name }, cures: [] }];
   }
-  const latest = failures.toSorted((a, b) => b.last - a.last).find(({ reason }) => reason !== undefined) ?? failures[0];
+  // Instances of a clone may have failed on several nodes, each for its own reason.
+  const here = resource.parts === undefined ? failures.filter((failure) => nodes.includes(failure.node)) : [];
+  const meant = here.length > 0 ? here : failures;
+  const latest = meant.toSorted((a, b) => b.last - a.last).find(({ reason }) => reason !== undefined) ?? meant[0];
   const node = latest?.node ?? nodes[0];
   const rest = {
     level: 'error' as const,

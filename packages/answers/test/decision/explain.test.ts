@@ -61,6 +61,13 @@ describe('an explanation of a promotable clone', () => {
 });
 
 describe('an explanation', () => {
+  test('of what runs nowhere names the option that asks for a location', () => {
+    const options = '<nvpair id="o-s" name="symmetric-cluster" value="false"/>';
+    expect(explained('web', { resources: dummy('web'), options })).toContain(
+      'web will not run: with symmetric-cluster=false it needs a location constraint',
+    );
+  });
+
   test('of what runs nowhere names the ban of each node that is available', () => {
     const ban = '<rsc_location id="no" rsc="web" node="n1" score="-INFINITY"/>';
     const constraints = `${ban}<rsc_location id="nor" rsc="web" node="n2" score="-INFINITY"/>`;

@@ -155,6 +155,20 @@ describe('the status', () => {
     expect(text).not.toContain('node online');
   });
 
+  test('tells of each failed instance what has failed on its own node', () => {
+    const row = { id: 'db', rsc: 'db', within: 'dbs', role: 'Started', flags: ['failed'], managed: true, failed: true };
+    const failure = { resource: 'db', operation: 'monitor', intervalMs: 1000, count: 1 };
+    const text = said({
+      resources: ['n1', 'n2'].map((name) => ({ ...row, nodes: [name] })),
+      failures: [
+        { ...failure, node: 'n1', last: 1, reason: 'no space' },
+        { ...failure, node: 'n2', last: 2, reason: 'no socket' },
+      ],
+    });
+    expect(text).toMatch(/db has failed on n1: monitor failed: no space.*mend the cause on n1/);
+    expect(text).toMatch(/db has failed on n2: monitor failed: no socket.*mend the cause on n2/);
+  });
+
   test('says that a promotable clone has no promoted instance, unless none is wanted', () => {
     const db = (role: string, flags: readonly string[] = []) =>
       ({ id: 'db', rsc: 'db', within: 'dbs', role, nodes: ['n1'], flags, managed: true, failed: false }) as const;

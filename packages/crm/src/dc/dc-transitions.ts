@@ -69,6 +69,8 @@ const weakCauses: ReadonlySet<string> = new Set([
   'a new view',
   'the view ended',
   'quorum held',
+  'cleared failures',
+  'a deleted history',
 ]);
 
 const recheckDefaultMs = 15 * 60_000; // cluster-recheck-interval

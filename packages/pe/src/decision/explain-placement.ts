@@ -96,6 +96,8 @@ function whyUnplaced(decision: Decision, instance: PrimitiveInstance, place: Pla
     const ban = own.find((one) => one.node === node);
     return ban === undefined ? [] : [`${node.name} (${contributionText(ban.source, node)})`];
   });
+  if (bans.length === 0 && !clusterState.options.isSymmetric)
+    return 'with symmetric-cluster=false it needs a location constraint for a node that is available';
   const shown =
     bans.length === 0 ? '' : `: ${bans.slice(0, NODES_SHOWN).join(', ')}${bans.length > NODES_SHOWN ? ', …' : ''}`;
   return `it is allowed on none of the nodes that are available${shown}`;

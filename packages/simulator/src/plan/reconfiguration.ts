@@ -1,6 +1,6 @@
 /**
  * Operators who change a resource again and again while it runs, fails and moves: its parameters, its agent, its kind, its name; who
- * delete it and make it anew, replace the whole configuration, leave it unmanaged for a while, have it forgotten.
+ * mistype a value, delete it and make it anew, replace the whole configuration, leave it unmanaged for a while, have it forgotten.
  */
 import { type ClusterSettings, primitivesOf } from './settings.ts';
 import { cloneKinds, type OperatorCommand, simulatedAgents } from './operator-command.ts';
@@ -30,7 +30,7 @@ export function reconfiguration(
   const count = between(2, 6, seed, 'changes', index);
   const isClone = rest.kind === 'clone' || rest.kind === 'promotable';
   let at = 0;
-  return Array.from({ length: count }, (_, each): readonly [number, Fault] => {
+  const changes = Array.from({ length: count }, (_, each): readonly [number, Fault] => {
     const names = [index, each] as const;
     const node = between(1, nodes, seed, 'changeNode', ...names);
     const operator = (command: OperatorCommand): Fault => ({ kind: 'operator', command });
@@ -95,4 +95,17 @@ export function reconfiguration(
     at += pick(gapsMs, seed, 'changeGap', ...names) + between(0, 100, seed, 'changeGapMore', ...names);
     return entry;
   });
+  return share(seed, 'mistyped', index) < 0.2 ? [...changes, ...mistyped(seed, resource, index, at)] : changes;
+}
+
+/** A value with which the resource starts nowhere, and later a good one. */
+function mistyped(seed: number, resource: string, index: number, at: number): readonly (readonly [number, Fault])[] {
+  const given = (value: number): Fault => ({
+    kind: 'operator',
+    command: { type: 'parameter', resource, name: 'value', value },
+  });
+  return [
+    [at, given(-1)],
+    [at + pick(gapsMs, seed, 'mistypedFor', index) + 100, given(10 * index + 10)],
+  ];
 }

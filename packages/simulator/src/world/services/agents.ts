@@ -26,6 +26,7 @@ export class Agents {
   readonly #hypervisors: Hypervisors | undefined;
   readonly #faults = new Set<AgentFault>();
   readonly #counts = new Map<string, number>();
+  #isHealed = false;
 
   /** Without hypervisors nothing migrates. */
   constructor(seed: number, services: Services, hypervisors?: Hypervisors) {
@@ -44,6 +45,12 @@ export class Agents {
 
   heal(): void {
     this.#faults.clear();
+    this.#isHealed = true;
+  }
+
+  /** A mistyped value. Its correction may be lost with a fault, so it is a good one when the faults have ended. */
+  #refuses({ parameters }: Definition): boolean {
+    return !this.#isHealed && Number(parameters.value) < 0;
   }
 
   /** Begins a run. What begins to start counts as running from here on. `target`: of a migration. */
@@ -100,6 +107,8 @@ export class Agents {
     const nothing = (): void => undefined;
     if (definition.parameters.address === undefined && needsAddress(definition, operation))
       return { end: () => result(exitCode.configured, 'address is mandatory'), interrupt: nothing };
+    if (operation === 'start' && this.#refuses(definition) && here() === undefined)
+      return { end: () => result(exitCode.arguments, 'value is negative'), interrupt: nothing };
     switch (operation) {
       case 'start': {
         const wasRunning = here() !== undefined;
