@@ -1,4 +1,5 @@
 /** Whether an action can be done at all, before orders are looked at: its node is there, and quorum allows it. */
+import type { OperationRecord } from '@systole/cib';
 import type { ClusterState } from '../cluster-state/cluster-state.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import { clear, Flag, isPseudo, set } from './draft.ts';
@@ -44,7 +45,7 @@ function judgeByQuorum(plan: PlanNodes, draft: Draft, subject: Subject): void {
       draft.reason = 'no quorum';
       return;
     case 'freeze':
-      if (subject.of.activeNodes.length === 0 || subject.nextRole > subject.role) {
+      if (subject.of.activeNodes.length === 0 || subject.nextRole > subject.role || mayHaveLeft(plan, subject)) {
         clear(draft, Flag.runnable);
         draft.reason = 'quorum freeze';
       }
@@ -52,6 +53,17 @@ function judgeByQuorum(plan: PlanNodes, draft: Draft, subject: Subject): void {
     default:
       set(draft, Flag.runnable);
   }
+}
+
+/**
+ * It was sent to a node that is out of reach, and has not told since. Only a partition with quorum can fence that node: a
+ * restart in place would make a second copy (simulator, with migrations, seed 1605716).
+ */
+function mayHaveLeft({ clusterState }: PlanNodes, { of: instance }: Subject): boolean {
+  if (!clusterState.options.isLive || instance.kind !== 'primitive') return false;
+  const isUnheard = ({ operation, migrateTarget = '', isClosed }: OperationRecord): boolean =>
+    operation === 'migrate_to' && isClosed !== true && clusterState.nodeByName.get(migrateTarget)?.isOnline === false;
+  return instance.histories.some(({ source }) => source.operations.some(isUnheard));
 }
 
 function quorumPolicy(plan: PlanNodes, subject: Subject): string {
