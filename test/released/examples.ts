@@ -157,6 +157,7 @@ const controller = {
   },
   change: { type: 'change', change, user: 'root', command: 'x', at: 1, ifEpoch: 12 },
   perform: { type: 'perform', to: 'n1', operationId: 'o1', transitionKey: '1:2:0:tr_1', action },
+  migrating: { type: 'migrating', to: 'n1', operationId: 'o1', transitionKey: '1:2:0:tr_1', action },
   result: {
     type: 'result',
     operationId: 'o1',
@@ -396,6 +397,7 @@ export const records: Records = {
     recurring: [execute],
     startedWith: { request: execute, secrets: { password: 'x' }, isTakenOver: true, calls: '5-5' },
     lastActive: execute,
+    arriving: { request: execute, until: 1_767_225_600_000 as Epoch },
     inFlight: { request: execute, processId: 'lrm/1', callId: 5 },
     callId: 5,
     mark: 1,

@@ -26,7 +26,13 @@ import { clusterOption } from './context/cluster-options.ts';
 import { DcTransitions } from './dc/dc-transitions.ts';
 import { DcLoop, type PlanningWait } from './dc/dc-loop.ts';
 import { isTicketRenewal, TicketExpiry } from './dc/ticket-expiry.ts';
-import { connectsRemoteNodes, holdsRemoteNodes, knowsBundles, sharesAlerts } from './context/feature-set.ts';
+import {
+  connectsRemoteNodes,
+  holdsRemoteNodes,
+  knowsBundles,
+  sharesAlerts,
+  tellsMigrations,
+} from './context/feature-set.ts';
 import { keepGaveWay } from './replication/gave-way.ts';
 import { PlanningReadiness } from './dc/planning-readiness.ts';
 import { escalationTimer, GracefulLeave } from './member/graceful-leave.ts';
@@ -47,6 +53,7 @@ import {
   report,
 } from './context/reports.ts';
 import { readOrder } from './member/read-order.ts';
+import { MigrationOrders } from './member/migration-orders.ts';
 import type { Arrival } from './status/open-migrations.ts';
 import { MessageQueue, queuedMessagesMax } from './replication/message-queue.ts';
 import { alertEvents, departureEvents } from './status/alert-events.ts';
@@ -94,6 +101,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   #position: Position = { view: 0, sequence: 0 };
   #lastChange: Position = { view: 0, sequence: 0 };
   #settledAsOf: Position | undefined;
+  readonly #migrationOrders = new MigrationOrders();
   /** What all members could do when this one last had quorum. */
   #lastFeatureSet = connectsRemoteNodes;
   readonly #tickets: TicketExpiry;
@@ -552,6 +560,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
           { node: from },
         );
         this.#noteSecondCopies(from);
+        this.#tellMigrations(from);
         this.#dc.resetAttempts();
         if (from === this.#options.self) {
           this.#localState.joined();
@@ -562,7 +571,12 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
         break;
       case 'perform':
         this.#perform(message);
-        if (message.action.operation === 'migrate_to') this.#expectArrival(message);
+        if (message.action.operation !== 'migrate_to') break;
+        this.#migrationOrders.keep(message, this.cib);
+        this.#expectArrival(message);
+        break;
+      case 'migrating':
+        this.#expectArrival({ ...message, type: 'perform' });
         break;
       case 'result':
         this.#resultDelivered(from, message, hasChanged);
@@ -696,6 +710,12 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     if (target === undefined || target === message.to) return;
     const request = readOrder(message, undefined);
     if (request.type === 'execute') this.#order(target, { type: 'expectArrival', request });
+  }
+
+  /** Each member that knows does it: what the DC says is then delivered before its next order. */
+  #tellMigrations(target: string): void {
+    if (this.#agreement.commonFeatureSet < tellsMigrations) return;
+    for (const order of this.#migrationOrders.towards(target, this.cib)) this.#post({ ...order, type: 'migrating' });
   }
 
   #rejected(messageId: number): void {

@@ -333,6 +333,8 @@ export interface SavedResource {
   readonly startedWith?: StartedWith;
   /** In its place in files of 0.1.0: the last one-time operation that could have made it run. */
   readonly lastActive?: Execute;
+  /** A migration to this node, and until when by the wall clock what it brings may arrive. */
+  readonly arriving?: { readonly request: Execute; readonly until: Epoch };
   /** The operation in flight and its process, if any. */
   readonly inFlight?: { readonly request: Execute; readonly processId: string; readonly callId: number };
   /** The highest call id given so far on this node. */

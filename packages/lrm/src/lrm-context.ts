@@ -2,6 +2,7 @@
 import { type Instant, StepContext } from '@systole/kernel';
 import type { LrmEffect, LrmOptions } from './contract.ts';
 import { type Current, type ResourceState, savedForm } from './resource.ts';
+import { savedArrival } from './started-with.ts';
 
 export class LrmContext extends StepContext<LrmEffect> {
   readonly options: LrmOptions;
@@ -44,7 +45,8 @@ export class LrmContext extends StepContext<LrmEffect> {
   }
 
   save(state: ResourceState): void {
-    this.emit({ type: 'saveHistory', resource: state.name, saved: savedForm(state, this.#callId) });
+    const saved = { ...savedForm(state, this.#callId), ...savedArrival(state, this.now, this.options.wallClock()) };
+    this.emit({ type: 'saveHistory', resource: state.name, saved });
   }
 
   /** The resource whose operation in flight fits. */

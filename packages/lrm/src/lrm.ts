@@ -37,7 +37,16 @@ import {
 import { adoptionProbe, expectedStateOf, matchesExpectedState, Recovery, revived } from './recovery.ts';
 import { Hints } from './hints.ts';
 import { Runner } from './runner.ts';
-import { asEvidence, asStarted, expectArrival, isStart, noteResult, stopBefore, takeOver } from './started-with.ts';
+import {
+  asEvidence,
+  asStarted,
+  expectArrival,
+  isStart,
+  noteResult,
+  restoreArrival,
+  stopBefore,
+  takeOver,
+} from './started-with.ts';
 import { Cancellation } from './cancellation.ts';
 
 /** Beyond so many waiting operations of one resource more are refused: a DC that works orders a few. */
@@ -86,9 +95,12 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
       case 'hint':
         this.#hints.take(input);
         break;
-      case 'expectArrival':
-        expectArrival(this.#stateFor(input.request), input.request, now);
+      case 'expectArrival': {
+        const state = this.#stateFor(input.request);
+        expectArrival(state, input.request, now);
+        this.#context.save(state);
         break;
+      }
       case 'restore':
         this.#restore(input);
         break;
@@ -494,7 +506,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     if (!isNeeded) this.#context.resources.delete(state.name);
     for (const { request } of state.queue) announcePending(this.#context, state, request);
     const resource = state.name;
-    if (isGone) this.#context.emit({ type: 'saveHistory', resource });
+    if (isGone && state.arriving === undefined) this.#context.emit({ type: 'saveHistory', resource });
     else this.#context.save(state);
     this.#context.emit({ type: 'historyForgotten', ...(operationId === undefined ? {} : { operationId }), resource });
     if (looksAfterwards !== true || state.startedWith === undefined) return;
@@ -517,7 +529,9 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
       if (input.hasRebooted) {
         this.#context.emit({ type: 'saveHistory', resource: saved.resource });
       } else {
-        this.#context.resources.set(saved.resource, revived(saved));
+        const state = revived(saved);
+        restoreArrival(state, saved, this.#context.now, this.#context.options.wallClock());
+        this.#context.resources.set(saved.resource, state);
         this.#describe(saved.agent);
       }
     }

@@ -16,7 +16,7 @@
  * A start that fails half-way may have left something of the new kind, so that its stop gets the new values. A start beside
  * something else whose start has succeeded waits for a stop of that. A fence device runs nowhere, and is left out.
  */
-import { type AgentResult, byCodeUnit, type Instant, later } from '@systole/kernel';
+import { type AgentResult, byCodeUnit, type Epoch, epoch, type Instant, later } from '@systole/kernel';
 import { executionStatus, exitCode, isSameAgent } from '@systole/ra';
 import type { Execute, SavedResource, StartedWith } from './contract.ts';
 import { isProbe, metaOf, secretsIn, withoutDelay } from './request.ts';
@@ -65,6 +65,17 @@ const arrivalLateMs = 60_000;
 /** Notes that another node begins to migrate the resource to this one. */
 export function expectArrival(state: ResourceState, request: Execute, now: Instant): void {
   state.arriving = { request, until: later(now, request.timeoutMs + arrivalLateMs) };
+}
+
+/** For the next run of the daemon, whose monotonic clock is another. Nothing, once its time is over. */
+export function savedArrival({ arriving }: ResourceState, now: Instant, wall: Epoch): Pick<SavedResource, 'arriving'> {
+  if (arriving === undefined || now > arriving.until) return {};
+  return { arriving: { request: arriving.request, until: epoch(wall + (arriving.until - now)) } };
+}
+
+/** What the previous run expected may still come. */
+export function restoreArrival(state: ResourceState, { arriving }: SavedResource, now: Instant, wall: Epoch): void {
+  if (arriving !== undefined && wall <= arriving.until) expectArrival(state, arriving.request, now);
 }
 
 /** The request as it is to be carried out, for a resource that was (or was not) started with something, here or elsewhere. */

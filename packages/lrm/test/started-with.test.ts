@@ -63,6 +63,17 @@ describe('what another node migrates here', () => {
     expect(run(host, 'monitor', { parameters: changed }, 7)(host)).toEqual(changed);
   });
 
+  test('is still expected by a daemon that was started anew, until its time is over', () => {
+    const saved = [...expecting().disk.values()];
+    const host = restarted(saved);
+    expect(run(host, 'monitor', { parameters: changed })(host)).toEqual(old);
+
+    const late = new VirtualHost();
+    late.now += 81_000;
+    late.give({ type: 'restore', saved, survivors: [], hasRebooted: false });
+    expect(run(late, 'monitor', { parameters: changed }, 7)(late)).toEqual(changed);
+  });
+
   test('leaves a start here alone', () => {
     const host = expecting();
     expect(run(host, 'start', { parameters: changed })(host)).toEqual(changed);

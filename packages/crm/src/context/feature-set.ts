@@ -1,5 +1,5 @@
 /** What this program's controllers can do; raised when a message or its effect on the CIB changes. */
-export const featureSet = 7;
+export const featureSet = 8;
 
 /**
  * From this one on a lost migration takes along what is known of its target (`status/open-migrations.ts`). All members must
@@ -30,3 +30,9 @@ export const tellsWatchdogs = 6;
  * anew, and the state of a guest node names its machine.
  */
 export const knowsBundles = 7;
+
+/**
+ * From this one on a node that joins is told what may migrate to it (`member/migration-orders.ts`), and a start on the source
+ * closes a migration.
+ */
+export const tellsMigrations = 8;

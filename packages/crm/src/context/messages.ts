@@ -102,6 +102,11 @@ export interface Perform {
   readonly action: TransitionAction;
 }
 
+/** An order to migrate, once more, for its target. Nobody carries it out. */
+interface Migrating extends Omit<Perform, 'type'> {
+  readonly type: 'migrating';
+}
+
 export interface ResultMessage extends OperationResult {
   readonly type: 'result';
 }
@@ -229,6 +234,7 @@ export type ControllerMessage =
   | Join
   | ChangeMessage
   | Perform
+  | Migrating
   | ResultMessage
   | Cancelled
   | Forgotten
@@ -280,6 +286,7 @@ const action = Type.Object({
   resourceParameters: Type.Optional(pairs),
   meta: pairs,
 });
+const order = Type.Object({ to: text, operationId: text, transitionKey: text, action });
 const version = Type.Object({ adminEpoch: Type.Integer(), epoch: Type.Integer(), updates: Type.Integer() });
 const names = Type.Array(text, { maxItems: 4096 });
 const fenceAction = Type.Union([Type.Literal('off'), Type.Literal('reboot'), Type.Literal('on')]);
@@ -317,12 +324,8 @@ const shapes: Readonly<Record<ControllerMessage['type'], ReturnType<typeof Type.
     user: text,
     at: Type.Number(),
   }),
-  perform: Type.Object({
-    to: text,
-    operationId: text,
-    transitionKey: text,
-    action,
-  }),
+  perform: order,
+  migrating: order,
   result: Type.Object({
     operationId: text,
     resource: text,

@@ -5,7 +5,13 @@
 import { afterStatusChange, applyChange, type Cib, type Conflict, isRemoteAgent } from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
 import type { Attributes, Cleaned, ControllerMessage, Perform, Position, Relayed } from '../context/messages.ts';
-import { featureSet, keepsMigrationsOpen, knowsBundles, tellsWatchdogs } from '../context/feature-set.ts';
+import {
+  featureSet,
+  keepsMigrationsOpen,
+  knowsBundles,
+  tellsMigrations,
+  tellsWatchdogs,
+} from '../context/feature-set.ts';
 import { mayRun } from '../status/may-run.ts';
 import { notesOn } from '../status/second-copies.ts';
 import {
@@ -24,6 +30,7 @@ import {
   isSending,
   withArrivalKnown,
   withArrivalsLeftBehind,
+  withDeparturesOver,
   withJoinedHistory,
   withOpenMigrations,
 } from '../status/open-migrations.ts';
@@ -83,6 +90,7 @@ export function applyMessage(
     keepsOpen: features >= keepsMigrationsOpen,
     knowsWatchdogs: features >= tellsWatchdogs,
     knowsBundles: features >= knowsBundles,
+    closesByStart: features >= tellsMigrations,
     position,
   };
   const result = effectOf(cib, from, message, how);
@@ -95,6 +103,7 @@ interface How {
   readonly keepsOpen: boolean;
   readonly knowsWatchdogs: boolean;
   readonly knowsBundles: boolean;
+  readonly closesByStart: boolean;
   readonly position: Position;
 }
 
@@ -120,7 +129,9 @@ function effectOf(cib: Cib, from: string, message: ControllerMessage, how: How):
     case 'result': {
       const after = withResult(cib, { node: from, ...message }, keepsOpen);
       const tells = keepsOpen && tellsState(message.record);
-      const known = tells ? withArrivalKnown(after, from, message.resource) : after;
+      const heard = tells ? withArrivalKnown(after, from, message.resource) : after;
+      const isStarted = how.closesByStart && message.record.operation === 'start' && message.hasSucceeded;
+      const known = isStarted ? withDeparturesOver(heard, from, message.resource) : heard;
       return status(cib, isDisconnected(message) ? withoutHolder(known, from, message.resource) : known);
     }
     case 'relayed':
@@ -142,6 +153,7 @@ function effectOf(cib: Cib, from: string, message: ControllerMessage, how: How):
     case 'fenced':
       return status(cib, message.action === 'on' || isOutlived(cib, message) ? cib : fenced(cib, message.target));
     case 'readmit':
+    case 'migrating':
     case 'markFailed': // its node's result says so
     case 'hello':
     case 'state':

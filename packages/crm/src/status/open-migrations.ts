@@ -27,6 +27,12 @@ const isDeparture = ({ operation, migrateTarget }: OperationRecord): boolean =>
 const isOpen = (record: OperationRecord): boolean => isDeparture(record) && record.isClosed !== true;
 const isUnderWay = (record: OperationRecord): boolean => isDeparture(record) && isPending(record);
 
+/** Whether the migration that the source was ordered under this key is open. */
+export const isOpenMigration = (cib: Cib, source: string, transitionKey: string): boolean =>
+  nodeState(cib, source)?.history.some(({ operations }) =>
+    operations.some((record) => isOpen(record) && record.transitionKey === transitionKey),
+  ) === true;
+
 /** A member is migrating the resource away: its result is the next that is known, and means little without what came before. */
 export const isSending = ({ inCluster }: NodeState, { operations }: ResourceHistory): boolean =>
   inCluster === 'true' && operations.some(isUnderWay);
@@ -61,6 +67,17 @@ export function withArrivalKnown(cib: Cib, target: string, resource: string): Ci
   }
   return after;
 }
+
+/**
+ * The source was told to start the resource, which is ordered only when it is known to run nowhere. Left open, an earlier
+ * migration would count as arrived when its target leaves, and that node be fenced (simulator, with migrations, seed 1605197).
+ */
+export const withDeparturesOver = (cib: Cib, source: string, resource: string): Cib =>
+  nodeState(cib, source)
+    ?.history.find(({ id }) => id === resource)
+    ?.operations.some(isOpen) === true
+    ? withClosed(cib, source, resource, (record) => isOpen(record) && !isUnderWay(record))
+    : cib;
 
 /**
  * A node joins with what it knows: of a resource that is on its way there, or from there, nothing counts that its target has

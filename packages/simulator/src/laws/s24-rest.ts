@@ -3,7 +3,7 @@
  * question that was not asked; with the default it would come after 15 minutes.
  */
 import { type Epoch, epoch } from '@systole/kernel';
-import { schedule } from '@systole/pe';
+import { schedule, type TransitionAction } from '@systole/pe';
 import type { Law } from './law.ts';
 
 interface Rest {
@@ -16,6 +16,10 @@ interface Rest {
   /** What that look has found, and would have been found before. */
   left: readonly string[];
 }
+
+/** Old records may be cleared a second time, when later ones have come: nobody waits for that. */
+const isWork = ({ kind, operation }: TransitionAction): boolean =>
+  kind !== 'pseudo' && operation !== 'clear_failcount' && operation !== 'delete';
 
 export function restsWhenDone(): Law {
   const rests = new Map<number, Rest>();
@@ -30,15 +34,15 @@ export function restsWhenDone(): Law {
       if (effect.type === 'schedule') {
         const isSuspect = rest.isLookingAgain && rest.wasComplete;
         const actions = isSuspect ? schedule(effect.cib, { now: rest.askedAt }).transition.actions : [];
-        rest.left = actions.filter(({ kind }) => kind !== 'pseudo').map(({ key, node }) => `${key} on ${node}`);
+        rest.left = actions.filter(isWork).map(({ key, node }) => `${key} on ${node}`);
         rest.askedAt = effect.at;
         rest.isLookingAgain = false;
       }
       if (effect.type !== 'report') return undefined;
       if (effect.event === 'controller.state' && effect.text === 'dc.idle → dc.integrating on recheck')
         rest.isLookingAgain = true;
-      if (effect.event === 'transition.ended') rest.wasComplete = effect.fields?.['outcome'] === 'complete';
-      const isLate = effect.event === 'transition.started' && rest.left.length > 0 && effect.fields?.['actions'] !== 0;
+      if (effect.event === 'transition.ended') rest.wasComplete = effect.fields['outcome'] === 'complete';
+      const isLate = effect.event === 'transition.started' && rest.left.length > 0 && effect.fields['actions'] !== 0;
       return isLate
         ? `${world.nameOf(event.machine)} has rested before ${rest.left.slice(0, 8).join(', ')}`
         : undefined;
