@@ -136,7 +136,8 @@ function implyStops(plan: Plan, subject: Subject, fencing: Draft, node: Node): v
 
 function implyDemotions(plan: Plan, subject: Subject, fencing: Draft, node: Node): void {
   for (const demote of plan.find(subject, 'demote_0', node)) {
-    if (plan.isOnline(node) && !plan.isUnclean(node) && !subject.isFailed) continue;
+    const isReached = plan.isOnline(node) && !(node.isCutOff && plan.clusterState.options.isLive);
+    if (isReached && !plan.isUnclean(node) && !subject.isFailed) continue;
     set(demote, Flag.pseudo | Flag.runnable);
     if (subject.bundle === undefined && isAfterFencing(subject, node)) {
       plan.link(fencing, demote, Means.guestAllowed | Means.ordered);

@@ -6,6 +6,7 @@ import { isOptional, isPseudo } from '../graph/draft.ts';
 import { Means } from '../graph/link-meaning.ts';
 import type { Plan } from '../graph/plan.ts';
 import { isPrimitive, primitive, Role } from '../graph/subject.ts';
+import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import { currentNode } from './primitive.ts';
 import { remoteState } from './remote-state.ts';
 import type { Draft, Subject } from '../graph/plan-elements.ts';
@@ -107,6 +108,16 @@ function isRestarted(plan: Plan, connection: Subject): boolean {
   return plan.clusterState.options.isLive && !connection.isFailed && isStarted;
 }
 
+/**
+ * In a live cluster, a guest is to be stopped whose connection has ended. None is made before, so that what runs inside can end only
+ * with it (simulator, with bundles, seed 1603014). The stop of a machine that migrates ends nothing inside.
+ */
+const goesUnconnected = (plan: Plan, node: Node, launcher: Subject): boolean =>
+  plan.clusterState.options.isLive &&
+  node.isCutOff &&
+  !launcher.of.allowsMigration &&
+  plan.find(launcher, 'stop_0').some((stop) => !isOptional(stop));
+
 /** A guest node: it starts and stops with the resource that it runs in. */
 function orderInGuest(plan: Plan, draft: Draft, connection: Subject, launcher: Subject): void {
   if (launcher.isFailed && draft.node !== undefined) plan.mustFence(draft.node, 'container failed');
@@ -117,6 +128,8 @@ function orderInGuest(plan: Plan, draft: Draft, connection: Subject, launcher: S
       return;
     case 'stop':
     case 'demote':
+      if (draft.node !== undefined && goesUnconnected(plan, draft.node, launcher))
+        plan.mustFence(draft.node, 'it is to stop, and is not connected');
       if (!launcher.isFailed) thenStop(plan, draft, connection, 0); // else the guest's stop implies it
       return;
     case 'recurring':
