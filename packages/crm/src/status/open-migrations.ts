@@ -69,15 +69,16 @@ export function withArrivalKnown(cib: Cib, target: string, resource: string): Ci
 }
 
 /**
- * The source was told to start the resource, which is ordered only when it is known to run nowhere. Left open, an earlier
- * migration would count as arrived when its target leaves, and that node be fenced (simulator, with migrations, seed 1605197).
+ * The source has started the resource, which is ordered only when it is known not to run on any member. Left open, an earlier
+ * migration would count as arrived when its target leaves, and that node be fenced (simulator, with migrations, seed 1605197). Of a
+ * target that is away nothing is known, if there is no fencing (seed 1605531).
  */
-export const withDeparturesOver = (cib: Cib, source: string, resource: string): Cib =>
-  nodeState(cib, source)
-    ?.history.find(({ id }) => id === resource)
-    ?.operations.some(isOpen) === true
-    ? withClosed(cib, source, resource, (record) => isOpen(record) && !isUnderWay(record))
-    : cib;
+export function withDeparturesOver(cib: Cib, source: string, resource: string): Cib {
+  const isOver = (record: OperationRecord): boolean =>
+    isOpen(record) && !isUnderWay(record) && nodeState(cib, record.migrateTarget ?? '')?.inCluster === 'true';
+  const operations = nodeState(cib, source)?.history.find(({ id }) => id === resource)?.operations ?? [];
+  return operations.some(isOver) ? withClosed(cib, source, resource, isOver) : cib;
+}
 
 /**
  * A node joins with what it knows: of a resource that is on its way there, or from there, nothing counts that its target has
