@@ -28,6 +28,15 @@ const locks = ['--locks'];
 
 export const variants: readonly Variant[] = [
   {
+    name: 'a DC rests after it has cleared failures',
+    file: 'crm/src/controller.ts',
+    find: "this.#loop.planAgainAfterwards('cleared failures');",
+    replace: 'break;',
+    seeds: 1000,
+    took: 254,
+    with: reconfigured,
+  },
+  {
     name: 'locks are shared anew before all kernels have stopped',
     file: 'daemon/src/node/locks/lockspace.ts',
     find: 'if (!participants.every((node) => stopped.has(node))) return undefined;',
