@@ -24,8 +24,11 @@ describe.skipIf(reason !== undefined)('Redis with a primary and followers, as in
         async () => (await redis('INFO', 'replication')).includes(`connected_slaves:${followers}`),
         30_000,
       );
-      expect(await redis('SET', key, `value of ${key}`)).toBe('OK');
-      expect(Number(await redis('WAIT', String(followers), '2000'))).toBeGreaterThanOrEqual(followers);
+      // WAIT is for the writes of its own connection. A follower that has just come gets them up to a second later.
+      const commands = [`SET ${key} "value of ${key}"`, `WAIT ${followers} 10000`];
+      const script = `printf '%s\\n' "$@" | timeout 15 redis-cli -h ${address}`;
+      const { stdout } = await lab.client.tryRun(['sh', '-c', script, 'sh', ...commands]);
+      expect(stdout.trim().split('\n')).toEqual(['OK', String(followers)]);
     };
 
     const first = await cluster.runsOn('address');
