@@ -18,6 +18,8 @@ export function draftProbes(plan: Plan): void {
       if (node.kind === 'remote' && node.connection !== undefined && remoteState(plan, node) === 'failed') {
         plan.mustFence(node, 'the connection is unrecoverable');
       }
+      // It will not be connected, and may run anything (simulator, with guests, seed 1702035).
+      if (node.isUnprobed && node.allowsProbes) for (const root of plan.roots) probe(plan, root, node);
       continue;
     }
     if (plan.isUnclean(node) || !node.allowsProbes) continue;
@@ -121,9 +123,10 @@ function isGuestStaying(plan: Plan, subject: Subject, node: Node): boolean {
   const guest = plan.launcherOf(node);
   if (guest === undefined) return true;
   const { top } = subject;
+  const isOutOfReach = !plan.isOnline(node);
   if (guest.role === Role.stopped) {
     // It may run on a node where it has not been looked for yet.
-    if (guest.assigned !== undefined && !guest.of.probedNodes.has(guest.assigned)) {
+    if (isOutOfReach || (guest.assigned !== undefined && !guest.of.probedNodes.has(guest.assigned))) {
       plan.orderActions(guest, 'monitor', top, 'start', Means.ordered);
     }
     return false;
@@ -131,14 +134,16 @@ function isGuestStaying(plan: Plan, subject: Subject, node: Node): boolean {
   const isMoving =
     guest.role > Role.stopped && guest.assigned !== undefined && !guest.of.activeNodes.includes(guest.assigned);
   const isStopping = guest.isFailed || guest.nextRole === Role.stopped || isMoving;
-  if (!plan.needsReset(node) && !plan.isUnclean(node) && !isStopping) return true;
-  plan.orderActions(guest, 'stop', top, 'start', Means.ordered);
+  if (isOutOfReach ? !isStopping || !guest.isManaged : !plan.needsReset(node) && !plan.isUnclean(node) && !isStopping)
+    return true;
+  plan.orderActions(guest, 'stop', top, 'start', Means.ordered | (isOutOfReach ? Means.unrunnableFirstBlocks : 0));
   return false;
 }
 
 function draftProbe(plan: Plan, subject: Subject, node: Node): void {
   const draft = plan.action(subject, 'monitor', { node, isOptional: false });
   clear(draft, Flag.optional); // even of what is not managed
+  if (!plan.isOnline(node)) clear(draft, Flag.runnable);
   orderAfterUnfencing(plan, subject, node, draft, Means.ordered);
   expect(draft, subject, node);
   // Of a clone, all of it waits.

@@ -54,6 +54,8 @@ export interface Node {
   readonly needsReset: boolean;
   /** A guest whose machine runs on a member that is there, and to which nobody is connected: what ran inside may run on. */
   readonly isCutOff: boolean;
+  /** In a live cluster, a guest that was connected before the cluster last started, and not since: what it runs is not known. */
+  readonly isUnprobed: boolean;
   /** A remote node that was fenced since it was last connected. */
   readonly wasFenced: boolean;
   /** A remote node whose state says that it is in maintenance. */

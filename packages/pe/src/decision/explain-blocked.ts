@@ -1,7 +1,7 @@
 /** What forbids to act on a resource, whatever placement says: blocked, in maintenance, no quorum, failed. */
 import { printable } from '@systole/kernel';
 import type { Place } from '../placement/placement.ts';
-import type { PrimitiveInstance } from '../cluster-state/nodes-and-instances.ts';
+import type { Node, PrimitiveInstance } from '../cluster-state/nodes-and-instances.ts';
 import type { Decision } from './schedule.ts';
 
 export function whatBlocks(
@@ -33,6 +33,12 @@ export function whatBlocks(
   ) {
     held.push(`there is no quorum, and no-quorum-policy is ${options.noQuorumPolicy}`);
   }
+  for (const guest of unreachableGuests(decision, instance)) {
+    const machine = guest.connection?.launcher?.id ?? guest.name;
+    held.push(
+      `it may run on ${guest.name}, which has not been connected since the cluster started: it waits until the cluster manages ${machine}, or that is stopped`,
+    );
+  }
   for (const failed of clusterState.failedOperations) {
     if (failed.instance !== instance) continue;
     const { entry, node } = failed;
@@ -41,4 +47,13 @@ export function whatBlocks(
     );
   }
   return held;
+}
+
+/** Where an instance that is to start has to be probed first, and cannot be. */
+function unreachableGuests({ planned: { plan } }: Decision, instance: PrimitiveInstance): readonly Node[] {
+  const subject = plan.subjects[instance.index];
+  if (subject?.assigned === undefined || instance.activeNodes.length > 0) return [];
+  return plan
+    .find(subject, 'monitor_0')
+    .flatMap(({ node }) => (node?.isUnprobed === true && !plan.isOnline(node) ? [node] : []));
 }

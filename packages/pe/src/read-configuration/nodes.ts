@@ -42,6 +42,7 @@ export function createNode(reader: Reader, source: NodeSource): DraftNode {
     allowsProbes: true,
     needsReset: false,
     isCutOff: false,
+    isUnprobed: false,
     wasFenced: false,
     wasMaintenance: false,
     isBundleNode: false,

@@ -5,7 +5,7 @@
  */
 import { INFINITY, type NodeState } from '@systole/cib';
 import { booleanOf, isTrue, secondsOf, wholeNumber } from '../config/values.ts';
-import { type DraftNode, isRemote, noteRecheck, type Reader } from '../read-configuration/reader.ts';
+import { type DraftNode, isGuest, isRemote, noteRecheck, type Reader } from '../read-configuration/reader.ts';
 import { fence } from './fencing.ts';
 import { addAttributes } from '../read-configuration/nodes.ts';
 
@@ -13,6 +13,7 @@ import { addAttributes } from '../read-configuration/nodes.ts';
 export function readNodeState(reader: Reader, state: NodeState, node: DraftNode): void {
   if (node.kind !== 'member') {
     node.wasFenced = (wholeNumber(state.wasFenced) ?? 0) > 0 || isTrue(state.wasFenced);
+    node.isUnprobed = reader.options.isLive && isGuest(node) && state.inCluster === undefined;
     return;
   }
   addAttributes(reader, node, state.transientAttributes, state.transientUtilization ?? [], true);

@@ -1,7 +1,7 @@
 /** Guest nodes whose connection is gone, while the history still says what runs there. */
 import { importCib, withClusterFacts } from '@systole/cib';
-import { expect, test } from 'vitest';
-import { schedule } from '../../src/index.ts';
+import { describe, expect, test } from 'vitest';
+import { explain, schedule } from '../../src/index.ts';
 import { dummy, meta, noon } from '../support/cluster.ts';
 
 const member = 'in_ccm="true" crmd="online" join="member" expected="member"';
@@ -10,21 +10,26 @@ const started = (resource: string, more = '', agent = 'provider="pacemaker" type
     operation="start" interval="0" call-id="5" rc-code="0" op-status="0" transition-key="1:1:0:t" transition-magic="0:0;1:1:0:t"
     op-digest="f2317cad3d54cec5d7d7aa7d0bf35cf8" last-rc-change="${noon / 1000 - 60}"${more}/></lrm_resource>`;
 
-/** What a cluster does next that has `histories` on node a, and web on g1. */
-function actions(histories: string, remoteNode = 'g1'): readonly string[] {
-  const vm = dummy('vm', meta('vm', { 'remote-node': remoteNode }));
+const withWeb = `in_ccm="false"><lrm id="g1"><lrm_resources>${started('web')}</lrm_resources></lrm>`;
+
+/** What a cluster decides that has `histories` on node a, and `guest` as the state of g1. */
+function decide(histories: string, settings, guest = withWeb) {
+  const vm = dummy('vm', meta('vm', { 'remote-node': 'g1', ...settings }));
   const imported = importCib(`<cib validate-with="pacemaker-3.9" have-quorum="1"><configuration>
     <crm_config><cluster_property_set id="o"><nvpair id="o1" name="systole-guest-nodes" value="true"/></cluster_property_set></crm_config>
     <nodes><node id="1" uname="a"/><node id="2" uname="b"/></nodes>
     <resources><primitive id="power" class="stonith" type="fence_test"/>${vm}${dummy('web')}</resources><constraints/></configuration><status>
     <node_state id="1" uname="a" ${member}><lrm id="1"><lrm_resources>${histories}</lrm_resources></lrm></node_state>
     <node_state id="2" uname="b" ${member}><lrm id="2"><lrm_resources/></lrm></node_state>
-    <node_state id="g1" uname="g1" remote_node="true" in_ccm="false"><lrm id="g1"><lrm_resources>${started('web')}</lrm_resources></lrm></node_state>
+    <node_state id="g1" uname="g1" remote_node="true" ${guest}</node_state>
     </status></cib>`);
   if (!imported.ok) throw new Error(imported.error.message);
-  return schedule(withClusterFacts(imported.value.cib), { now: noon }).transition.actions.flatMap(
-    ({ kind, key, node, operation }) =>
-      ['start', 'stop', 'stonith'].includes(operation) || kind === 'fence' ? [`${key} ${node}`] : [],
+  return schedule(withClusterFacts(imported.value.cib), { now: noon, explains: true });
+}
+
+function actions(histories: string, settings = {}, guest = withWeb): readonly string[] {
+  return decide(histories, settings, guest).transition.actions.flatMap(({ kind, key, node, operation }) =>
+    ['start', 'stop', 'stonith'].includes(operation) || kind === 'fence' ? [`${key} ${node}`] : [],
   );
 }
 
@@ -40,7 +45,31 @@ test('where its machine is down, what ran there is recovered', () => {
 
 test('of one that is no guest any more the services are moved out, and its machine goes on', () => {
   const connection = started('g1', ' guest-machine="vm"', 'provider="pacemaker" type="remote"');
-  const texts = actions(started('vm') + connection, '');
+  const texts = actions(started('vm') + connection, { 'remote-node': '' });
   expect(texts).toEqual(expect.arrayContaining(['web_stop_0 g1', 'g1_stop_0 a']));
   expect(texts.filter((text) => text.startsWith('vm') || text.startsWith('stonith'))).toEqual([]);
+});
+
+describe('one that was not connected since the cluster started', () => {
+  const unprobed = '>';
+  const waitsFor = (decision, key: string) =>
+    explain(decision, 'web').instances[0].actions.find((one) => one.key === key)?.waitsFor;
+
+  test('holds back what may run there while its machine is not managed, and says so', () => {
+    const decision = decide(started('vm'), { 'is-managed': 'false' }, unprobed);
+    expect(decision.transition.actions.map(({ key }) => key)).not.toContain('web_start_0');
+    expect(JSON.stringify(explain(decision, 'web'))).toContain('it may run on g1, which has not been connected');
+  });
+
+  test('is stopped before anything starts elsewhere', () => {
+    const decision = decide(started('vm'), { 'target-role': 'Stopped' }, unprobed);
+    expect(waitsFor(decision, 'web_start_0')).toContain('vm_stop_0 on a');
+  });
+
+  test('has its machine looked for before anything starts', () => {
+    const decision = decide('', { 'target-role': 'Stopped' }, unprobed);
+    expect(waitsFor(decision, 'web_start_0')).toEqual(
+      expect.arrayContaining(['vm_monitor_0 on a', 'vm_monitor_0 on b']),
+    );
+  });
 });
