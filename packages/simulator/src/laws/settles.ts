@@ -2,7 +2,7 @@
  * Liveness: some time after the faults have stopped there is one quorate view of all machines, one DC, one CIB, nothing
  * left to do, and what really runs is what the CIB says (L1); told to leave, all are gone in order some time later (L2).
  */
-import { type Cib, isRemoteAgent, type NodeState, withClusterFacts } from '@systole/cib';
+import { type Cib, isRemoteAgent, machineName, type NodeState, withClusterFacts } from '@systole/cib';
 import { byNumber } from '@systole/kernel';
 import type { KeyRing } from '@systole/messaging';
 import { Digester } from './digest.ts';
@@ -102,6 +102,7 @@ export class Settlement {
   #untrue(cib: Cib, world: World): string | undefined {
     for (const { id, name } of [...world.machines, ...outside(world)]) {
       const state = cib.status.nodes.find((node) => node.name === name);
+      if (isStuck(cib, state?.other?.[machineName])) continue; // a guest waits for a person with its machine
       if (state?.inCluster !== 'true') return `${name} is not connected`;
       const believed = activeOn(state);
       const running = world.services.running(id);
@@ -124,6 +125,9 @@ export class Settlement {
 /** Remote nodes, and guests that run: an operator may have stopped the others. */
 const outside = (world: World): readonly Machine[] =>
   world.remotes.filter(({ id }) => !isGuestMachine(id) || world.isPowered(id));
+
+const isStuck = (cib: Cib, resource: string | undefined): boolean =>
+  resource !== undefined && cib.status.nodes.some((state) => activeOn(state).get(resource) === 'stuck');
 
 const keysOf = (ring: KeyRing | undefined): string =>
   ring === undefined ? 'those of the configuration' : ring.keys.map(({ id, key }) => `${id} ${key.join()}`).join('; ');
