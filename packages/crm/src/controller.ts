@@ -23,7 +23,7 @@ import { ClientRequests, requestsMax } from './member/client-requests.ts';
 import type { CrmEffect, CrmInput, CrmOptions, RemoteOrder, Report, ViewMember } from './context/contract.ts';
 import type { CrmContext, QuorumState } from './context/crm-context.ts';
 import { clusterOption } from './context/cluster-options.ts';
-import { DcTransitions } from './dc/dc-transitions.ts';
+import { clearedCauses, DcTransitions } from './dc/dc-transitions.ts';
 import { DcLoop, type PlanningWait } from './dc/dc-loop.ts';
 import { isTicketRenewal, TicketExpiry } from './dc/ticket-expiry.ts';
 import {
@@ -597,7 +597,8 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
         if (hasChanged && !wasOurs && this.#dc.progress === undefined)
           this.#loop.news(`history of ${message.resource} on ${from}`);
         // Where nothing is known of a resource any more it is probed (simulator, seed 25).
-        if (hasChanged && wasOurs && message.type === 'forgotten') this.#loop.planAgainAfterwards('a deleted history');
+        if (hasChanged && wasOurs && message.type === 'forgotten')
+          this.#loop.planAgainAfterwards(clearedCauses.history);
         break;
       }
       case 'attributes': {
@@ -607,7 +608,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
           this.#loop.newsOfSettings(`attributes of ${message.node}: ${Object.keys(message.values).join(' ')}`);
         // They counted for the transition that has cleared them: only the next one can start what they kept away.
         if (hasChanged && wasOurs && message.failuresOf !== undefined)
-          this.#loop.planAgainAfterwards('cleared failures');
+          this.#loop.planAgainAfterwards(clearedCauses.failures);
         break;
       }
       case 'cleaned':

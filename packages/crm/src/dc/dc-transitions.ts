@@ -61,6 +61,9 @@ const transitionsWithoutIdleMax = 30;
 const failingMax = 3;
 const backoffMs = 1000;
 
+/** Causes of a transition that only follows up what the one before it has cleared. */
+export const clearedCauses = { failures: 'cleared failures', history: 'a deleted history' } as const;
+
 /** Causes that tell an operator little: the next one that is noted takes their place. */
 const weakCauses: ReadonlySet<string> = new Set([
   '',
@@ -69,8 +72,7 @@ const weakCauses: ReadonlySet<string> = new Set([
   'a new view',
   'the view ended',
   'quorum held',
-  'cleared failures',
-  'a deleted history',
+  ...Object.values(clearedCauses),
 ]);
 
 const recheckDefaultMs = 15 * 60_000; // cluster-recheck-interval
