@@ -109,14 +109,14 @@ function isRestarted(plan: Plan, connection: Subject): boolean {
 }
 
 /**
- * In a live cluster, a guest is to be stopped whose connection has ended. None is made before, so that what runs inside can end only
- * with it (simulator, with bundles, seed 1603014). The stop of a machine that migrates ends nothing inside.
+ * In a live cluster, a stop or demotion in a guest whose connection has ended waits for the next one. Where the machine is to stop
+ * none is made before, so that what runs inside can end only with it (simulator, with bundles, seed 1603014). The stop of a machine
+ * that migrates ends nothing inside.
  */
-const goesUnconnected = (plan: Plan, node: Node, launcher: Subject): boolean =>
-  plan.clusterState.options.isLive &&
-  node.isCutOff &&
-  !launcher.of.allowsMigration &&
-  plan.find(launcher, 'stop_0').some((stop) => !isOptional(stop));
+function orderWhileCutOff(plan: Plan, draft: Draft, node: Node, connection: Subject, launcher: Subject): void {
+  if (plan.find(launcher, 'stop_0').every(isOptional)) startThen(plan, connection, draft, 0);
+  else if (!launcher.of.allowsMigration) plan.mustFence(node, 'it is to stop, and is not connected');
+}
 
 /** A guest node: it starts and stops with the resource that it runs in. */
 function orderInGuest(plan: Plan, draft: Draft, connection: Subject, launcher: Subject): void {
@@ -128,8 +128,8 @@ function orderInGuest(plan: Plan, draft: Draft, connection: Subject, launcher: S
       return;
     case 'stop':
     case 'demote':
-      if (draft.node !== undefined && goesUnconnected(plan, draft.node, launcher))
-        plan.mustFence(draft.node, 'it is to stop, and is not connected');
+      if (draft.node?.isCutOff === true && plan.clusterState.options.isLive)
+        orderWhileCutOff(plan, draft, draft.node, connection, launcher);
       if (!launcher.isFailed) thenStop(plan, draft, connection, 0); // else the guest's stop implies it
       return;
     case 'recurring':

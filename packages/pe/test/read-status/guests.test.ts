@@ -13,12 +13,12 @@ const started = (resource: string, more = '', agent = 'provider="pacemaker" type
 const withWeb = `in_ccm="false"><lrm id="g1"><lrm_resources>${started('web')}</lrm_resources></lrm>`;
 
 /** What a cluster decides that has `histories` on node a, and `guest` as the state of g1. */
-function decide(histories: string, settings, guest = withWeb) {
+function decide(histories: string, settings, guest = withWeb, web = dummy('web')) {
   const vm = dummy('vm', meta('vm', { 'remote-node': 'g1', ...settings }));
   const imported = importCib(`<cib validate-with="pacemaker-3.9" have-quorum="1"><configuration>
     <crm_config><cluster_property_set id="o"><nvpair id="o1" name="systole-guest-nodes" value="true"/></cluster_property_set></crm_config>
     <nodes><node id="1" uname="a"/><node id="2" uname="b"/></nodes>
-    <resources><primitive id="power" class="stonith" type="fence_test"/>${vm}${dummy('web')}</resources><constraints/></configuration><status>
+    <resources><primitive id="power" class="stonith" type="fence_test"/>${vm}${web}</resources><constraints/></configuration><status>
     <node_state id="1" uname="a" ${member}><lrm id="1"><lrm_resources>${histories}</lrm_resources></lrm></node_state>
     <node_state id="2" uname="b" ${member}><lrm id="2"><lrm_resources/></lrm></node_state>
     <node_state id="g1" uname="g1" remote_node="true" ${guest}</node_state>
@@ -33,8 +33,16 @@ function actions(histories: string, settings = {}, guest = withWeb): readonly st
   );
 }
 
+const waitsFor = (decision, key: string) =>
+  explain(decision, 'web').instances[0].actions.find((one) => one.key === key)?.waitsFor;
+
 test('while its machine runs on, the link is made anew, and nothing is restarted', () => {
   expect(actions(started('vm')).filter((text) => !text.startsWith('power'))).toEqual(['g1_start_0 a']);
+});
+
+test('a stop inside waits for the new link', () => {
+  const decision = decide(started('vm'), {}, withWeb, dummy('web', meta('web', { 'target-role': 'Stopped' })));
+  expect(waitsFor(decision, 'web_stop_0')).toContain('g1_start_0 on a');
 });
 
 test('where its machine is down, what ran there is recovered', () => {
@@ -52,8 +60,6 @@ test('of one that is no guest any more the services are moved out, and its machi
 
 describe('one that was not connected since the cluster started', () => {
   const unprobed = '>';
-  const waitsFor = (decision, key: string) =>
-    explain(decision, 'web').instances[0].actions.find((one) => one.key === key)?.waitsFor;
 
   test('holds back what may run there while its machine is not managed, and says so', () => {
     const decision = decide(started('vm'), { 'is-managed': 'false' }, unprobed);
