@@ -35,6 +35,7 @@ function around(
 /** What a node offers beside its step, unchanged. */
 const others = (node: ReturnType<typeof createNode>): Omit<SimNode, 'step'> => ({
   wakeAt: () => node.wakeAt(),
+  isHeartbeatPrepared: (now) => node.isHeartbeatPrepared(now),
   messagingStatus: (now) => node.messagingStatus(now),
   queueUsage: (now) => node.queueUsage(now),
   get mayFeedWatchdog() {

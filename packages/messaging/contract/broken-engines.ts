@@ -21,6 +21,7 @@ const saying =
     return {
       step: (input, now) => engine.step(input, now).flatMap(change),
       wakeAt: () => engine.wakeAt(),
+      isHeartbeatPrepared: (now) => engine.isHeartbeatPrepared(now),
       status: (now) => engine.status(now),
     };
   };
@@ -33,6 +34,7 @@ const told =
     return {
       step: (input, now) => engine.step(change(input), now),
       wakeAt: () => engine.wakeAt(),
+      isHeartbeatPrepared: (now) => engine.isHeartbeatPrepared(now),
       status: (now) => engine.status(now),
     };
   };

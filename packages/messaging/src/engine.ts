@@ -23,6 +23,7 @@ import { Membership } from './membership/membership.ts';
 import { Outbox } from './transport/outbox.ts';
 import { type Peer, Peers } from './peers/peers.ts';
 import { HeartbeatSender } from './heartbeat/heartbeat-sender.ts';
+import type { PreparedHeartbeat } from './heartbeat/prepared-heartbeat.ts';
 import { FrameDispatcher } from './frame-dispatch.ts';
 import { Stalls } from './peers/stalls.ts';
 import { QuorumTracker } from './quorum/quorum-tracker.ts';
@@ -40,6 +41,8 @@ import { sameTag } from './view/view-tag.ts';
 
 /** A node whose application hangs looks around so often. */
 const hungTickMs = 1000;
+/** A prepared heartbeat that is later than this is built anew. Less than any `pauseMs`. */
+const preparedLateMs = 10;
 /** A higher incarnation of ours, told for so long, makes this one restart. Peers tell once a second. */
 const staleWaitMs = 3000;
 const staleForgetMs = 5000;
@@ -78,6 +81,8 @@ class MessagingEngine implements Engine {
   #lastStep: number;
   #wake: number;
   #mustFlush = true;
+  /** By the last step. */
+  #prepared: PreparedHeartbeat | undefined;
   #staleSince = never;
   /** As told last. */
   #heard: readonly NodeId[] = [];
@@ -147,8 +152,15 @@ class MessagingEngine implements Engine {
   step(input: EngineInput, now: Instant): readonly EngineEffect[] {
     const context = this.#context;
     const effects = context.begin(Math.max(now, this.#lastStep) as Instant);
+    const prepared = input.type === 'tick' && this.isHeartbeatPrepared(context.now) ? this.#prepared : undefined;
     if (this.#phase === 'running') this.#notePause();
     this.#lastStep = context.now;
+    this.#prepared = undefined;
+    if (prepared !== undefined) {
+      this.#heartbeatSender.sendPrepared(prepared);
+      this.#wake = Math.min(this.#heartbeatSender.nextDeadline(), prepared.until);
+      return effects;
+    }
     this.#take(input);
     if (this.#phase === 'running') {
       this.#drainLoopback();
@@ -156,8 +168,16 @@ class MessagingEngine implements Engine {
       this.#quorum.refresh();
       this.#noteNames();
     }
-    this.#wake = this.#nextDeadline();
+    const other = this.#nextDeadlineBesideHeartbeats();
+    this.#prepared = this.#heartbeatSender.prepareNext(other);
+    this.#wake = this.#nextDeadline(other);
     return effects;
+  }
+
+  isHeartbeatPrepared(now: Instant): boolean {
+    const prepared = this.#prepared;
+    if (prepared === undefined) return false;
+    return now >= prepared.due && now < Math.min(prepared.until, prepared.due + preparedLateMs);
   }
 
   wakeAt(): Instant {
@@ -510,14 +530,22 @@ class MessagingEngine implements Engine {
     order.sendReceipt();
   }
 
-  #nextDeadline(): number {
+  #nextDeadline(other: number): number {
     const { now } = this.#context;
-    if (this.#phase === 'left') return forever;
-    if (this.#phase === 'starting') return forever;
-    if (this.#phase === 'new' || this.#mustFlush || this.#membership.wantHeartbeat) return now;
+    if (this.#phase === 'left' || this.#phase === 'starting') return forever;
+    if (this.#isTickWanted) return now;
+    const earliest = this.#heartbeatSender.isApplicationHung ? now + hungTickMs : now;
+    return Math.max(earliest, Math.min(other, this.#heartbeatSender.nextDeadline()));
+  }
+
+  get #isTickWanted(): boolean {
+    return this.#phase === 'new' || this.#mustFlush || this.#membership.wantHeartbeat;
+  }
+
+  #nextDeadlineBesideHeartbeats(): number {
+    if (this.#phase !== 'running' || this.#isTickWanted) return this.#context.now;
     const { order, sequencer, active, frozen } = this.#membership;
     let next = Math.min(
-      this.#heartbeatSender.nextDeadline(),
       this.#periodicTasks.nextDeadline(),
       this.#membership.nextDeadline(),
       this.#quorum.nextDeadline(),
@@ -526,7 +554,6 @@ class MessagingEngine implements Engine {
       next = Math.min(next, order.nextDeadline(), sequencer?.nextDeadline() ?? order.submissions.nextDeadline());
     }
     if (this.#membership.isLeaving) next = Math.min(next, this.#gracefulLeave.nextDeadline());
-    if (this.#heartbeatSender.isApplicationHung) next = Math.max(next, now + hungTickMs);
-    return Math.max(now, next);
+    return next;
   }
 }

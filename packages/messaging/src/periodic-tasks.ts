@@ -8,8 +8,8 @@ import type { Peers } from './peers/peers.ts';
 import type { QuorumTracker } from './quorum/quorum-tracker.ts';
 
 const secondMs = 1000;
-/** It waits so long for a heartbeat to leave with. */
-const withHeartbeatMs = 100;
+/** It waits so long for a heartbeat to leave with: one that is not prepared. */
+const withHeartbeatMs = 150;
 
 export class PeriodicTasks {
   readonly #context: EngineContext;

@@ -404,6 +404,11 @@ export class ClusterNode {
     return timer === undefined || engine < timer ? engine : timer;
   }
 
+  /** A tick at this time needs none of the datagrams that can wait. */
+  isHeartbeatPrepared(now: Instant): boolean {
+    return this.#engine.isHeartbeatPrepared(now);
+  }
+
   step(input: NodeInput, now: Instant): readonly NodeEffect[] {
     if (this.#hasStopped) return [];
     this.#effects = [];

@@ -206,6 +206,8 @@ export interface Engine {
   step(input: EngineInput, now: Instant): readonly EngineEffect[];
   /** When the host must call `step({ type: 'tick' })` at the latest. */
   wakeAt(): Instant;
+  /** A tick at this time only sends a heartbeat that is sealed already: datagrams that can wait need not be read for it. */
+  isHeartbeatPrepared(now: Instant): boolean;
   /** A picture for `systole messaging status` and metrics. Plain JSON; changes nothing. */
   status(now: Instant): EngineStatus;
 }

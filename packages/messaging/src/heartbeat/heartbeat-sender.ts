@@ -6,12 +6,14 @@
  * Only the sequencer's heartbeat is answered. Answers to answers would let a short round trip raise the heartbeat rate.
  *
  * Where nothing is new, a heartbeat says that it can wait. Hosts that can leave it in the kernel read it when they wake for
- * their own heartbeat: once a round, however many members there are. They answer nobody.
+ * their own heartbeat: once a round, however many members there are. They answer nobody, and prepare every other
+ * heartbeat (`prepared-heartbeat.ts`).
  */
 import type { NodeId } from '@systole/kernel';
 import { type EngineContext, forever, never } from '../context/engine-context.ts';
 import { buildHeartbeat } from './build-heartbeat.ts';
 import { isDifferent } from './heartbeat-news.ts';
+import { arePeersPunctual, type PreparedHeartbeat, sealNext } from './prepared-heartbeat.ts';
 import type { Links } from '../transport/links.ts';
 import type { HeartbeatFrame } from '../wire/frames.ts';
 import type { Membership } from '../membership/membership.ts';
@@ -51,6 +53,10 @@ export class HeartbeatSender {
   #last: HeartbeatFrame | undefined;
   #newsBeats = newsBeats;
   #aliveAt: number | undefined;
+  /** Since the last heartbeat one has come that did not wait: the next would most likely discard what is prepared. */
+  #wasWoken = false;
+  /** Sent in this step, and fit to be said once more. */
+  #toRepeat: HeartbeatFrame | undefined;
 
   constructor(
     context: EngineContext,
@@ -92,10 +98,11 @@ export class HeartbeatSender {
     return this.#context.now >= this.#nextHeartbeat;
   }
 
-  /** A heartbeat of `node` came: time for ours, if that is the sequencer, and half an interval has passed. */
+  /** A heartbeat of `node` came, and did not wait: time for ours, if that is the sequencer, and half an interval has passed. */
   heartbeatReceived(node: NodeId): void {
     const { view, active, frozen } = this.#membership;
     const { now, timing } = this.#context;
+    this.#wasWoken = true;
     if (!active || frozen || view.members[0]?.node !== node || this.#context.nameTakenUntil !== undefined) return;
     if (now - this.#lastHeartbeat < timing.heartbeatMs / 2) return;
     this.#isInStep = true;
@@ -130,7 +137,10 @@ export class HeartbeatSender {
     counters.add('heartbeatsSent');
     this.#newsBeats = this.#last === undefined || isDifferent(this.#last, frame) ? newsBeats : this.#newsBeats - 1;
     this.#last = frame;
-    this.#outbox.toAll(frame, isSecond, this.#newsBeats <= 0 && membership.readsPatience);
+    const canWait = this.#newsBeats <= 0 && membership.readsPatience;
+    this.#outbox.toAll(frame, isSecond, canWait);
+    this.#toRepeat = canWait && !this.#wasWoken && !membership.isLeaving ? frame : undefined;
+    this.#wasWoken = false;
     this.#lastHeartbeat = now;
     this.#nextHeartbeat = now + (isWaiting ? questionMs : timing.heartbeatMs);
     if (this.#isInStep) this.#nextHeartbeat += Math.floor(timing.heartbeatMs / stepShare);
@@ -139,6 +149,24 @@ export class HeartbeatSender {
       this.#leavingBeats -= 1;
       if (this.#leavingBeats > 0) this.#nextHeartbeat = now + heartbeatGapMs;
     }
+  }
+
+  /** At the end of each step. `until`: when the engine has something else to do than to send a heartbeat. */
+  prepareNext(until: number): PreparedHeartbeat | undefined {
+    const sent = this.#toRepeat;
+    const due = this.#nextHeartbeat;
+    this.#toRepeat = undefined;
+    if (sent === undefined || until <= due || !arePeersPunctual(this.#context, this.#peers)) return undefined;
+    return { datagrams: sealNext(this.#outbox, sent, due - this.#context.now), due, until };
+  }
+
+  sendPrepared({ datagrams }: PreparedHeartbeat): void {
+    const { now, timing, counters } = this.#context;
+    this.#context.nextHeartbeat();
+    counters.add('heartbeatsSent');
+    for (const datagram of datagrams) this.#outbox.transmit(datagram);
+    this.#lastHeartbeat = now;
+    this.#nextHeartbeat = now + timing.heartbeatMs;
   }
 
   /** The layers above are dead: this node falls silent, so that its peers and the watchdog notice. */

@@ -312,7 +312,7 @@ export class QuorumTracker {
   /** A member has confirmed. What is held by older words is looked at again just before they run out, so that this wakes nobody. */
   confirmed(): void {
     const { now, timing } = this.#context;
-    if (!this.isHeld || this.#leaseEnds - now <= 2 * timing.heartbeatMs) this.#isStale = true;
+    if (!this.isHeld || this.#leaseEnds - now <= 3 * timing.heartbeatMs) this.#isStale = true;
   }
 
   /** A member has promised to go elsewhere, or has gone: it will not confirm again, and what it said before is void. */

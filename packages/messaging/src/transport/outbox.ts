@@ -3,9 +3,10 @@
  *
  * Bundling is by turn of the host's loop, not by a delay: whatever one turn produced leaves together.
  */
-import type { NodeId } from '@systole/kernel';
+import { invariant, type NodeId } from '@systole/kernel';
 import { freshBytes } from '../wire/bytes.ts';
 import type { Configuration } from '../context/configuration.ts';
+import type { EngineEffect } from '../context/contract.ts';
 import type { EngineContext } from '../context/engine-context.ts';
 import { encodeFrame } from '../wire/encode.ts';
 import type { Frame } from '../wire/frames.ts';
@@ -15,6 +16,8 @@ import { headerBytes, prefixBytes, tagBytes, writeHeader, writePrefix, writeVari
 import type { SessionCipher } from '../wire/seal.ts';
 import type { Address } from '../view/view.ts';
 import { noIncarnation } from './waiting-for-name.ts';
+
+export type Transmission = Extract<EngineEffect, { type: 'transmit' }>;
 
 const all = -1;
 const members = -2;
@@ -179,6 +182,18 @@ export class Outbox {
     this.#allCanWait = true;
   }
 
+  /** A frame that can wait, for every node on every link, to be given to `transmit` later or never. */
+  sealForAll(frame: Frame): readonly Transmission[] {
+    const encoded = encodeFrame(frame);
+    return this.#links.toAll(false).map((target) => this.#seal([encoded], encoded.length, target, true));
+  }
+
+  transmit(datagram: Transmission): void {
+    this.#context.counters.add('datagramsSent');
+    this.#context.counters.add('bytesSent', datagram.bytes.length);
+    this.#context.emit(datagram);
+  }
+
   #targets(where: number): Target[] {
     if (where === all) return this.#links.toAll(this.#allByUnicastToo);
     if (where === membersEverywhere) return this.#links.toMembersEverywhere(this.#members);
@@ -200,15 +215,15 @@ export class Outbox {
         end += 1;
       }
       if (size + datagramOverhead <= datagramBytesMax) {
-        for (const target of targets()) this.#seal(frames.slice(start, end), size, target, canWait);
+        for (const target of targets()) this.transmit(this.#seal(frames.slice(start, end), size, target, canWait));
       } else this.#context.counters.add('framesDropped');
       start = end;
     }
   }
 
-  #seal(frames: readonly Uint8Array[], size: number, { link, to }: Target, canWait: boolean): void {
-    const { context, cipher } = { context: this.#context, cipher: this.#cipher };
-    if (cipher === undefined) return;
+  #seal(frames: readonly Uint8Array[], size: number, { link, to }: Target, canWait: boolean): Transmission {
+    const cipher = this.#cipher;
+    invariant(cipher !== undefined, 'a configuration has a primary key');
     const bytes = freshBytes(headerBytes + prefixBytes + size + tagBytes);
     this.#counter += 1;
     bytes.set(this.#head);
@@ -219,8 +234,6 @@ export class Outbox {
       at += frame.length;
     }
     cipher.seal(bytes, prefixBytes + size, this.#counter);
-    context.counters.add('datagramsSent');
-    context.counters.add('bytesSent', bytes.length);
-    context.emit({ type: 'transmit', link, to, bytes });
+    return { type: 'transmit', link, to, bytes };
   }
 }

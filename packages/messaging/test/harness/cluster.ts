@@ -348,8 +348,7 @@ export class Cluster {
   input(machine: Machine, input: EngineInput): void {
     const { engine } = machine;
     if (engine === undefined) return;
-    const { kept } = machine;
-    machine.kept = [];
+    const kept = input.type === 'tick' && engine.isHeartbeatPrepared(this.now as Instant) ? [] : machine.kept.splice(0);
     for (const { since, datagram } of kept) this.input(machine, { ...datagram, waitedMs: this.now - since });
     this.steps += 1;
     const effects = engine.step(input, this.now as Instant);

@@ -141,6 +141,10 @@ export class MessagingClient implements MessagingPort {
     return [];
   }
 
+  isHeartbeatPrepared(): boolean {
+    return false;
+  }
+
   isQuorumHeldNow(): boolean {
     return holdsQuorum(this.#shared);
   }

@@ -120,6 +120,8 @@ export interface MessagingPort {
   step(input: EngineInput, now: Instant, view?: number): readonly EngineEffect[];
   /** When a `tick` is due; far away, where the engine keeps its own time. */
   wakeAt(): Instant;
+  /** See `Engine`; never, where that keeps its own time. */
+  isHeartbeatPrepared(now: Instant): boolean;
   /** As of now, or where the engine runs elsewhere as it was told last. */
   status(now: Instant): EngineStatus;
   /** The set of nodes has changed. */

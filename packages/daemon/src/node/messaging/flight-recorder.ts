@@ -92,6 +92,10 @@ export class FlightRecorder implements MessagingPort {
     return this.#port.wakeAt();
   }
 
+  isHeartbeatPrepared(now: Instant): boolean {
+    return this.#port.isHeartbeatPrepared(now);
+  }
+
   status(now: Instant): EngineStatus {
     return this.#port.status(now);
   }

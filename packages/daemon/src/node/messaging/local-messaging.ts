@@ -23,6 +23,7 @@ export function localMessaging(
   return {
     step: (input, at) => engine.step(input, at),
     wakeAt: () => engine.wakeAt(),
+    isHeartbeatPrepared: (at) => engine.isHeartbeatPrepared(at),
     status: (at) => engine.status(at),
     reconfigure: (changed, at) => {
       if (ports.quorumPolicy === undefined) policy = policyOf(changed);

@@ -13,6 +13,8 @@ import type { DeviceConnection } from '../quorum-device/device-connection.ts';
 export interface SimNode {
   step(input: NodeInput, now: Instant): readonly NodeEffect[];
   wakeAt(): Instant;
+  /** Absent: never. */
+  isHeartbeatPrepared?(now: Instant): boolean;
   /** What a device's connection looks at; only clusters with one need it. */
   messagingStatus?(now: Instant): EngineStatus;
   /** How full its queues are. */
@@ -151,13 +153,12 @@ export class DaemonRun {
     const isBacklog = inputs.length > BACKLOG;
     this.#tellClock(now);
     if (isBacklog) this.#step({ type: 'backlog', present: true }, now);
-    const kept = this.#kept;
-    this.#kept = [];
-    for (const { since, datagram } of kept) this.#step({ ...datagram, waitedMs: now - since }, now);
+    if (inputs.length > 0) this.#readKept(now);
     for (const input of inputs) this.#step(input, now);
     if (isBacklog) this.#step({ type: 'backlog', present: false }, now);
     let steps = 0;
     while (!this.isOver && this.#node.wakeAt() <= now) {
+      if (this.#node.isHeartbeatPrepared?.(now) !== true) this.#readKept(now);
       this.#step({ type: 'tick' }, now);
       steps += 1;
       if (steps > STEPS_MAX) {
@@ -167,6 +168,10 @@ export class DaemonRun {
     }
     this.#askDevice(now);
     this.#arm();
+  }
+
+  #readKept(now: Instant): void {
+    for (const { since, datagram } of this.#kept.splice(0)) this.#step({ ...datagram, waitedMs: now - since }, now);
   }
 
   #arm(): void {
