@@ -1,7 +1,7 @@
 /** Guest nodes whose connection is gone, while the history still says what runs there. */
 import { importCib, withClusterFacts } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
-import { explain, schedule } from '../../src/index.ts';
+import { type Decision, explain, schedule } from '../../src/index.ts';
 import { dummy, meta, noon } from '../support/cluster.ts';
 
 const member = 'in_ccm="true" crmd="online" join="member" expected="member"';
@@ -13,7 +13,7 @@ const started = (resource: string, more = '', agent = 'provider="pacemaker" type
 const withWeb = `in_ccm="false"><lrm id="g1"><lrm_resources>${started('web')}</lrm_resources></lrm>`;
 
 /** What a cluster decides that has `histories` on node a, and `guest` as the state of g1. */
-function decide(histories: string, settings, guest = withWeb, web = dummy('web')) {
+function decide(histories: string, settings: Record<string, string>, guest = withWeb, web = dummy('web')) {
   const vm = dummy('vm', meta('vm', { 'remote-node': 'g1', ...settings }));
   const imported = importCib(`<cib validate-with="pacemaker-3.9" have-quorum="1"><configuration>
     <crm_config><cluster_property_set id="o"><nvpair id="o1" name="systole-guest-nodes" value="true"/></cluster_property_set></crm_config>
@@ -33,8 +33,8 @@ function actions(histories: string, settings = {}, guest = withWeb): readonly st
   );
 }
 
-const waitsFor = (decision, key: string) =>
-  explain(decision, 'web').instances[0].actions.find((one) => one.key === key)?.waitsFor;
+const waitsFor = (decision: Decision, key: string) =>
+  explain(decision, 'web')?.instances[0]?.actions.find((one) => one.key === key)?.waitsFor;
 
 test('while its machine runs on, the link is made anew, and nothing is restarted', () => {
   expect(actions(started('vm')).filter((text) => !text.startsWith('power'))).toEqual(['g1_start_0 a']);
