@@ -76,8 +76,10 @@ export class CorosyncLink {
     this.#process = child;
   }
 
-  send(_link: number, datagrams: Outgoing): void {
+  /** Never done without the event loop. */
+  send(_link: number, datagrams: Outgoing): boolean {
     this.#step({ type: 'send', datagrams });
+    return false;
   }
 
   #hear(news: FromCorosync): void {

@@ -95,8 +95,9 @@ export class LinkMonitor {
     return datagrams;
   }
 
-  send(link: number, datagrams: readonly Outgoing[]): void {
-    this.#kept.get(link)?.link?.send(datagrams);
+  /** Answers with whether that is done: else the event loop has to finish it. */
+  send(link: number, datagrams: readonly Outgoing[]): boolean {
+    return this.#kept.get(link)?.link?.send(datagrams) ?? true;
   }
 
   rejoin(link: number): void {

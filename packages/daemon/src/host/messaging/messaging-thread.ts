@@ -6,8 +6,9 @@
  * read; the tick comes last, so that the engine never takes a peer for silent whose datagrams wait unread. Effects are carried out
  * in their order and stop at a membership record until it is on disk: what others rely on must survive us.
  *
- * While nothing happens this thread wakes for its own heartbeats, and does everything else with them: it reads what others
- * sent meanwhile, looks after its links and whether the main thread lives, and tells it how things are.
+ * While nothing happens this thread wakes for its own heartbeats, and does everything else with every other one: it reads what others
+ * sent meanwhile, looks after its links and whether the main thread lives, and tells it how things are. Between them it
+ * waits in the kernel, and gives the event loop a round only once a second, or when something has come.
  */
 import { join } from 'node:path';
 import { parentPort, workerData } from 'node:worker_threads';
@@ -29,6 +30,7 @@ import type {
 } from './thread-protocol.ts';
 import { quickestSeal } from '../native/seal.ts';
 import { collectIfQuick, freeMemory } from '../system/free-memory.ts';
+import { type EventLoop, eventLoop } from '../native/event-loop.ts';
 import { networkNews } from '../native/network-news.ts';
 import { nativeUdp } from '../native/udp.ts';
 import { becomeRealtime } from '../native/realtime.ts';
@@ -51,7 +53,7 @@ const slowSaveMs = 150;
 const onTimeMs = 2;
 const statusEveryMs = 500;
 /** The status waits so long for a heartbeat's turn, before this thread wakes for it alone. */
-const statusWaitsMs = 100;
+const statusWaitsMs = 150;
 /** So often the engine is told the wall clock, and a link that is back is taken into use. */
 const lookFurtherEveryMs = 1000;
 /** A recording of a loss holds so much of what followed, and is not made more often than each minute. */
@@ -77,6 +79,10 @@ class MessagingLoop {
   #recordedAt = -Infinity;
   readonly #alarm: Alarm;
   #wakeAt = 0;
+  /** Absent where it cannot be waited for, or where a device's connection needs its rounds. */
+  #eventLoop: EventLoop | undefined;
+  /** This turn has only sent datagrams, and has left nothing to callbacks or promises. */
+  #isIdle = false;
   #links: Carrier | undefined;
   #device: QuorumDeviceTransport | undefined;
   #inbox: ThreadInput[] = [];
@@ -117,9 +123,10 @@ class MessagingLoop {
     this.#alarm = new Alarm(() => this.#wake());
   }
 
-  begin(links: Carrier, device: QuorumDeviceTransport | undefined): void {
+  begin(links: Carrier, device: QuorumDeviceTransport | undefined, loop: EventLoop | undefined): void {
     this.#links = links;
     this.#device = device;
+    this.#eventLoop = device === undefined ? loop : undefined;
     this.schedule();
   }
 
@@ -165,13 +172,32 @@ class MessagingLoop {
   schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    setImmediate(() => this.#turn());
+    setImmediate(() => {
+      this.#turn();
+      this.#setAlarm();
+    });
   }
 
   /** An alarm that is on time comes right after the event loop has read the sockets: another round would find nothing. */
   #wake(): void {
-    if (this.#isScheduled || systemClock.now() - this.#wakeAt > onTimeMs) this.schedule();
-    else this.#turn();
+    if (this.#isScheduled || systemClock.now() - this.#wakeAt > onTimeMs) return this.schedule();
+    this.#turn();
+    this.#rest();
+    this.#setAlarm();
+  }
+
+  /** Takes turn after turn while they are idle and on time. What came during a pause is read by the event loop first. */
+  #rest(): void {
+    const loop = this.#eventLoop;
+    if (loop === undefined || !this.#isIdle || !loop.hasNoOtherTimer()) return;
+    while (this.#isIdle && !this.#isScheduled && loop.staysIdle(this.#wakeAt - systemClock.now())) {
+      if (systemClock.now() - this.#wakeAt > onTimeMs) return this.schedule();
+      this.#turn();
+    }
+  }
+
+  #setAlarm(): void {
+    this.#alarm.set(this.#wakeAt - systemClock.now());
   }
 
   tellStatus(): void {
@@ -185,11 +211,12 @@ class MessagingLoop {
     const begin = systemClock.now();
     const inbox = this.#inbox;
     this.#inbox = [];
+    this.#isIdle = inbox.length === 0;
     // Before any datagram is read: those that waited in the sockets do not tell for how long.
     const wallAheadMs = this.#sleep.look();
     if (wallAheadMs > 0) this.#step({ input: { type: 'clockStepped', wallAheadMs } });
     this.#noteBacklog(begin);
-    this.#lookAround(begin);
+    if (inbox.length > 0 || !this.#engine.isHeartbeatPrepared(begin)) this.#lookAround(begin);
     for (const one of inbox) this.#step(one);
     // Frames leave with the tick, so it follows until nothing is due any more; each round is bounded by the engine.
     for (let round = 0; round < 8 && this.#engine.wakeAt() <= systemClock.now(); round++) {
@@ -203,7 +230,6 @@ class MessagingLoop {
     this.counters.longestTurnMs = Math.max(this.counters.longestTurnMs, end - begin);
     if (end - this.#toldStatusAt >= statusEveryMs) this.tellStatus();
     this.#wakeAt = Math.min(this.#engine.wakeAt(), this.#toldStatusAt + statusEveryMs + statusWaitsMs);
-    this.#alarm.set(this.#wakeAt - systemClock.now());
   }
 
   /** What wakes nobody. */
@@ -218,6 +244,7 @@ class MessagingLoop {
     this.#alive = alive;
     if (now - this.#lookedFurtherAt < lookFurtherEveryMs) return;
     this.#lookedFurtherAt = now;
+    this.#isIdle = false;
     this.#step({ input: { type: 'wallClock', wall: systemClock.wall() } });
     this.#links?.lookIfNeeded?.();
   }
@@ -287,7 +314,8 @@ class MessagingLoop {
     let done = 0;
     while (done < this.#effects.length && !this.#isSaving) this.#do(this.#effects[done++] as EngineEffect);
     this.#effects = this.#effects.slice(done);
-    for (const [link, datagrams] of this.#datagrams) this.#links?.send(link, datagrams);
+    for (const [link, datagrams] of this.#datagrams)
+      if (this.#links?.send(link, datagrams) !== true) this.#isIdle = false;
     this.#datagrams.clear();
     if (this.#outgoing.length === 0) return;
     const effects = this.#outgoing;
@@ -303,6 +331,7 @@ class MessagingLoop {
   }
 
   #do(effect: EngineEffect): void {
+    if (effect.type !== 'transmit') this.#isIdle = false;
     switch (effect.type) {
       case 'transmit':
         this.counters.datagramsOut += 1;
@@ -398,6 +427,7 @@ async function start(data: MessagingThreadData): Promise<void> {
     return;
   }
   const scheduling = isRealtime ? await becomeRealtime() : 'ordinary, as configured';
+  const ownLoop = await eventLoop();
   const messagesBefore: ToThread[] = [];
   let take = (message: ToThread): unknown => messagesBefore.push(message);
   port?.on('message', (message: ToThread | { readonly type: 'begin' }) => {
@@ -413,12 +443,12 @@ async function start(data: MessagingThreadData): Promise<void> {
         told: (vote, reason) => tell({ type: 'device', vote, reason }),
       });
     give = (input) => loop.give(input);
-    loop.begin(carrier, toDevice);
+    loop.begin(carrier, toDevice, ownLoop.calls);
     for (const input of before.splice(0)) give(input);
     take = (later) => loop.take(later);
     for (const early of messagesBefore.splice(0)) loop.take(early);
   });
-  const reason = problem ?? (await nativeUdp()).problem;
+  const reason = problem ?? (await nativeUdp()).problem ?? ownLoop.problem;
   const slower = reason === undefined ? '' : `; datagrams take it longer than they might: ${reason}`;
   freeMemory(); // no heartbeat is due yet
   setInterval(collectIfQuick, collectEveryMs).unref();

@@ -120,26 +120,29 @@ export class Link {
     return this.#own.socket.address().port;
   }
 
-  /** Sends datagrams in their order; those that go the same way one after the other leave together. */
-  send(datagrams: readonly Outgoing[]): void {
+  /** Sends datagrams in their order; those that go the same way one after the other leave together. Answers with whether all have left. */
+  send(datagrams: readonly Outgoing[]): boolean {
+    let haveLeft = true;
     let start = 0;
     while (start < datagrams.length) {
       const { to } = datagrams[start] as Outgoing;
       let end = start + 1;
       while (end < datagrams.length && isSame((datagrams[end] as Outgoing).to, to)) end += 1;
-      this.#sendTo(
-        to,
-        datagrams.slice(start, end).map(({ bytes }) => bytes),
-      );
+      const run = datagrams.slice(start, end).map(({ bytes }) => bytes);
+      haveLeft = this.#sendTo(to, run) && haveLeft;
       start = end;
     }
+    return haveLeft;
   }
 
-  #sendTo(to: To, datagrams: readonly Uint8Array[]): void {
+  #sendTo(to: To, datagrams: readonly Uint8Array[]): boolean {
     const { group, link } = this.options;
     const host = to === 'multicast' ? group : to.host;
     const port = to === 'multicast' ? this.options.port : to.port;
-    if (host === undefined) return this.#events.failed(link, 'ENOGROUP');
+    if (host === undefined) {
+      this.#events.failed(link, 'ENOGROUP');
+      return false;
+    }
     const { socket, native } = this.#own;
     const sent = native?.calls.send(native.descriptor, datagrams, { host, port }) ?? 0;
     // From the first on that would not go: Node waits where there is no room, and tells what is wrong.
@@ -148,6 +151,7 @@ export class Link {
         if (error !== null) this.#events.failed(link, (error as NodeJS.ErrnoException).code ?? 'UNKNOWN');
       });
     }
+    return sent === datagrams.length;
   }
 
   /** What could wait, and has come since the last time. */

@@ -78,7 +78,6 @@ export class SlotRecord {
       // A disk that fails says so at the next save.
       this.#turn = this.#turn.catch(() => undefined).then(() => writeSlot(second, bytes).catch(() => undefined));
     }, followMs);
-    this.#following.unref();
   }
 }
 
