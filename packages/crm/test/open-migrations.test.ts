@@ -267,6 +267,20 @@ describe('what is known of a target', () => {
     expect(told.knowsVmOn('n2')).toBe(true);
   });
 
+  test.for(ways)('counts for nothing when it comes back with it, and meanwhile %s', ([, lose]) => {
+    const told = new Told();
+    const history = [{ id: 'vm', agent, operations: [told.record('monitor', { exitCode: 7 })] }];
+    told.ordered('n1', 'migrate_to');
+    told.cib = applyDepartures(told.cib, [{ name: 'n2', cause: 'lost' }]).cib;
+    told.ended('n1', 'migrate_to');
+    lose(told);
+
+    told.say('n2', { type: 'join', incarnation: 20, history, attributes: {} });
+
+    expect(told.forgotten).toEqual([{ node: 'n2', resource: 'vm' }]);
+    expect(isLookedForFirst(told)).toBe(true);
+  });
+
   test('stays while a member of an earlier release would keep it', () => {
     const told = new Told(1);
     told.ordered('n1', 'migrate_to');

@@ -1,5 +1,5 @@
 /** What this program's controllers can do; raised when a message or its effect on the CIB changes. */
-export const featureSet = 8;
+export const featureSet = 9;
 
 /**
  * From this one on a lost migration takes along what is known of its target (`status/open-migrations.ts`). All members must
@@ -36,3 +36,6 @@ export const knowsBundles = 7;
  * closes a migration.
  */
 export const tellsMigrations = 8;
+
+/** From this one on a migration whose record is lost while its target is away is noted there, and probed when that joins. */
+export const notesArrivals = 9;

@@ -9,6 +9,7 @@ import {
   featureSet,
   keepsMigrationsOpen,
   knowsBundles,
+  notesArrivals,
   tellsMigrations,
   tellsWatchdogs,
 } from '../context/feature-set.ts';
@@ -33,6 +34,7 @@ import {
   withDeparturesOver,
   withJoinedHistory,
   withOpenMigrations,
+  withoutNotedArrivals,
 } from '../status/open-migrations.ts';
 import {
   holderOf,
@@ -91,11 +93,12 @@ export function applyMessage(
     knowsWatchdogs: features >= tellsWatchdogs,
     knowsBundles: features >= knowsBundles,
     closesByStart: features >= tellsMigrations,
+    notesArrivals: features >= notesArrivals,
     position,
   };
   const result = effectOf(cib, from, message, how);
   if (!result.ok || features < keepsMigrationsOpen) return result;
-  const { cib: after, arrivals } = withOpenMigrations(cib, result.value.cib);
+  const { cib: after, arrivals } = withOpenMigrations(cib, result.value.cib, how.notesArrivals);
   return ok({ cib: after, arrivals, forgotten: [...result.value.forgotten, ...arrivals] });
 }
 
@@ -104,6 +107,7 @@ interface How {
   readonly knowsWatchdogs: boolean;
   readonly knowsBundles: boolean;
   readonly closesByStart: boolean;
+  readonly notesArrivals: boolean;
   readonly position: Position;
 }
 
@@ -120,7 +124,10 @@ function effectOf(cib: Cib, from: string, message: ControllerMessage, how: How):
     case 'join': {
       const { watchdogMs: _unknown, ...told } = message;
       const after = joined(cib, { name: from, ...(how.knowsWatchdogs ? message : told) });
-      return status(cib, keepsOpen ? withJoinedHistory(cib, after, from) : after);
+      const known = keepsOpen ? withJoinedHistory(cib, after, from) : after;
+      if (!how.notesArrivals) return status(cib, known);
+      const { cib: unknown, arrivals } = withoutNotedArrivals(cib, known, from);
+      return ok({ cib: counted(cib, unknown), forgotten: arrivals, arrivals: [] });
     }
     case 'perform': {
       const after = performed(cib, message, position, keepsOpen ? from : undefined);
@@ -173,7 +180,9 @@ export function applyDepartures(cib: Cib, departed: readonly DepartedMember[], f
     return keepsOpen ? withArrivalsLeftBehind(before, left, name) : left;
   }, cib);
   const left = departed.reduce((before, { name }) => withoutHolder(before, name), after);
-  const { cib: known, arrivals } = keepsOpen ? withOpenMigrations(cib, left) : { cib: left, arrivals: [] };
+  const { cib: known, arrivals } = keepsOpen
+    ? withOpenMigrations(cib, left, features >= notesArrivals)
+    : { cib: left, arrivals: [] };
   return { cib: counted(cib, known), arrivals, forgotten: arrivals };
 }
 

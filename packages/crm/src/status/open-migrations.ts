@@ -5,14 +5,15 @@
  *
  * So where a message takes an open record away (the source was fenced, came back without it, was cleaned up, or was told
  * to migrate elsewhere), all that is known of the resource on the old target goes with it. What is unknown is probed
- * before any start anywhere. Nothing here looks at a clock: the agreed order decides.
+ * before any start anywhere. A target that is lost cannot be probed, and would come back with what it knew before: there the
+ * resource is noted as arrived, and becomes unknown when the node joins. Nothing here looks at a clock: the agreed order decides.
  *
  * While the source is a member and migrates, results from the target count for nothing, since the resource may arrive at any
  * moment; and a clean-up does not forget the migration.
  */
 import type { Cib, NodeState, OperationRecord, ResourceHistory } from '@systole/cib';
 import { isPending, mayRun, newestOf, runsNothing } from './may-run.ts';
-import { editNodeState, nodeState } from './node-state.ts';
+import { editNodeState, isLost, nodeState } from './node-state.ts';
 import { withoutRecords } from './operations.ts';
 
 /** A resource and a node where it may have arrived. */
@@ -141,13 +142,34 @@ const withArrived = (
     return { ...state, history: [...others, { ...resource, operations: [arrived] }] };
   });
 
+/** No executor has made it. */
+const isNotedArrival = ({ operation, callId }: OperationRecord): boolean =>
+  operation === 'migrate_from' && callId === 0;
+
+interface Outdated {
+  readonly cib: Cib;
+  /** Of these nothing is known any more. */
+  readonly arrivals: readonly Arrival[];
+}
+
+/** A node that joins knows nothing of what was noted as arrived while it was away (simulator, with migrations, seed 1705039). */
+export function withoutNotedArrivals(before: Cib, joined: Cib, node: string): Outdated {
+  const own = nodeState(joined, node)?.history ?? [];
+  const arrivals = (nodeState(before, node)?.history ?? [])
+    .filter(({ id, operations }) => operations.some(isNotedArrival) && own.some((one) => one.id === id && !mayRun(one)))
+    .map(({ id }) => ({ resource: id, node }));
+  return { cib: arrivals.reduce((cib, { resource }) => withoutRecords(cib, node, resource), joined), arrivals };
+}
+
+interface LostMigration extends Arrival {
+  readonly agent: ResourceHistory['agent'];
+  readonly sent: OperationRecord;
+}
+
 /** What a message has made of `before`, without records that a lost migration has outdated. */
-export function withOpenMigrations(
-  before: Cib,
-  after: Cib,
-): { readonly cib: Cib; readonly arrivals: readonly Arrival[] } {
+export function withOpenMigrations(before: Cib, after: Cib, notesArrivals: boolean): Outdated {
   if (before.status.nodes === after.status.nodes) return { cib: after, arrivals: [] };
-  const arrivals: Arrival[] = [];
+  const arrivals: LostMigration[] = [];
   for (const [index, state] of before.status.nodes.entries()) {
     // A state keeps its place; only what the message has touched is another object now.
     if (after.status.nodes[index] === state) continue;
@@ -156,22 +178,41 @@ export function withOpenMigrations(
       if (now?.history[position] !== entry) arrivals.push(...lostArrivals(entry, now));
   }
   if (arrivals.length === 0) return { cib: after, arrivals };
-  const unknown = arrivals.filter(({ node, resource }) => canForget(nodeState(after, node), resource));
-  const cib = unknown.reduce((left, { node, resource }) => withoutKnown(left, node, resource), after);
+  const away = notesArrivals ? arrivals.filter((one) => needsNote(nodeState(after, one.node), one)) : [];
+  const unknown = arrivals
+    .filter((one) => !away.includes(one) && canForget(nodeState(after, one.node), one.resource))
+    .map(({ resource, node }) => ({ resource, node }));
+  const noted = away.reduce(
+    (left, { node, resource: id, agent, sent }) => withArrived(left, node, { id, agent }, sent),
+    after,
+  );
+  const cib = unknown.reduce((left, { node, resource }) => withoutKnown(left, node, resource), noted);
   // From there it may have gone on, and that record has gone now.
-  const further = withOpenMigrations(after, cib);
+  const further = withOpenMigrations(after, cib, notesArrivals);
   return { cib: further.cib, arrivals: [...unknown, ...further.arrivals] };
 }
 
 /** Targets that open records named and no record names any more. */
-function lostArrivals({ id: resource, operations }: ResourceHistory, now: NodeState | undefined): readonly Arrival[] {
+function lostArrivals(
+  { id: resource, agent, operations }: ResourceHistory,
+  now: NodeState | undefined,
+): readonly LostMigration[] {
   const open = operations.filter(isOpen);
   if (open.length === 0) return [];
   const left = now?.history.find((one) => one.id === resource)?.operations.filter(isDeparture) ?? [];
-  return open.flatMap(({ migrateTarget: node }): readonly Arrival[] =>
-    node === undefined || left.some(({ migrateTarget }) => migrateTarget === node) ? [] : [{ resource, node }],
-  );
+  return open.flatMap((sent): readonly LostMigration[] => {
+    const node = sent.migrateTarget;
+    const isNamed = left.some(({ migrateTarget }) => migrateTarget === node);
+    return node === undefined || isNamed ? [] : [{ resource, node, agent, sent }];
+  });
 }
+
+/** The target is lost, and what is known of it does not say already that the resource may run there. */
+const needsNote = (target: NodeState | undefined, { resource, agent }: LostMigration): boolean =>
+  target !== undefined &&
+  isLost(target) &&
+  !runsNothing(agent) &&
+  !target.history.some((entry) => entry.id === resource && mayRun(entry));
 
 /** On a node that is not here nothing can be probed: what may run there stays known. */
 const canForget = (state: NodeState | undefined, resource: string): boolean =>

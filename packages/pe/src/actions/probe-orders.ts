@@ -19,6 +19,19 @@ export function orderProbes(plan: Plan): void {
   const leading = leadingToRestarts(plan);
   for (const root of plan.roots) beforeRestarts(plan, root, leading);
   for (const request of plan.requests) beforeStops(plan, request);
+  if (plan.clusterState.options.isLive) beforeShutdowns(plan);
+}
+
+/** What migrates may have come to a node without its executor, which would leave it behind (simulator, seed 1705039). */
+function beforeShutdowns(plan: Plan): void {
+  for (const node of plan.clusterState.nodes) {
+    const shutdown = plan.single(`do_shutdown-${node.name}`);
+    if (shutdown === undefined) continue;
+    for (const subject of plan.subjects) {
+      if (!subject.of.allowsMigration) continue;
+      for (const probe of plan.findOn(subject, probeKey, node)) plan.link(probe, shutdown, Means.ordered);
+    }
+  }
 }
 
 /** Every action from which a chain of orders may lead to one whose resource would have to be stopped or demoted. */
