@@ -142,7 +142,9 @@ export function readMigrationSent(
   const { source, target } = ends;
   const hasLeft = hasNewerChange(reader, instance.id, source, record);
   const { from, hasToldSince } = readTarget(reader, instance.id, ends, record);
-  if (hasLeft && (from !== undefined || hasToldSince)) return;
+  // A connection does not arrive: its target makes it anew, and says so (simulator, with remote nodes, seed 1705122).
+  const isTargetsOwn = instance.isConnection && reader.options.isLive;
+  if (hasLeft && (from !== undefined || hasToldSince || isTargetsOwn)) return;
   if (from !== undefined && from.exitCode === 0 && from.status === 0) {
     instance.role = 'Stopped';
     instance.danglingSources.unshift(node);
