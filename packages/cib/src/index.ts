@@ -17,7 +17,7 @@ export {
   isEqual,
 } from './changes/change.ts';
 export { cibDigest, md5 } from './changes/digest.ts';
-export { digestOf, digestWithout, operationDigest } from './changes/parameter-digest.ts';
+export { digestOf, digestOfPairs, digestWithout, operationDigest } from './changes/parameter-digest.ts';
 export { changesMissingIn, Replica, type ReplicaState } from './changes/replica.ts';
 export {
   configuredRemotes,

@@ -271,7 +271,7 @@ describe('what is known of a target', () => {
     const told = new Told();
     const history = [{ id: 'vm', agent, operations: [told.record('monitor', { exitCode: 7 })] }];
     told.ordered('n1', 'migrate_to');
-    told.cib = applyDepartures(told.cib, [{ name: 'n2', cause: 'lost' }]).cib;
+    told.cib = applyDepartures(told.cib, [{ name: 'n2', incarnation: 2, cause: 'lost' }]).cib;
     told.ended('n1', 'migrate_to');
     lose(told);
 

@@ -30,14 +30,29 @@ const escaped = (character: string): string =>
 const escapeAttribute = (value: string): string =>
   value.search(special) === -1 ? value : value.replace(special, escaped);
 
+const fewNames = 16;
+
 /** MD5 over the given pairs as they are, in the order of their names; no pairs give the digest of an empty element. */
-export function digestOf(parameters: Readonly<Record<string, string>>): string {
+export function digestOfPairs(pairs: ReadonlyMap<string, string>): string {
   let attributes = '';
-  for (const name of Object.keys(parameters).toSorted(byCodeUnit)) {
-    attributes += ` ${name}="${escapeAttribute(parameters[name] ?? '')}"`;
-  }
+  for (const name of sortedNames(pairs)) attributes += ` ${name}="${escapeAttribute(pairs.get(name) ?? '')}"`;
   return md5(` <parameters${attributes}/>\n`);
 }
+
+/** By insertion: there are few, and the built-in sort begins by making a kilobyte of room. */
+function sortedNames(pairs: ReadonlyMap<string, string>): readonly string[] {
+  if (pairs.size > fewNames) return [...pairs.keys()].toSorted(byCodeUnit);
+  const names: string[] = [];
+  for (const name of pairs.keys()) {
+    let at = names.length;
+    for (; at > 0 && (names[at - 1] as string) > name; at--) names[at] = names[at - 1] as string;
+    names[at] = name;
+  }
+  return names;
+}
+
+export const digestOf = (parameters: Readonly<Record<string, string>>): string =>
+  digestOfPairs(new Map(Object.entries(parameters)));
 
 /** `op-digest`: all configured parameters; a recurring operation's timeout counts, as `CRM_meta_timeout`. */
 export function operationDigest(

@@ -60,6 +60,8 @@ interface Owners {
   agent: AgentName | undefined;
   /** By `Node.index`: those that are active there. */
   readonly active: (Subject[] | undefined)[];
+  /** Where a history of that name was met last. */
+  seenOn: Node | undefined;
 }
 
 interface OwnedHistory {
@@ -70,9 +72,10 @@ interface OwnedHistory {
 /** A node has a history of each resource. Where the agent is as it was, only what is active there has something to compare. */
 function toCheckOn(plan: Plan, node: Node, owners: ReadonlyMap<string, Owners>): readonly OwnedHistory[] {
   const found: OwnedHistory[] = [];
-  for (const recorded of plan.clusterState.recorded.get(node.name)?.values() ?? []) {
+  for (const recorded of plan.clusterState.recorded.on(node.name)) {
     const owned = owners.get(recorded.id);
-    if (owned === undefined) continue;
+    if (owned === undefined || owned.seenOn === node) continue;
+    owned.seenOn = node;
     const isPlain = owned.agent !== undefined && isSameAgent(owned.agent, recorded.agent);
     const subjects = isPlain ? owned.active[node.index] : ownersOf(owned.subjects, node, recorded);
     if (subjects === undefined || recorded.operations.length === 0) continue;
@@ -100,7 +103,7 @@ function ownersByName(plan: Plan): ReadonlyMap<string, Owners> {
     const { agent, isRemoved } = primitive(subject);
     for (const name of namesOf(subject)) {
       let known = owners.get(name);
-      if (known === undefined) owners.set(name, (known = { subjects: [], agent, active: [] }));
+      if (known === undefined) owners.set(name, (known = { subjects: [], agent, active: [], seenOn: undefined }));
       known.subjects.push(subject);
       if (isRemoved || (known.agent !== undefined && !isSameAgent(known.agent, agent))) known.agent = undefined;
       for (const node of subject.of.activeNodes) (known.active[node.index] ??= []).push(subject);

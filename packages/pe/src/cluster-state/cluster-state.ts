@@ -5,10 +5,11 @@
  * Objects refer to each other directly (`instance.parent`, `node.running`); `index` gives each node and instance a
  * small number, so that a stage can keep its values in arrays. Orders are stated: where none is, none is meant.
  */
-import type { Cib, OperationRecord, ResourceHistory, RuleContext } from '@systole/cib';
+import type { Cib, OperationRecord, RuleContext } from '@systole/cib';
 import type { Instance, PrimitiveInstance, Node } from './nodes-and-instances.ts';
 import type { Options } from '../config/options.ts';
 import type { ActiveRecurring, Demand, FailedOperation, PostponedCheck, ReadScore } from './demand.ts';
+import type { RecordedHistory } from './recorded-history.ts';
 
 export interface ClusterState {
   readonly cib: Cib;
@@ -36,7 +37,6 @@ export interface ClusterState {
   /** Ids of primitives made from a template, by the template's id. */
   readonly templateUsers: ReadonlyMap<string, readonly string[]>;
 
-  /** The status as recorded: by the node's name, then by the resource's name in the history. */
   readonly recorded: RecordedHistory;
 
   /** By id; tickets that only constraints mention are not here (not granted). */
@@ -55,9 +55,6 @@ export interface ClusterState {
   /** What was wrong with the configuration, in words for an operator. */
   readonly messages: readonly Message[];
 }
-
-/** Histories by node name and resource name. */
-export type RecordedHistory = ReadonlyMap<string, ReadonlyMap<string, ResourceHistory>>;
 
 export interface Recheck {
   readonly at: number;

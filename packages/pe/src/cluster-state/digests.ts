@@ -3,14 +3,11 @@
  *
  * Semantics: Pacemaker's lib/pengine/pe_digest.c; the digests themselves are in @systole/cib.
  */
-import { compareVersionTexts, digestOf, type OperationRecord } from '@systole/cib';
+import { compareVersionTexts, digestOfPairs, type OperationRecord } from '@systole/cib';
 import { findOperation } from '../config/operations.ts';
 import { operationParameters, parametersOn, type ParameterSource } from './parameters.ts';
-import type { PrimitiveInstance, Node } from './nodes-and-instances.ts';
+import type { DigestComparison, PrimitiveInstance, Node } from './nodes-and-instances.ts';
 import { metaOf } from './operation-meta.ts';
-
-/** `reload`: changed, but no change needs a restart; `unknown`: the history has no digest. */
-export type DigestComparison = 'same' | 'reload' | 'restart' | 'unknown';
 
 export interface Digests {
   readonly all: string;
@@ -51,18 +48,19 @@ export function currentDigests(
     config === undefined || config.source.parameters.length === 0
       ? noParameters
       : operationParameters(source, config.source.parameters, node);
-  const values: Record<string, string> = hostName === undefined ? {} : { addr: hostName };
+  const values = new Map<string, string>();
+  if (hostName !== undefined) values.set('addr', hostName);
   const addMissing = (pairs: ReadonlyMap<string, string>): void => {
     for (const [name, value] of pairs) {
-      if (!notConfiguration.has(name) && !name.startsWith('CRM_meta_')) values[name] ??= value;
+      if (!notConfiguration.has(name) && !name.startsWith('CRM_meta_') && !values.has(name)) values.set(name, value);
     }
   };
   addMissing(parametersOn(source, instance, node));
   addMissing(own);
   if (intervalMs > 0) {
-    values['CRM_meta_timeout'] = metaOf(source, instance, node, operation, intervalMs, config).get('timeout') ?? '';
+    values.set('CRM_meta_timeout', metaOf(source, instance, node, operation, intervalMs, config).get('timeout') ?? '');
   }
-  const all = digestOf(values);
+  const all = digestOfPairs(values);
   return {
     all,
     restart: record?.restartDigest === undefined ? undefined : restartDigest(values, all, record.forceRestart),
@@ -73,11 +71,11 @@ export function currentDigests(
 }
 
 /** `counting`: names with blanks between them; all count where there is no such list. */
-function restartDigest(values: Readonly<Record<string, string>>, all: string, counting: string | undefined): string {
+function restartDigest(values: ReadonlyMap<string, string>, all: string, counting: string | undefined): string {
   if (counting === undefined) return all;
   const names = counting.split(' ');
-  const kept = Object.entries(values).filter(([name]) => names.includes(name));
-  return kept.length === Object.keys(values).length ? all : digestOf(Object.fromEntries(kept));
+  const kept = [...values].filter(([name]) => names.includes(name));
+  return kept.length === values.size ? all : digestOfPairs(new Map(kept));
 }
 
 const fenceParameter = /^pcmk_|^(?:provides|stonith-timeout)$/;
@@ -85,16 +83,16 @@ const fenceParameter = /^pcmk_|^(?:provides|stonith-timeout)$/;
 function secureDigest(
   source: ParameterSource,
   instance: PrimitiveInstance,
-  values: Readonly<Record<string, string>>,
+  values: ReadonlyMap<string, string>,
   record: OperationRecord | undefined,
 ): string {
   const version = record?.featureSet ?? source.cib.header.featureSet ?? '3.20.0';
   const isOld = compareVersionTexts(version, '3.16.0') < 0;
   const list = record === undefined ? 'passwd password user' : (record.secureParameters ?? '');
   const secret = new Set(list.split(' '));
-  return digestOf(
-    Object.fromEntries(
-      Object.entries(values).filter(
+  return digestOfPairs(
+    new Map(
+      [...values].filter(
         ([name]) =>
           !secret.has(name) &&
           !(isOld && name === 'CRM_meta_timeout') &&
@@ -113,6 +111,36 @@ export function compareDigests(
   hostName?: string,
   /** In place of the record's own, where the reader asks for the operation to be scheduled again. */
   restartDigestOfRecord: string | undefined = record.restartDigest,
+): DigestComparison {
+  const isUsual = hostName === undefined && restartDigestOfRecord === record.restartDigest;
+  const { comparisons } = instance.memo;
+  const known = isUsual ? comparisons.find((one) => isSameRun(one.record, record)) : undefined;
+  if (known !== undefined) return known.comparison;
+  const comparison = compareAnew(source, instance, node, record, hostName, restartDigestOfRecord);
+  if (isUsual && isSameForAllInstances(instance)) comparisons.push({ record, comparison });
+  return comparison;
+}
+
+/** As those of a clone's instances are, as a rule. */
+const isSameRun = (a: OperationRecord, b: OperationRecord): boolean =>
+  a.intervalMs === b.intervalMs &&
+  a.operation === b.operation &&
+  a.digest === b.digest &&
+  a.restartDigest === b.restartDigest &&
+  a.forceRestart === b.forceRestart;
+
+const isSameForAllInstances = ({ number, memo, operations }: PrimitiveInstance): boolean =>
+  number !== undefined &&
+  memo.parameters !== undefined &&
+  operations.every((one) => one.source.parameters.length === 0);
+
+function compareAnew(
+  source: ParameterSource,
+  instance: PrimitiveInstance,
+  node: Node,
+  record: OperationRecord,
+  hostName: string | undefined,
+  restartDigestOfRecord: string | undefined,
 ): DigestComparison {
   const now = currentDigests(source, instance, node, record.operation, record.intervalMs, record, hostName);
   if (now.restart !== restartDigestOfRecord && restartDigestOfRecord !== undefined) return 'restart';

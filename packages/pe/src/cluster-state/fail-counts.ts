@@ -7,7 +7,7 @@
 import { addScores, type OperationRecord, parseScore } from '@systole/cib';
 import { secondsOf, wholeNumber, withoutNumber } from '../config/values.ts';
 import { isBundled, type PrimitiveInstance, type FailureRecord, type Node } from './nodes-and-instances.ts';
-import type { RecordedHistory } from './cluster-state.ts';
+import type { RecordedHistory } from './recorded-history.ts';
 
 const form = /^(fail-count|last-failure)-(.+)#(.+)_(\d+)$/;
 
@@ -111,7 +111,7 @@ function blocks(source: FailureSource, instance: PrimitiveInstance, node: Node, 
   const name = withoutNumber(instance.id);
   return instance.operations.some((operation) => {
     if (operation.source.onFail?.toLowerCase() !== 'block') return false;
-    const candidates = record === undefined ? (source.recorded.get(node.name)?.get(name)?.operations ?? []) : [record];
+    const candidates = record === undefined ? (source.recorded.of(name, node.name)?.operations ?? []) : [record];
     return candidates.some(
       (one) =>
         one.intervalMs === operation.intervalMs &&

@@ -6,7 +6,7 @@
  * bundle, or what the history knows although the configuration no longer does: a tree with links both ways. A node is
  * configured, seen in the status, or implied by a resource that connects to it (remote and guest nodes).
  */
-import type { AgentName, AttributeSet } from '@systole/cib';
+import type { AgentName, AttributeSet, OperationRecord } from '@systole/cib';
 import type { OperationConfig } from '../config/operations.ts';
 import type { HistoryEntry, ReadHistory } from './history.ts';
 import type { SomeNodes } from './node-list.ts';
@@ -136,6 +136,7 @@ interface InstanceCommon {
   readonly meta: ReadonlyMap<string, string>;
   /** Its own parameters, the template's included; `parametersOn()` evaluates them with those of its parents. */
   readonly parameterSets: readonly AttributeSet[];
+  readonly memo: ParameterMemo;
 
   readonly priority: number;
   readonly stickiness: number;
@@ -185,6 +186,15 @@ interface InstanceCommon {
   /** Only where a location constraint says so is it probed (instances inside bundles). */
   readonly hasExclusiveProbes: boolean;
 }
+
+/** What has been worked out of parameters that are the same on every node. All instances of one configured resource share it. */
+export interface ParameterMemo {
+  parameters: ReadonlyMap<string, string> | undefined;
+  readonly comparisons: { readonly record: OperationRecord; readonly comparison: DigestComparison }[];
+}
+
+/** `reload`: changed, but no change needs a restart; `unknown`: the history has no digest. */
+export type DigestComparison = 'same' | 'reload' | 'restart' | 'unknown';
 
 /** One thing that an agent runs. */
 export interface PrimitiveInstance extends InstanceCommon {

@@ -18,7 +18,7 @@ export function parametersOn(
   instance: Instance,
   node: Node | undefined,
 ): ReadonlyMap<string, string> {
-  const known = sameEverywhere.get(instance);
+  const known = instance.memo.parameters;
   if (known !== undefined) return known;
   const values = new Map<string, string>();
   const context: RuleContext =
@@ -26,12 +26,9 @@ export function parametersOn(
   for (let at: Instance | undefined = instance; at !== undefined; at = at.parent) {
     mergeSets(at.parameterSets, context, values);
   }
-  if (hasSameParametersEverywhere(instance)) sameEverywhere.set(instance, values);
+  if (hasSameParametersEverywhere(instance)) instance.memo.parameters = values;
   return values;
 }
-
-/** Answers that hold on every node. An instance belongs to one reading of one CIB, and goes with it. */
-const sameEverywhere = new WeakMap<Instance, ReadonlyMap<string, string>>();
 
 /** No rule chooses between sets, so that the node does not matter. */
 export function hasSameParametersEverywhere(instance: Instance): boolean {

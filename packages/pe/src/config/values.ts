@@ -12,11 +12,20 @@ export const isTrue = (text: string | undefined): boolean => booleanOf(text) ===
 /** Some 49 days, as in Pacemaker, where a time fits into 32 bits: a failure older than that expires all the same. */
 const DURATION_MAX_MS = 2 ** 32 - 1;
 
+/** Thousands of operations have the same few. */
+const durations = new Map<string, number>();
+const DURATIONS_KEPT = 256;
+
 /** Milliseconds; `otherwise` if `text` is absent or no duration. */
 export function durationOf(text: string | undefined, otherwise = 0): number {
   if (text === undefined) return otherwise;
+  const known = durations.get(text);
+  if (known !== undefined) return known;
   const parsed = parseDuration(text);
-  return parsed.ok ? Math.min(parsed.value, DURATION_MAX_MS) : otherwise;
+  if (!parsed.ok) return otherwise;
+  const ms = Math.min(parsed.value, DURATION_MAX_MS);
+  if (durations.size < DURATIONS_KEPT) durations.set(text, ms);
+  return ms;
 }
 
 /** A whole number from `least` up: what is absent, no number or less becomes `least`. */

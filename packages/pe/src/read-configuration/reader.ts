@@ -3,7 +3,7 @@
  * history after another, because what runs on a remote node is known only when its connection is) and hands them out
  * as the immutable types of `cluster-state/nodes-and-instances.ts`, which they satisfy.
  */
-import type { Cib, OperationRecord, ResourceHistory, RuleContext } from '@systole/cib';
+import type { Cib, OperationRecord, RuleContext } from '@systole/cib';
 import type { Options } from '../config/options.ts';
 import type { Message, Recheck, Ticket } from '../cluster-state/cluster-state.ts';
 import type { ActiveRecurring, Demand, FailedOperation, PostponedCheck, ReadScore } from '../cluster-state/demand.ts';
@@ -19,6 +19,7 @@ import type {
   Replica,
 } from '../cluster-state/nodes-and-instances.ts';
 import type { NodeList } from '../cluster-state/node-list.ts';
+import type { RecordedHistory } from '../cluster-state/recorded-history.ts';
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
@@ -116,7 +117,7 @@ export interface Reader {
   readonly nodeById: Map<string, DraftNode>;
   readonly roots: DraftInstance[];
   readonly instanceById: Map<string, DraftInstance>;
-  readonly recorded: ReadonlyMap<string, ReadonlyMap<string, ResourceHistory>>;
+  readonly recorded: RecordedHistory;
   readonly tickets: Map<string, Ticket>;
   readonly templateUsers: Map<string, string[]>;
   readonly demands: Demand[];

@@ -21,11 +21,12 @@ import { operationConfig, type OperationConfig } from '../config/operations.ts';
 import { booleanOf, durationOf, integerOf, isTrue, scoreOf } from '../config/values.ts';
 import type { Options } from '../config/options.ts';
 import type { DraftInstance, Reader } from './reader.ts';
-import type { InstanceRole, MultipleActivePolicy } from '../cluster-state/nodes-and-instances.ts';
+import type { InstanceRole, MultipleActivePolicy, ParameterMemo } from '../cluster-state/nodes-and-instances.ts';
 
 export interface Settings {
   readonly meta: Map<string, string>;
   readonly parameterSets: readonly AttributeSet[];
+  readonly memo: ParameterMemo;
   readonly priority: number;
   readonly stickiness: number;
   readonly migrationThreshold: number;
@@ -114,6 +115,7 @@ export function readSettings(reader: Reader, subject: Subject, parent: DraftInst
   return {
     meta,
     parameterSets: subject.parameters,
+    memo: { parameters: undefined, comparisons: [] },
     priority: scoreOf(meta.get('priority'), 0),
     stickiness: scoreOf(meta.get('resource-stickiness'), 0),
     migrationThreshold: threshold < 0 ? INFINITY : threshold,

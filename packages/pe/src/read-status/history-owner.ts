@@ -174,8 +174,8 @@ export function removedResource(reader: Reader, history: ResourceHistory): Draft
 
 /** Its stop has the time that it had when the resource was started. */
 function recordedStop(reader: Reader, name: string): readonly Operation[] {
-  for (const histories of reader.recorded.values()) {
-    for (const { other } of histories.get(name)?.operations ?? []) {
+  for (const node of reader.recorded.nodes) {
+    for (const { other } of reader.recorded.of(name, node)?.operations ?? []) {
       const timeoutMs = other?.[stopTimeoutName];
       if (timeoutMs !== undefined) return [{ name: 'stop', timeout: `${timeoutMs}ms`, parameters: [], meta: [] }];
     }

@@ -14,7 +14,7 @@ const notRunning = 7;
 const unknownExit = 193;
 
 const recordsOf = (reader: Reader, resource: string, node: string): readonly OperationRecord[] =>
-  reader.recorded.get(node)?.get(resource)?.operations ?? [];
+  reader.recorded.of(resource, node)?.operations ?? [];
 
 /** The one record that fits; several say nothing certain (a probe's and a monitor's), so none is taken. */
 function findRecord(

@@ -4,7 +4,7 @@ import { wholeNumber } from '../config/values.ts';
 
 /** Negative if `a` is older, positive if it is newer, 0 if it cannot be told. */
 export function compareRecords(a: OperationRecord, b: OperationRecord): number {
-  const isSameNode = (a.onNode ?? '').toLowerCase() === (b.onNode ?? '').toLowerCase();
+  const isSameNode = a.onNode === b.onNode || (a.onNode ?? '').toLowerCase() === (b.onNode ?? '').toLowerCase();
   if (isSameNode && a.id === b.id) return 0;
   if (a.callId === -1 && b.callId === -1) return 0;
   if (isSameNode && a.callId >= 0 && a.callId < b.callId) return -1;

@@ -5,15 +5,7 @@
  * is known to be up, and that is in another node's history; so the nodes are gone through again and again until
  * nothing new comes, and the rest is read last.
  */
-import {
-  type Cib,
-  isTicketHeld,
-  type NodeState,
-  references,
-  type ResourceHistory,
-  type RuleContext,
-  type TicketState,
-} from '@systole/cib';
+import { type Cib, isTicketHeld, type NodeState, references, type RuleContext, type TicketState } from '@systole/cib';
 import { wholeNumber } from '../config/values.ts';
 import { register } from '../read-configuration/instances.ts';
 import { build } from '../read-configuration/resource.ts';
@@ -26,7 +18,7 @@ import {
   withDescendants,
 } from '../read-configuration/reader.ts';
 import { readOptions } from '../config/options.ts';
-import type { RecordedHistory, ClusterState, Ticket } from '../cluster-state/cluster-state.ts';
+import type { ClusterState, Ticket } from '../cluster-state/cluster-state.ts';
 import { demandStop } from './active-nodes.ts';
 import {
   keepOutUnsupported,
@@ -40,6 +32,7 @@ import { compareNodeNames, readConfiguredNodes, readRemoteNodes } from '../read-
 import { isCutOff, readNodeState, readRemoteOnline, readRemoteState } from './node-state.ts';
 import { recallRemovedGuest } from './removed-guests.ts';
 import { readResourceHistory } from './resource-history.ts';
+import { RecordedHistory } from '../cluster-state/recorded-history.ts';
 
 export interface ReadOptions {
   /** For dates in rules; UTC unless said otherwise. */
@@ -76,7 +69,7 @@ function startReader(cib: Cib, nowMs: number, { timeZone }: ReadOptions): Reader
     nodeById: new Map(),
     roots: [],
     instanceById: new Map(),
-    recorded: indexHistory(cib),
+    recorded: new RecordedHistory(cib),
     tickets: new Map(),
     templateUsers: new Map(),
     demands: [],
@@ -95,17 +88,6 @@ function startReader(cib: Cib, nowMs: number, { timeZone }: ReadOptions): Reader
   };
   for (const at of changes) noteRecheck(reader, at, 'a rule changes its outcome');
   return reader;
-}
-
-function indexHistory(cib: Cib): RecordedHistory {
-  const index = new Map<string, Map<string, ResourceHistory>>();
-  for (const state of cib.status.nodes) {
-    if (state.name === undefined) continue;
-    const histories = index.get(state.name) ?? new Map<string, ResourceHistory>();
-    index.set(state.name, histories);
-    for (const history of state.history) if (!histories.has(history.id)) histories.set(history.id, history);
-  }
-  return index;
 }
 
 function readResources(reader: Reader): void {

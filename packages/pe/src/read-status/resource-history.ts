@@ -108,9 +108,13 @@ function historyOf(source: ResourceHistory, entries: readonly HistoryEntry[]): R
   return { source, id: source.id, entries, startIndex, stopIndex };
 }
 
-/** The records, oldest first. Most have one: a probe that found nothing. */
-const entriesOf = ({ operations }: ResourceHistory): readonly HistoryEntry[] =>
-  operations.length < 2 ? operations.map(parseEntry) : operations.toReversed().toSorted(compareRecords).map(parseEntry);
+/** The records, oldest first. Most have one or two: a probe that found nothing, or a start and a monitor. */
+function entriesOf({ operations }: ResourceHistory): readonly HistoryEntry[] {
+  const [first, second] = operations;
+  if (operations.length > 2) return operations.toReversed().toSorted(compareRecords).map(parseEntry);
+  const isInOrder = first === undefined || second === undefined || compareRecords(first, second) < 0;
+  return (isInOrder ? operations : [second, first]).map(parseEntry);
+}
 
 const parseEntry = (record: OperationRecord): HistoryEntry => ({
   record,
