@@ -3,7 +3,7 @@
  *
  * Orders that an operator has configured may contradict each other (A before B, B before A), and then nothing in the
  * circle could ever begin. Such orders are not kept, and the circle is reported by name. What keeps data safe is kept
- * whatever happens: that a resource stops before it starts elsewhere, that a node is fenced first, that a guest is
+ * whatever happens: that a resource stops before it starts elsewhere or under another name, that a node is fenced first, that a guest is
  * there for what runs inside. If a circle is made of these alone, its actions are left out, with all that follows.
  */
 import type { Draft } from './plan-elements.ts';
@@ -56,6 +56,8 @@ function mayBeGivenUp(first: Draft, then: Draft): boolean {
   const b = then.subject;
   if (a === undefined || b === undefined || a.top === b.top) return false;
   if (a.bundle !== undefined && a.bundle === b.bundle) return false;
+  // Its successor, which is the same service (`actions/successors.ts`; simulator, with guests, seed 1712054).
+  if (a.of.isRemoved && first.operation === 'stop' && !b.of.isRemoved && then.operation !== 'stop') return false;
   const runsInside = a.launcher === b || b.launcher === a;
   const isBehind = first.node?.connection === b.of || then.node?.connection === a.of;
   return !runsInside && !isBehind;
