@@ -5,6 +5,7 @@
  * Times count while nothing else speaks against it: a pause, a slow disk or a broken agent may make any stop late, and a
  * stop that failed leaves its service to the fencing that only the others can do.
  */
+import { clusterOption } from '@systole/crm';
 import { WATCHDOG_MS } from '../world/machines/machine-control.ts';
 import type { WorldEvent } from '../reporting/world-event.ts';
 import { type ClusterSettings, hasWatchdogs, primitivesOf } from '../plan/settings.ts';
@@ -39,12 +40,14 @@ export function obeysPolicy(settings: ClusterSettings): Law {
   const stuck = new Set<number>();
   const single = new Set(primitivesOf(settings.resources.filter(({ kind }) => kind !== 'promotable')));
   const orderlyMs = ORDERLY_MS + ORDERLY_EACH_MS * primitivesOf(settings.resources).length;
+  /** By daemon: whether its CIB is older than the operator's first change, which sets the policy. */
+  const lacksPolicy = new Map<number, boolean>();
   let disturbedUntil = 0;
   let nextLook = Infinity;
   const hasWatchdog = hasWatchdogs(settings);
 
   const wrong = (machine: number, daemon: number, forMs: number): string | undefined => {
-    if (settings.noQuorumPolicy === 'suicide' && settings.fencing)
+    if (settings.noQuorumPolicy === 'suicide' && settings.fencing && lacksPolicy.get(daemon) !== true)
       return heldQuorum.has(daemon) && haveCib.has(daemon) && forMs > RESET_MS ? 'it has not reset itself' : undefined;
     const here: Running = running.get(machine) ?? new Map();
     if (here.size === 0) return undefined;
@@ -116,6 +119,8 @@ export function obeysPolicy(settings: ClusterSettings): Law {
           if (seen.part === 'crm' && seen.effect.type === 'report' && seen.effect.event === 'node.leaving')
             leaving.add(daemon);
           if (seen.part === 'crm' && seen.effect.type === 'integrated') haveCib.add(daemon);
+          if (seen.part === 'crm' && seen.effect.type === 'cibChanged')
+            lacksPolicy.set(daemon, clusterOption(seen.effect.after, 'no-quorum-policy') === undefined);
           if (seen.part !== 'messaging') break;
           if (seen.effect.type === 'quorum') noteQuorum(daemon, lastReport?.quorum === 'held', world.now);
           const isNews =

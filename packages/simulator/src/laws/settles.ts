@@ -103,6 +103,7 @@ export class Settlement {
     for (const { id, name } of [...world.machines, ...outside(world)]) {
       const state = cib.status.nodes.find((node) => node.name === name);
       if (isStuck(cib, state?.other?.[machineName])) continue; // a guest waits for a person with its machine
+      if (state?.isRemote === true && isAllStandby(cib)) continue; // nobody may connect to it
       if (state?.inCluster !== 'true') return `${name} is not connected`;
       const believed = activeOn(state);
       const running = world.services.running(id);
@@ -125,6 +126,13 @@ export class Settlement {
 /** Remote nodes, and guests that run: an operator may have stopped the others. */
 const outside = (world: World): readonly Machine[] =>
   world.remotes.filter(({ id }) => !isGuestMachine(id) || world.isPowered(id));
+
+const isAllStandby = ({ configuration }: Cib): boolean =>
+  configuration.nodes.every(
+    ({ type = 'member', attributes }) =>
+      type !== 'member' ||
+      attributes.some(({ pairs }) => pairs.some(({ name, value }) => name === 'standby' && value === 'on')),
+  );
 
 const isStuck = (cib: Cib, resource: string | undefined): boolean =>
   resource !== undefined && cib.status.nodes.some((state) => activeOn(state).get(resource) === 'stuck');
