@@ -509,9 +509,11 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     if (isGone && state.arriving === undefined) this.#context.emit({ type: 'saveHistory', resource });
     else this.#context.save(state);
     this.#context.emit({ type: 'historyForgotten', ...(operationId === undefined ? {} : { operationId }), resource });
-    if (looksAfterwards !== true || state.startedWith === undefined) return;
+    // Not after a transition's own deletion, which would follow the probe again (simulator, with migrations, seed 1717156).
+    const origin = state.startedWith ?? (operationId === undefined ? state.arriving : undefined);
+    if (looksAfterwards !== true || origin === undefined) return;
     if (state.queue.some(({ request }) => isProbe(request))) return;
-    const probe = { request: ownProbe(state.startedWith.request), queuedAt: this.#context.now, isAdoption: false };
+    const probe = { request: ownProbe(origin.request), queuedAt: this.#context.now, isAdoption: false };
     state.queue = [probe, ...state.queue];
   }
 
