@@ -230,6 +230,11 @@ function reload(plan: Plan, subject: Subject, node: Node): void {
   subject.isReloading = true;
   const draft = plan.action(subject, 'reload-agent', { node, isOptional: false });
   giveReason(draft, 'resource definition change');
+  if (plan.clusterState.options.isLive && subject.of.allowsMigration) {
+    // It would arrive as it is, and count as reloaded (simulator, with migrations, seed 1717148).
+    for (const key of ['migrate_to_0', 'stop_0', 'demote_0']) plan.order({ draft }, { subject, key }, Means.ordered);
+    return;
+  }
   // What is stopped or demoted anyway needs no reload.
   for (const key of ['stop_0', 'demote_0']) {
     plan.order({ draft }, { subject, key }, Means.ordered | Means.thenCancelsFirst);
@@ -284,6 +289,8 @@ export function clearRemovedFailures(plan: Plan): void {
       if (!plan.isOnline(node)) continue;
       if (failCount(plan.clusterState, primitive(root), node, { isEffective: true }).count === 0) continue;
       const draft = draftClearFailCount(plan, root, node, 'it is removed');
+      // There it may wait for a new connection, and that for the stop (simulator, with remote nodes, seed 1731090).
+      if (node.kind !== 'member' && plan.clusterState.options.isLive) continue;
       plan.order({ draft }, { subject: root, key: 'stop_0' }, Means.ordered);
     }
   }

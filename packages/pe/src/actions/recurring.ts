@@ -84,8 +84,11 @@ function draftForActive(plan: Plan, subject: Subject, start: Draft, node: Node, 
     plan.order({ subject, key: keyOf(what) }, { draft: monitor }, meaning);
   after('start', Means.firstImpliesThen | Means.unrunnableFirstBlocks);
   if (subject.isReloading) after('reload-agent', Means.firstImpliesThen | Means.unrunnableFirstBlocks);
-  if (subject.nextRole === Role.promoted) after('promote', Means.ordered | Means.unrunnableFirstBlocks);
-  else if (subject.role === Role.promoted) after('demote', Means.ordered | Means.unrunnableFirstBlocks);
+  // The executor ends monitors before a change of the role, also one that fits the next role (simulator, seed 1736205).
+  const renews = plan.clusterState.options.isLive ? Means.firstImpliesThen : 0;
+  const afterRole = Means.ordered | Means.unrunnableFirstBlocks | renews;
+  if (subject.nextRole === Role.promoted) after('promote', afterRole);
+  else if (subject.role === Role.promoted) after('demote', afterRole);
 }
 
 /** It is active there, is not to be started anew, and its resource is not either. */
