@@ -19,13 +19,22 @@ export function draftProbes(plan: Plan): void {
         plan.mustFence(node, 'the connection is unrecoverable');
       }
       // It will not be connected, and may run anything (simulator, with guests, seed 1702035).
-      if (node.isUnprobed && node.allowsProbes) for (const root of plan.roots) probe(plan, root, node);
+      if (node.isUnprobed && node.allowsProbes && !isKnownToBeOff(plan, node))
+        for (const root of plan.roots) probe(plan, root, node);
       continue;
     }
     if (plan.isUnclean(node) || !node.allowsProbes) continue;
     plan.probedNodes.add(node);
     for (const root of plan.roots) probe(plan, root, node);
   }
+}
+
+function isKnownToBeOff(plan: Plan, guest: Node): boolean {
+  const machine = plan.launcherOf(guest)?.of;
+  if (machine === undefined) return true;
+  const isAsked = (node: Node): boolean =>
+    node.kind === 'guest' || !plan.isOnline(node) || machine.probedNodes.has(node);
+  return machine.activeNodes.length === 0 && plan.clusterState.nodes.every(isAsked);
 }
 
 /** Drafts what is needed to know about a resource on a node; true if anything is. */

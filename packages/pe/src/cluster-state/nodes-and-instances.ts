@@ -54,7 +54,7 @@ export interface Node {
   readonly needsReset: boolean;
   /** A guest whose machine runs on a member that is there, and to which nobody is connected: what ran inside may run on. */
   readonly isCutOff: boolean;
-  /** In a live cluster, a guest that was connected before the cluster last started, and not since: what it runs is not known. */
+  /** In a live cluster, a guest that has not been connected since the cluster started: what it runs is not known. */
   readonly isUnprobed: boolean;
   /** A remote node that was fenced since it was last connected. */
   readonly wasFenced: boolean;

@@ -54,6 +54,7 @@ export function createNode(reader: Reader, source: NodeSource): DraftNode {
     running: [],
     failures: new Map(),
     isRead: false,
+    recorded: undefined,
   };
   reader.nodes.push(node);
   reader.nodeByName.set(source.name.toLowerCase(), node);

@@ -37,6 +37,8 @@ export interface DraftNode extends Changing<
   failures: ReadonlyMap<string, readonly FailureRecord[]>;
   /** Its history has been read. */
   isRead: boolean;
+  /** Of a remote or guest node: what its state says, before its connection's history is read. Undefined: nothing. */
+  recorded: 'connected' | 'lost' | 'down' | undefined;
 }
 
 type Links = 'parent' | 'children' | 'meta' | 'activeNodes' | 'probedNodes' | 'allowed';

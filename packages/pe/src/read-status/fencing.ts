@@ -1,6 +1,6 @@
 /** Whether a node can be fenced, and what it means that one must be. Semantics: Pacemaker's pe_fence_node(), pe_can_fence(). */
-import type { DraftNode, Reader } from '../read-configuration/reader.ts';
-import { isGuest } from '../read-configuration/reader.ts';
+import { type DraftNode, type DraftPrimitive, isGuest, isRemote, type Reader } from '../read-configuration/reader.ts';
+import { markFailed } from './active-nodes.ts';
 import type { Options } from '../config/options.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
 
@@ -50,4 +50,23 @@ export function fence(reader: Reader, node: DraftNode, reason: string, hasPriori
   node.isUnclean = true;
   const delay = node.kind === 'member' && hasPriorityDelay;
   reader.demands.push({ type: 'fence', node, reason, hasPriorityDelay: delay });
+}
+
+/** What was active on a node that is gone may still be: only fencing makes that certain. */
+export function fenceIfLost(reader: Reader, instance: DraftPrimitive, node: DraftNode): void {
+  if (node.isOnline || node.isMaintenance || !instance.isManaged) return;
+  if (node.isCutOff) return; // the link is made anew, and tells
+  if (isGuest(node)) {
+    // A guest is fenced by recovering what it is in, whether or not fencing is enabled.
+    markFailed(instance);
+  } else if (!reader.options.isFencingEnabled) {
+    return;
+  } else if (isRemote(node) && node.connection?.isFailed === false) {
+    // Only if its connection does not come up elsewhere.
+    node.isSeen = false;
+    const reason = `${instance.id} is active there (fencing will be revoked if remote connection can be re-established elsewhere)`;
+    fence(reader, node, reason);
+    return;
+  }
+  fence(reader, node, `${instance.id} is thought to be active there`);
 }

@@ -8,6 +8,7 @@
 import type { OperationRecord } from '@systole/cib';
 import { type DraftNode, type DraftPrimitive, findNode, type Reader } from '../read-configuration/reader.ts';
 import { addActive, markFailed } from './active-nodes.ts';
+import { fenceIfLost } from './fencing.ts';
 import { compareRecords, isSameTransition } from './newer-record.ts';
 
 const notRunning = 7;
@@ -112,6 +113,22 @@ export function mayHaveArrived(reader: Reader, { id }: DraftPrimitive, sent: Ope
   return ends !== undefined && isUnheard(reader, id, ends, sent);
 }
 
+/**
+ * What is sent there may run there. Members' histories are read before it is known whether a remote or guest node is connected, so
+ * a live cluster goes by that node's state; one that is lost may be connected again without being fenced (simulator, with
+ * migrations and remote nodes, seed 1713096).
+ */
+function mayHold({ options }: Reader, node: DraftNode): boolean {
+  if (node.kind === 'member' || !options.isLive) return node.isOnline;
+  return node.recorded === 'connected' || (node.recorded === 'lost' && options.isFencingEnabled);
+}
+
+/** As `addActive`, where the node's own history may have been read already. */
+function addArrived(reader: Reader, instance: DraftPrimitive, node: DraftNode, isFailed: boolean): void {
+  addActive(reader, instance, node, isFailed);
+  if (node.kind !== 'member' && node.isRead) fenceIfLost(reader, instance, node);
+}
+
 interface Target {
   /** Its record of the arrival. */
   readonly from: OperationRecord | undefined;
@@ -152,19 +169,19 @@ export function readMigrationSent(
   }
   instance.role = 'Started';
   const targetNode = findNode(reader, target);
-  const mayBeThere = !hasToldSince && targetNode?.isOnline === true;
+  const mayBeThere = !hasToldSince && targetNode !== undefined && mayHold(reader, targetNode);
   const cannotGoOn = (): void => {
     markFailed(instance);
     instance.allowsMigration = false;
   };
   if (from !== undefined && from.status !== -1) {
-    if (mayBeThere) addActive(reader, instance, targetNode, true);
+    if (mayBeThere) addArrived(reader, instance, targetNode, true);
     else cannotGoOn();
     return;
   }
-  if (targetNode?.isOnline === true && willBeProbed(reader, instance, target)) return;
+  if (targetNode !== undefined && mayHold(reader, targetNode) && willBeProbed(reader, instance, target)) return;
   if (mayBeThere) {
-    addActive(reader, instance, targetNode, false);
+    addArrived(reader, instance, targetNode, false);
     const sourceNode = findNode(reader, source);
     if (sourceNode?.isOnline === true) instance.partialMigration = { source: sourceNode, target: targetNode };
   } else if (!hasLeft) {
@@ -187,7 +204,7 @@ export function readFailedSending(
   const isThere = !willBeProbed(reader, instance, target) && !hasToldSince;
   if (isThere) {
     const targetNode = findNode(reader, target);
-    if (targetNode?.isOnline === true) addActive(reader, instance, targetNode, false);
+    if (targetNode !== undefined && mayHold(reader, targetNode)) addArrived(reader, instance, targetNode, false);
   } else if (!hasNewerChange(reader, instance.id, source, record)) {
     instance.danglingSources.unshift(node);
   }

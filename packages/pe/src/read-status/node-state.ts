@@ -5,7 +5,7 @@
  */
 import { INFINITY, type NodeState } from '@systole/cib';
 import { booleanOf, isTrue, secondsOf, wholeNumber } from '../config/values.ts';
-import { type DraftNode, isGuest, isRemote, noteRecheck, type Reader } from '../read-configuration/reader.ts';
+import { type DraftNode, isRemote, noteRecheck, type Reader } from '../read-configuration/reader.ts';
 import { fence } from './fencing.ts';
 import { addAttributes } from '../read-configuration/nodes.ts';
 
@@ -13,7 +13,7 @@ import { addAttributes } from '../read-configuration/nodes.ts';
 export function readNodeState(reader: Reader, state: NodeState, node: DraftNode): void {
   if (node.kind !== 'member') {
     node.wasFenced = (wholeNumber(state.wasFenced) ?? 0) > 0 || isTrue(state.wasFenced);
-    node.isUnprobed = reader.options.isLive && isGuest(node) && state.inCluster === undefined;
+    node.recorded = recordedAs(state);
     return;
   }
   addAttributes(reader, node, state.transientAttributes, state.transientUtilization ?? [], true);
@@ -25,6 +25,12 @@ export function readNodeState(reader: Reader, state: NodeState, node: DraftNode)
   if (!reader.hasQuorum && node.isOnline && reader.options.noQuorumPolicy === 'fence') {
     fence(reader, node, 'cluster does not have quorum');
   }
+}
+
+function recordedAs({ inCluster, expected }: NodeState): DraftNode['recorded'] {
+  if (inCluster === undefined) return undefined;
+  if (inCluster === 'true') return 'connected';
+  return expected === 'member' ? 'lost' : 'down';
 }
 
 /** When, or since when: in seconds since 1970, 0 for not, -1 where nothing is recorded. */

@@ -24,6 +24,7 @@ import {
   keepOutUnsupported,
   mayReadHistory,
   reportUnsupported,
+  whyUnsupported,
 } from '../read-configuration/unsupported-connections.ts';
 import { containerIn } from './history-owner.ts';
 import { healthColour, healthScore } from './node-health.ts';
@@ -31,6 +32,7 @@ import { linkConnection, linkLauncher, linkRemovedLaunched } from '../read-confi
 import { compareNodeNames, readConfiguredNodes, readRemoteNodes } from '../read-configuration/nodes.ts';
 import { isCutOff, readNodeState, readRemoteOnline, readRemoteState } from './node-state.ts';
 import { recallRemovedGuest } from './removed-guests.ts';
+import { fenceIfLost } from './fencing.ts';
 import { readResourceHistory } from './resource-history.ts';
 import { RecordedHistory } from '../cluster-state/recorded-history.ts';
 
@@ -167,8 +169,16 @@ function readStatus(reader: Reader): void {
     if (node.kind === 'member') continue;
     if (node.isShutdown && node.connection !== undefined) node.connection.wantedRole = 'Stopped';
     if (!node.isRead) readRemoteOnline(node);
+    node.isUnprobed = isUnprobed(reader, node);
   }
 }
+
+const isUnprobed = ({ options }: Reader, node: DraftNode): boolean =>
+  options.isLive &&
+  isGuest(node) &&
+  node.recorded === undefined &&
+  node.connection !== undefined &&
+  whyUnsupported(options, node.connection) === undefined;
 
 /** Whether enough is known to read what ran on the node. */
 function isReady(reader: Reader, node: DraftNode): boolean {
@@ -186,6 +196,8 @@ function readNodeHistory(reader: Reader, state: NodeState, node: DraftNode): voi
     readRemoteState(reader, state, node);
   }
   node.isRead = true;
+  // What may have migrated there was noted before anything was known of its connection.
+  if (node.kind !== 'member') for (const instance of node.running) fenceIfLost(reader, instance, node);
   const launched: (readonly [DraftInstance, string])[] = [];
   for (const history of state.history) {
     if (!mayReadHistory(reader, history)) continue;

@@ -13,7 +13,6 @@ import {
   type DraftPrimitive,
   findNode,
   isBundledDraft,
-  isGuest,
   isRemote,
   type Reader,
   topDraft,
@@ -22,7 +21,7 @@ import { isActiveRole, type Node, type PrimitiveInstance, rank } from '../cluste
 import { targetRole } from '../read-configuration/resource-settings.ts';
 import { addActive, block, demandStop, markFailed, withdrawStop } from './active-nodes.ts';
 import { expectedExitCode } from '../cluster-state/fail-counts.ts';
-import { fence } from './fencing.ts';
+import { fence, fenceIfLost } from './fencing.ts';
 import { findInstance, removedResource } from './history-owner.ts';
 import type { HistoryEntry, ResourceHistoryOnNode } from '../cluster-state/history.ts';
 import { compareRecords } from './newer-record.ts';
@@ -193,7 +192,7 @@ function applyState(reader: Reader, context: EntryContext): void {
   const { instance, node } = context;
   const isActive = isActiveRole(instance.role);
   if (instance.role !== 'Unknown') noteProbed(instance, node);
-  if (isActive && !node.isOnline && !node.isMaintenance && instance.isManaged) fenceLostNode(reader, instance, node);
+  if (isActive) fenceIfLost(reader, instance, node);
   const failedWith = context.onFail;
   const onFail = node.isUnclean ? 'ignore' : failedWith;
   applyFailure(reader, instance, node, onFail, isActive);
@@ -228,24 +227,6 @@ function noteProbed(instance: DraftPrimitive, node: DraftNode): void {
     at.probedNodes.add(node);
     if (at.isUnique) break;
   }
-}
-
-/** What was active on a node that is gone may still be: only fencing makes that certain. */
-function fenceLostNode(reader: Reader, instance: DraftPrimitive, node: DraftNode): void {
-  if (node.isCutOff) return; // the link is made anew, and tells
-  if (isGuest(node)) {
-    // A guest is fenced by recovering what it is in, whether or not fencing is enabled.
-    markFailed(instance);
-  } else if (!reader.options.isFencingEnabled) {
-    return;
-  } else if (isRemote(node) && node.connection?.isFailed === false) {
-    // Only if its connection does not come up elsewhere.
-    node.isSeen = false;
-    const reason = `${instance.id} is active there (fencing will be revoked if remote connection can be re-established elsewhere)`;
-    fence(reader, node, reason);
-    return;
-  }
-  fence(reader, node, `${instance.id} is thought to be active there`);
 }
 
 function applyFailure(

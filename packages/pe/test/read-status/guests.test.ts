@@ -21,7 +21,7 @@ function decide(histories: string, settings: Record<string, string>, guest = wit
     <resources><primitive id="power" class="stonith" type="fence_test"/>${vm}${web}</resources><constraints/></configuration><status>
     <node_state id="1" uname="a" ${member}><lrm id="1"><lrm_resources>${histories}</lrm_resources></lrm></node_state>
     <node_state id="2" uname="b" ${member}><lrm id="2"><lrm_resources/></lrm></node_state>
-    <node_state id="g1" uname="g1" remote_node="true" ${guest}</node_state>
+    ${guest === '' ? '' : `<node_state id="g1" uname="g1" remote_node="true" ${guest}</node_state>`}
     </status></cib>`);
   if (!imported.ok) throw new Error(imported.error.message);
   return schedule(withClusterFacts(imported.value.cib), { now: noon, explains: true });
@@ -58,9 +58,10 @@ test('of one that is no guest any more the services are moved out, and its machi
   expect(texts.filter((text) => text.startsWith('vm') || text.startsWith('stonith'))).toEqual([]);
 });
 
-describe('one that was not connected since the cluster started', () => {
-  const unprobed = '>';
-
+describe.for([
+  ['a state that says nothing', '>'],
+  ['no state', ''],
+] as const)('one that was not connected since the cluster started, with %s,', ([, unprobed]) => {
   test('holds back what may run there while its machine is not managed, and says so', () => {
     const decision = decide(started('vm'), { 'is-managed': 'false' }, unprobed);
     expect(decision.transition.actions.map(({ key }) => key)).not.toContain('web_start_0');
