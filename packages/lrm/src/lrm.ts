@@ -41,6 +41,7 @@ import {
   asEvidence,
   asStarted,
   expectArrival,
+  mayHaveArrived,
   isStart,
   noteResult,
   restoreArrival,
@@ -150,9 +151,13 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     return this.#probes >= this.#context.options.probesAtOnce;
   }
 
-  /** What ran here, for the DC that a node joins; operations under way included. By resource id. */
+  /**
+   * What ran here, for the DC that a node joins; operations under way included. By resource id. Without what may have arrived by a
+   * migration since it was last seen stopped: that is to be probed (simulator, with migrations, seed 1752198).
+   */
   history(): readonly ResourceHistory[] {
     return [...this.#context.resources.values()]
+      .filter((state) => !mayHaveArrived(state))
       .toSorted((a, b) => byCodeUnit(a.name, b.name))
       .map(historyOf)
       .filter(({ operations }) => operations.length > 0);

@@ -75,8 +75,14 @@ export function savedArrival({ arriving }: ResourceState, now: Instant, wall: Ep
 
 /** What the previous run expected may still come. */
 export function restoreArrival(state: ResourceState, { arriving }: SavedResource, now: Instant, wall: Epoch): void {
-  if (arriving !== undefined && wall <= arriving.until) expectArrival(state, arriving.request, now);
+  if (arriving === undefined) return;
+  if (wall <= arriving.until) expectArrival(state, arriving.request, now);
+  else if (state.startedWith === undefined) state.records.clear(); // they are older than what may have come
 }
+
+/** It is not known to run here, and nothing is being done with it; but it was sent here. */
+export const mayHaveArrived = ({ arriving, startedWith, current, queue }: ResourceState): boolean =>
+  arriving !== undefined && startedWith === undefined && current === undefined && queue.length === 0;
 
 /** The request as it is to be carried out, for a resource that was (or was not) started with something, here or elsewhere. */
 export function asStarted(request: Execute, { startedWith, arriving }: ResourceState, now: Instant): Execute {
