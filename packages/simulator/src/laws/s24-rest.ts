@@ -2,6 +2,7 @@
  * S24: a DC rests only when nothing is left to do. Its periodic look at the cluster comes after 15 s here, and makes up for a
  * question that was not asked; with the default it would come after 15 minutes.
  */
+import type { Cib } from '@systole/cib';
 import { type Epoch, epoch } from '@systole/kernel';
 import { schedule, type TransitionAction } from '@systole/pe';
 import type { Law } from './law.ts';
@@ -21,6 +22,16 @@ interface Rest {
 const isWork = ({ kind, operation }: TransitionAction): boolean =>
   kind !== 'pseudo' && operation !== 'clear_failcount' && operation !== 'delete';
 
+/** While its source cannot tell how a migration has ended, it may arrive at any time: its target stops it at each look. */
+const isOnItsWay = ({ status }: Cib, { operation, resource, node }: TransitionAction): boolean =>
+  operation === 'stop' &&
+  status.nodes.some(({ history }) =>
+    history.some(
+      ({ id, operations }) =>
+        id === resource && operations.some((one) => one.migrateTarget === node && one.status === -1),
+    ),
+  );
+
 export function restsWhenDone(): Law {
   const rests = new Map<number, Rest>();
   return {
@@ -34,7 +45,9 @@ export function restsWhenDone(): Law {
       if (effect.type === 'schedule') {
         const isSuspect = rest.isLookingAgain && rest.wasComplete;
         const actions = isSuspect ? schedule(effect.cib, { now: rest.askedAt }).transition.actions : [];
-        rest.left = actions.filter(isWork).map(({ key, node }) => `${key} on ${node}`);
+        rest.left = actions
+          .filter((one) => isWork(one) && !isOnItsWay(effect.cib, one))
+          .map(({ key, node }) => `${key} on ${node}`);
         rest.askedAt = effect.at;
         rest.isLookingAgain = false;
       }
