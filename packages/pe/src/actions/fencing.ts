@@ -2,7 +2,7 @@
  * Fencing of nodes, and what it means for everything else: what ran there is down once the node is fenced, and may be
  * started elsewhere only then.
  */
-import { clear, Flag, note, set } from '../graph/draft.ts';
+import { clear, Flag, isPseudo, note, set } from '../graph/draft.ts';
 import { Means } from '../graph/link-meaning.ts';
 import type { Plan } from '../graph/plan.ts';
 import { isPrimitive, primitive } from '../graph/subject.ts';
@@ -68,8 +68,10 @@ function fenceGuest(plan: Plan, node: Node): void {
   const fencing = plan.fencing(node, { operation, isOptional: false, reason: 'guest is unclean' });
   set(fencing, Flag.pseudo | Flag.runnable);
   const implied = Means.unrunnableFirstBlocks | Means.firstImpliesThen;
-  if (stop?.node !== undefined && (stop.flags & Flag.pseudo) !== 0) {
-    plan.link(plan.fencing(stop.node, { isOptional: false }), fencing, implied);
+  const after = (one: Draft, host: Node): void =>
+    void plan.link(isPseudo(one) ? plan.fencing(host, { isOptional: false }) : one, fencing, implied);
+  if (stop?.node !== undefined) {
+    after(stop, stop.node);
   } else if (stop !== undefined) {
     plan.link(stop, fencing, implied);
   } else {
@@ -77,6 +79,10 @@ function fenceGuest(plan: Plan, node: Node): void {
     const connection = plan.connectionOf(node);
     stop = connection === undefined ? undefined : plan.newest(connection, 'stop_0');
     plan.link(stop, fencing, Means.ordered);
+  }
+  // One that was migrating may be on either node (simulator, with migrations and guests, seed 1751072).
+  if (launcher !== undefined && plan.clusterState.options.isLive) {
+    for (const other of plan.find(launcher, 'stop_0')) if (other.node !== undefined) after(other, other.node);
   }
   orderAllAroundFencing(plan, fencing, node);
 }

@@ -114,8 +114,15 @@ function isRestarted(plan: Plan, connection: Subject): boolean {
  * that migrates ends nothing inside.
  */
 function orderWhileCutOff(plan: Plan, draft: Draft, node: Node, connection: Subject, launcher: Subject): void {
-  if (plan.find(launcher, 'stop_0').every(isOptional)) startThen(plan, connection, draft, 0);
-  else if (!launcher.of.allowsMigration) plan.mustFence(node, 'it is to stop, and is not connected');
+  const mayMigrate = launcher.of.allowsMigration && launcher.assigned !== undefined && !launcher.isFailed;
+  if (!mayMigrate && plan.find(launcher, 'stop_0').some((stop) => !isOptional(stop))) {
+    plan.mustFence(node, 'it is to stop, and is not connected');
+    return;
+  }
+  startThen(plan, connection, draft, 0);
+  // Where there will be no connection, the promoted instance stays that (simulator, with guests, seed 1763174).
+  if (draft.operation === 'demote' && draft.subject !== undefined && !isOptional(draft))
+    plan.order({ draft }, { subject: draft.subject.top, key: 'promote_0' }, Means.unrunnableFirstBlocks);
 }
 
 /** A guest node: it starts and stops with the resource that it runs in. */

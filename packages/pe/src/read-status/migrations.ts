@@ -184,6 +184,10 @@ export function readMigrationSent(
     addArrived(reader, instance, targetNode, false);
     const sourceNode = findNode(reader, source);
     if (sourceNode?.isOnline === true) instance.partialMigration = { source: sourceNode, target: targetNode };
+  } else if (isTargetsOwn) {
+    // It is made anew somewhere, and its node is not taken for failed (simulator, with remote nodes, seed 1763016).
+    instance.role = 'Stopped';
+    instance.danglingSources.unshift(node);
   } else if (!hasLeft) {
     cannotGoOn();
   }

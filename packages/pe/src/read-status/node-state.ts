@@ -158,15 +158,16 @@ export function readRemoteOnline(node: DraftNode): void {
 }
 
 /**
- * The daemon of a guest's host was restarted, or had no quorum for a while: the machine has run on, and with it what it runs.
- * (Pacemaker restarts the machine then.)
+ * The daemon of a guest's host was restarted, or had no quorum for a while, or the machine migrates: it has run on, and with it
+ * what it runs. (Pacemaker restarts the machine then.)
  */
-export function isCutOff(node: DraftNode): boolean {
+export function isCutOff({ options }: Reader, node: DraftNode): boolean {
   const { connection } = node;
   const launcher = connection?.launcher;
   if (connection === undefined || launcher === undefined || connection.role === 'Started') return false;
-  const [host, ...others] = launcher.activeNodes;
-  const isThere = host?.isOnline === true && !host.isUnclean && others.length === 0;
+  const hosts = launcher.activeNodes;
+  const isMigrating = options.isLive && launcher.partialMigration !== undefined;
+  const isThere = hosts.length === (isMigrating ? 2 : 1) && hosts.every((host) => host.isOnline && !host.isUnclean);
   return isThere && launcher.role === 'Started' && !launcher.isFailed && !connection.isFailed;
 }
 

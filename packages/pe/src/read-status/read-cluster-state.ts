@@ -160,7 +160,7 @@ function readStatus(reader: Reader): void {
   const isReadable = (node: DraftNode): boolean => isReady(reader, node);
   while (readWhere(isReadable));
   for (const state of states) if (nodeOf(reader, state)?.connection === undefined) recallRemovedGuest(reader, state);
-  readWhere((node) => reader.options.isFencingEnabled || isReadable(node) || isCutOff(node));
+  readWhere((node) => reader.options.isFencingEnabled || isReadable(node) || isCutOff(reader, node));
   for (const container of reader.containersToStop) {
     const place = currentNode(container);
     if (place !== undefined) demandStop(reader, container, place);
@@ -192,7 +192,7 @@ function isReady(reader: Reader, node: DraftNode): boolean {
 function readNodeHistory(reader: Reader, state: NodeState, node: DraftNode): void {
   if (node.kind !== 'member') {
     readRemoteOnline(node);
-    node.isCutOff = isCutOff(node);
+    node.isCutOff = isCutOff(reader, node);
     readRemoteState(reader, state, node);
   }
   node.isRead = true;
