@@ -44,3 +44,5 @@ export function watchdogTimeoutMs(cib: Cib, ownWatchdogMs = 0): number {
   const isNegative = /^\s*-/.test(clusterOption(cib, ...names) ?? '');
   return isNegative ? 2 * ownWatchdogMs : durationOption(cib, 0, ...names);
 }
+
+export const hasFencing = (cib: Cib): boolean => booleanOption(cib, true, 'fencing-enabled', 'stonith-enabled');

@@ -9,7 +9,7 @@ import type { Cib } from '@systole/cib';
 import { elapsed, type Instant } from '@systole/kernel';
 import type { CrmOptions } from '../context/contract.ts';
 import { clusterAuthor, type ControllerMessage } from '../context/messages.ts';
-import { booleanOption, clusterOption, durationOption } from '../context/cluster-options.ts';
+import { hasFencing, clusterOption, durationOption } from '../context/cluster-options.ts';
 import type { QuorumState } from '../context/crm-context.ts';
 import { isJoined, nodeState } from '../status/node-state.ts';
 import { type StoppingTime, stoppingTime } from '../status/stopping-time.ts';
@@ -130,7 +130,7 @@ function unseenPatience({ cib, firstQuorateAt, now }: PartitionState): PlanningB
 
 /** Without fencing, only time proves that a lost node has stopped its services: it must have noticed that it has no quorum. */
 function exclusivePatience({ cib, exclusiveAt, now }: PartitionState): PlanningBarrier | undefined {
-  if (exclusiveAt === undefined || booleanOption(cib, true, 'fencing-enabled', 'stonith-enabled')) return undefined;
+  if (exclusiveAt === undefined || hasFencing(cib)) return undefined;
   const last = stoppingTime(cib);
   const delayMs = elapsed(now, exclusiveAt) + (last?.ms ?? 0);
   if (delayMs <= 0) return undefined;

@@ -6,7 +6,7 @@ import type { Cib } from '@systole/cib';
 import { type Instant, later } from '@systole/kernel';
 import type { CrmInput, CrmOptions } from '../context/contract.ts';
 import type { QuorumState } from '../context/crm-context.ts';
-import { booleanOption, clusterOption } from '../context/cluster-options.ts';
+import { clusterOption, hasFencing } from '../context/cluster-options.ts';
 
 export class LocalQuorum {
   readonly #options: Pick<CrmOptions, 'isQuorumHeldNow'>;
@@ -73,8 +73,7 @@ export class LocalQuorum {
   resetReason(cib: Cib): string | undefined {
     const policy = clusterOption(cib, 'no-quorum-policy');
     const isAsked = policy === 'fence' || policy === 'suicide';
-    const mayFence = booleanOption(cib, true, 'fencing-enabled', 'stonith-enabled');
-    if (!isAsked || !mayFence || this.#firstHeldAt === undefined) return undefined;
+    if (!isAsked || !hasFencing(cib) || this.#firstHeldAt === undefined) return undefined;
     return `quorum is lost (${this.#reason}), and no-quorum-policy is ${policy}`;
   }
 }

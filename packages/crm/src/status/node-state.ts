@@ -15,7 +15,7 @@
  */
 import type { Cib, NodeState, ResourceHistory } from '@systole/cib';
 import { sortedEntries } from '@systole/kernel';
-import { booleanOption } from '../context/cluster-options.ts';
+import { hasFencing } from '../context/cluster-options.ts';
 import { mayRun } from './may-run.ts';
 
 /** The state of the node of this name, if the status has one. */
@@ -142,9 +142,8 @@ export const fenced = (cib: Cib, name: string): Cib =>
  */
 export function nodesGoneDown(before: Cib, after: Cib): readonly string[] {
   if (before.status.nodes === after.status.nodes) return [];
-  const hasFencing = booleanOption(after, true, 'fencing-enabled', 'stonith-enabled');
   const isDown = ({ isRemote, inCluster, expected, history }: NodeState): boolean =>
-    isRemote !== true && inCluster === 'false' && (expected === 'down' ? history.length === 0 : !hasFencing);
+    isRemote !== true && inCluster === 'false' && (expected === 'down' ? history.length === 0 : !hasFencing(after));
   return after.status.nodes.flatMap((state, index) => {
     const earlier = before.status.nodes[index];
     if (state === earlier || !isDown(state) || (earlier?.id === state.id && isDown(earlier))) return [];

@@ -12,6 +12,7 @@
  * moment; and a clean-up does not forget the migration.
  */
 import type { Cib, NodeState, OperationRecord, ResourceHistory } from '@systole/cib';
+import { hasFencing } from '../context/cluster-options.ts';
 import { isPending, mayRun, newestOf, runsNothing } from './may-run.ts';
 import { editNodeState, isLost, nodeState } from './node-state.ts';
 import { withoutRecords } from './operations.ts';
@@ -173,7 +174,10 @@ export function withOpenMigrations(before: Cib, after: Cib, notesArrivals: boole
   for (const [index, state] of before.status.nodes.entries()) {
     // A state keeps its place; only what the message has touched is another object now.
     if (after.status.nodes[index] === state) continue;
-    const now = nodeState(after, state.name ?? state.id);
+    const told = nodeState(after, state.name ?? state.id);
+    // Without fencing nobody reads what is known of a lost node (simulator, with migrations, seed 1764218).
+    const isUnread = notesArrivals && told !== undefined && isLost(told) && !isLost(state) && !hasFencing(after);
+    const now = isUnread ? undefined : told;
     for (const [position, entry] of state.history.entries())
       if (now?.history[position] !== entry) arrivals.push(...lostArrivals(entry, now));
   }
