@@ -30,7 +30,7 @@ export const variants: readonly Variant[] = [
   {
     name: 'a DC rests after it has cleared failures',
     file: 'crm/src/controller.ts',
-    find: "this.#loop.planAgainAfterwards('cleared failures');",
+    find: 'this.#loop.planAgainAfterwards(clearedCauses.failures);',
     replace: 'break;',
     seeds: 1000,
     took: 254,

@@ -175,9 +175,8 @@ export function withOpenMigrations(before: Cib, after: Cib, notesArrivals: boole
     // A state keeps its place; only what the message has touched is another object now.
     if (after.status.nodes[index] === state) continue;
     const told = nodeState(after, state.name ?? state.id);
-    // Without fencing nobody reads what is known of a lost node (simulator, with migrations, seed 1764218).
     const isUnread = notesArrivals && told !== undefined && isLost(told) && !isLost(state) && !hasFencing(after);
-    const now = isUnread ? undefined : told;
+    const now = isUnread ? stillSending(told) : told;
     for (const [position, entry] of state.history.entries())
       if (now?.history[position] !== entry) arrivals.push(...lostArrivals(entry, now));
   }
@@ -195,6 +194,15 @@ export function withOpenMigrations(before: Cib, after: Cib, notesArrivals: boole
   const further = withOpenMigrations(after, cib, notesArrivals);
   return { cib: further.cib, arrivals: [...unknown, ...further.arrivals] };
 }
+
+/**
+ * Without fencing nobody reads what is known of a lost node, so that what it has sent is lost with it (simulator, with migrations,
+ * seed 1764218). Not what it may be sending still: a probe of the target would come too early (seed 1605531).
+ */
+const stillSending = (state: NodeState): NodeState => ({
+  ...state,
+  history: state.history.filter(({ operations }) => operations.some(isUnderWay)),
+});
 
 /** Targets that open records named and no record names any more. */
 function lostArrivals(
