@@ -22,14 +22,10 @@ interface Rest {
 const isWork = ({ kind, operation }: TransitionAction): boolean =>
   kind !== 'pseudo' && operation !== 'clear_failcount' && operation !== 'delete';
 
-/** While its source cannot tell how a migration has ended, it may arrive at any time: its target stops it at each look. */
-const isOnItsWay = ({ status }: Cib, { operation, resource, node }: TransitionAction): boolean =>
-  operation === 'stop' &&
+/** Work waits for its end; and while its source cannot tell of that, its target stops what may arrive at each look. */
+const hasMigrationUnderWay = ({ status }: Cib): boolean =>
   status.nodes.some(({ history }) =>
-    history.some(
-      ({ id, operations }) =>
-        id === resource && operations.some((one) => one.migrateTarget === node && one.status === -1),
-    ),
+    history.some(({ operations }) => operations.some((one) => one.operation === 'migrate_to' && one.status === -1)),
   );
 
 export function restsWhenDone(): Law {
@@ -43,11 +39,9 @@ export function restsWhenDone(): Law {
       const rest = rests.get(event.daemon) ?? { askedAt: epoch(0), wasComplete: true, isLookingAgain: false, left: [] };
       rests.set(event.daemon, rest);
       if (effect.type === 'schedule') {
-        const isSuspect = rest.isLookingAgain && rest.wasComplete;
+        const isSuspect = rest.isLookingAgain && rest.wasComplete && !hasMigrationUnderWay(effect.cib);
         const actions = isSuspect ? schedule(effect.cib, { now: rest.askedAt }).transition.actions : [];
-        rest.left = actions
-          .filter((one) => isWork(one) && !isOnItsWay(effect.cib, one))
-          .map(({ key, node }) => `${key} on ${node}`);
+        rest.left = actions.filter(isWork).map(({ key, node }) => `${key} on ${node}`);
         rest.askedAt = effect.at;
         rest.isLookingAgain = false;
       }
