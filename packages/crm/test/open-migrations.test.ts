@@ -281,6 +281,14 @@ describe('what is known of a target', () => {
     expect(isLookedForFirst(told)).toBe(true);
   });
 
+  test('is not noted as arrived while a member of an earlier release would not note it', () => {
+    const told = new Told(8);
+    told.ordered('n1', 'migrate_to');
+    told.cib = applyDepartures(told.cib, [{ name: 'n2', incarnation: 2, cause: 'lost' }], 8).cib;
+    told.fenced('n1');
+    expect(told.knowsVmOn('n2')).toBe(false);
+  });
+
   test('stays while a member of an earlier release would keep it', () => {
     const told = new Told(1);
     told.ordered('n1', 'migrate_to');

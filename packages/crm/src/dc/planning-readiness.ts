@@ -9,7 +9,7 @@ import type { Cib } from '@systole/cib';
 import { elapsed, type Instant } from '@systole/kernel';
 import type { CrmOptions } from '../context/contract.ts';
 import { clusterAuthor, type ControllerMessage } from '../context/messages.ts';
-import { hasFencing, clusterOption, durationOption } from '../context/cluster-options.ts';
+import { clusterOption, durationOption, hasFencing } from '../context/cluster-options.ts';
 import type { QuorumState } from '../context/crm-context.ts';
 import { isJoined, nodeState } from '../status/node-state.ts';
 import { type StoppingTime, stoppingTime } from '../status/stopping-time.ts';

@@ -143,8 +143,11 @@ function isGuestStaying(plan: Plan, subject: Subject, node: Node): boolean {
   const isMoving =
     guest.role > Role.stopped && guest.assigned !== undefined && !guest.of.activeNodes.includes(guest.assigned);
   const isStopping = guest.isFailed || guest.nextRole === Role.stopped || isMoving;
-  if (isOutOfReach ? !isStopping || !guest.isManaged : !plan.needsReset(node) && !plan.isUnclean(node) && !isStopping)
-    return true;
+  // One that is out of reach is not fenced: only a stop that is certain to come makes its probes needless.
+  const willStop = isOutOfReach
+    ? isStopping && guest.isManaged
+    : isStopping || plan.needsReset(node) || plan.isUnclean(node);
+  if (!willStop) return true;
   plan.orderActions(guest, 'stop', top, 'start', Means.ordered | (isOutOfReach ? Means.unrunnableFirstBlocks : 0));
   return false;
 }

@@ -3,8 +3,8 @@
  *
  * Orders that an operator has configured may contradict each other (A before B, B before A), and then nothing in the
  * circle could ever begin. Such orders are not kept, and the circle is reported by name. What keeps data safe is kept
- * whatever happens: that a resource stops before it starts elsewhere or under another name, that a node is fenced first, that a guest is
- * there for what runs inside. If a circle is made of these alone, its actions are left out, with all that follows.
+ * whatever happens: that a resource stops before it starts elsewhere or under another name, that a node is fenced first, that
+ * a guest is there for what runs inside. If a circle is made of these alone, its actions are left out, with all that follows.
  */
 import type { Draft } from './plan-elements.ts';
 import { circles, isAcyclic } from './find-circles.ts';

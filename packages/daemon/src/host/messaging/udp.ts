@@ -120,7 +120,7 @@ export class Link {
     return this.#own.socket.address().port;
   }
 
-  /** Sends datagrams in their order; those that go the same way one after the other leave together. Answers with whether all have left. */
+  /** Sends datagrams in their order, those that go the same way together. Answers with whether all have left. */
   send(datagrams: readonly Outgoing[]): boolean {
     let haveLeft = true;
     let start = 0;

@@ -74,6 +74,7 @@ export class SlotRecord {
     await writeSlot(first, bytes);
     this.#counter = counter;
     clearTimeout(this.#following);
+    // It keeps its thread alive: messaging's would else rest through it (`native/event-loop.ts`).
     this.#following = setTimeout(() => {
       // A disk that fails says so at the next save.
       this.#turn = this.#turn.catch(() => undefined).then(() => writeSlot(second, bytes).catch(() => undefined));
