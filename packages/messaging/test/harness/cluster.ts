@@ -13,6 +13,7 @@ import { type ClusterKey, identitySeal, type Seal } from '../../src/wire/seal.ts
 import type { Engine, EngineEffect, EngineInput, EngineOptions, StateRecord } from '../../src/context/contract.ts';
 import type { Service } from '../../src/wire/frames.ts';
 import type { View } from '../../src/view/view.ts';
+import type { Transmission } from '../../src/transport/outbox.ts';
 import { LawBroken, Laws } from './laws.ts';
 
 export type Filter = (
@@ -54,8 +55,6 @@ export interface ClusterOptions {
     bytes: Uint8Array,
   ) => boolean;
 }
-
-type Transmission = Extract<EngineEffect, { type: 'transmit' }>;
 
 /** What brings the nodes' datagrams to each other. */
 export interface Carrier {
