@@ -6,42 +6,29 @@ import { filesBelow, read } from '../support/repository.ts';
 const retired: Readonly<Record<string, string>> = {
   asker: 'caller, or who asks by name',
   breath: 'backoff',
-  coordinator: 'sequencer (orders messages), initiator (leads a change of view)',
   deed: 'action',
   desk: 'router, context or service',
   doom: 'reset',
   door: 'receiver (datagrams), caller access (HTTP)',
   errand: 'disk command',
   farewell: 'clean departure',
-  former: 'previous',
   hearing: 'heartbeat receiver',
   heed: 'mailbox action',
   'in vain': 'failed attempt',
   lens: 'filter',
-  letter: 'datagram, submission, queued message or mailbox content',
-  life: 'incarnation, or run',
   likeness: 'node profile',
-  mail: 'submissions, or messages',
-  office: 'DC context',
   outlet: 'context',
   paper: 'CIB file',
   pardon: 'clear a message',
   pulse: 'heartbeat',
   seat: 'node slot',
-  situation: 'cluster state, or membership state',
-  standing: 'quorum tracker, grace period or last report',
-  survey: 'target query',
   wish: 'request, or decision',
 };
 
 /** Public names and ordinary meanings. */
 const allowed: readonly RegExp[] = [
-  /last.?man.?standing/gi, // an option, as Corosync calls it
-  /\blikeness\b/g, // a field, and what members are asked
-  /\b(?:deeds|former|letter)\b(?=[?:.,)]| (?:=|\?|\}))|(?<=\.)(?:former|letter)\b/g, // fields that the shell prints as JSON
-  /letters(?=, digits| and digits| without case)|case of letters|(?:begin with|first|more) (?:a )?letters?|\ba letter or\b|# is a letter|blanks, quotes and letters/g,
-  /signs? of life/g,
-  /\bMailTo\b|mailto|'mail'|systole:mail|\.sendMail|MAIL FROM|\/bin\/mail\b|220.mail/g,
+  /\blikeness\b/g, // a field of the cluster query
+  /\bdeeds\b(?=[?:.,)]| (?:=|\?|\}))/g, // a field that the shell prints as JSON
 ];
 
 /** Examples of configurations, in which resources may be called anything; and what has real outlets. */
