@@ -9,7 +9,7 @@ import { buildReleased, isCommitHere } from '../support/build.ts';
 import { notHere, openCluster, web } from './cluster.ts';
 
 /** Main as it was first released. */
-const released = '2b4af97';
+const released = 'c1a1eec8';
 const reason = notHere ?? ((await isCommitHere(released)) ? undefined : `the history here ends after ${released}`);
 
 const nodes = ['n1', 'n2', 'n3'] as const;

@@ -1,5 +1,5 @@
 /** What this program's controllers can do; raised when a message or its effect on the CIB changes. */
-export const featureSet = 9;
+export const featureSet = 10;
 
 /**
  * From this one on a lost migration takes along what is known of its target (`status/open-migrations.ts`). All members must
