@@ -5,17 +5,16 @@ import { defineConfig } from 'vitest/config';
 const seconds = 1000;
 
 /**
- * Tests that run programs or use sockets meet the clock of a machine that others use: where a change is judged, once may
- * be that machine's fault. The report names what needed a second try; at a desk nothing gets one.
+ * Only rooted tests are retried, once, and only in CI: they run in real time on a shared machine. The report names each
+ * test that needed the retry. Everywhere else a retry could only hide nondeterminism or state shared between tests.
  */
-const retry = process.env['CI'] === 'true' ? 1 : 0;
+const rootedRetry = process.env['CI'] === 'true' ? 1 : 0;
 
 /** One more than there are processors: tests of disks, agents and terminals mostly wait. */
 const maxWorkers = availableParallelism() + 1;
 
 const project = (name: string, include: readonly string[], testTimeout = 30 * seconds) => ({
   test: {
-    retry,
     name,
     // Files share a process, and with it what they import: loading that anew for each took longer than the tests.
     isolate: false,
@@ -47,8 +46,7 @@ const rooted = (name: string, include: readonly string[], more: object) => ({
     globalSetup: ['test/netns/programs.ts'],
     testTimeout: 180 * seconds,
     hookTimeout: 120 * seconds,
-    // At a desk too, and one more than the others: all of these run on real time, some on kernels of their own.
-    retry: retry + 1,
+    retry: rootedRetry,
     ...more,
   },
 });
