@@ -8,6 +8,7 @@ import { wrapping } from './load.ts';
 /** Large, seldom used, and without effect by being loaded: each is a piece of its own. */
 const libraries = {
   temporal: /node_modules\/temporal-/u,
+  re2js: /node_modules\/re2js\//u,
   'parse-xml': /node_modules\/@rgrove\/parse-xml\//u,
   'string-width': /node_modules\/(?:string-width|get-east-asian-width|strip-ansi|ansi-regex)\//u,
 };

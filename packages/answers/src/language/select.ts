@@ -2,6 +2,7 @@
  * Which items a command is about: ids, patterns with `*`, `type:primitive`, `tag:NAME`, `related:NAME`, `changed`; several
  * add up, `and` between two keeps what both have.
  */
+import { compilePosixRegex } from '@systole/kernel/posix-regex';
 import type { Draft } from './draft.ts';
 import { type Item, membersOf, wordOf } from './items.ts';
 import { LanguageProblem } from './problem.ts';
@@ -41,14 +42,8 @@ function selectOne(items: readonly Item[], word: string, before: readonly Item[]
     return items.filter((item) => tag.value.members.includes(item.id));
   }
   if (kind === 'related') return related(items, name);
-  const pattern = new RegExp(
-    `^${name
-      .replace(/[.+^${}()|[\]\\]/g, String.raw`\$&`)
-      .replaceAll('*', '.*')
-      .replaceAll('?', '.')}$`,
-    'u',
-  );
-  const found = items.filter((item) => item.id === name || pattern.test(item.id));
+  const isMatch = globMatcher(name);
+  const found = items.filter((item) => item.id === name || isMatch(item.id));
   if (found.length === 0) throw unknown(name, items);
   return found;
 }
@@ -79,4 +74,15 @@ function related(items: readonly Item[], name: string): readonly Item[] {
   );
   if (found.length === 0) throw unknown(name, items);
   return found;
+}
+
+/** `*` stands for any text and `?` for one character. */
+function globMatcher(glob: string): (id: string) => boolean {
+  if (!/[*?]/.test(glob)) return () => false;
+  const pattern = glob
+    .replace(/[.+^${}()|[\]\\]/g, String.raw`\$&`)
+    .replaceAll('*', '.*')
+    .replaceAll('?', '.');
+  const regex = compilePosixRegex(`^${pattern}$`);
+  return (id) => regex.ok && regex.value.match(id) !== undefined;
 }

@@ -8,6 +8,7 @@
  */
 import { evaluateRule, parseScore, type Location, type Role, type Rule, type RuleContext } from '@systole/cib';
 import { unreachable } from '@systole/kernel';
+import { compilePosixRegex } from '@systole/kernel/posix-regex';
 import type { Instance } from '../cluster-state/nodes-and-instances.ts';
 import type { ClusterState } from '../cluster-state/cluster-state.ts';
 import type { LocationRule, NodeScore } from './constraint.ts';
@@ -71,44 +72,19 @@ function matching(
   references: References,
 ): readonly Target[] {
   const isInverted = pattern.startsWith('!');
-  const expression = compile(isInverted ? pattern.slice(1) : pattern);
-  if (expression === undefined) {
-    references.messages.push(ignored(constraint.id, `"${pattern}" is not a regular expression`));
+  const expression = compilePosixRegex(isInverted ? pattern.slice(1) : pattern);
+  if (!expression.ok) {
+    references.messages.push(ignored(constraint.id, `"${pattern}" is not a regular expression: ${expression.error}`));
     return [];
   }
   const targets: Target[] = [];
   for (const resource of clusterState.roots) {
-    const match = expression.exec(resource.id);
-    if (match !== null && !isInverted) targets.push({ resource, role: constraint.role, submatches: [...match] });
-    if (match === null && isInverted) targets.push({ resource, role: constraint.role });
+    const match = expression.value.match(resource.id);
+    if (match !== undefined && !isInverted) targets.push({ resource, role: constraint.role, submatches: match });
+    if (match === undefined && isInverted) targets.push({ resource, role: constraint.role });
   }
   return targets;
 }
-
-/** POSIX extended expressions have classes that ours lack, and lack escapes that ours have: there, `\d` is a `d`. */
-function compile(pattern: string): RegExp | undefined {
-  const translated = pattern
-    .replace(/\[:([a-z]+):\]/g, (whole, name: string) => posixClasses[name] ?? whole)
-    .replace(/\\([AC-RT-VX-Zac-rt-vx-z])/g, '$1');
-  try {
-    return new RegExp(translated);
-  } catch (cause) {
-    if (cause instanceof SyntaxError) return undefined;
-    throw cause;
-  }
-}
-
-const posixClasses: Readonly<Record<string, string>> = {
-  alnum: 'A-Za-z0-9',
-  alpha: 'A-Za-z',
-  blank: ' \\t',
-  digit: '0-9',
-  lower: 'a-z',
-  punct: '!-\\/:-@\\[-`{-~',
-  space: '\\s',
-  upper: 'A-Z',
-  xdigit: 'A-Fa-f0-9',
-};
 
 function onNamedNode(
   constraint: Location,

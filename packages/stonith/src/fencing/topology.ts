@@ -1,6 +1,7 @@
 /** Fencing levels: which devices, together, fence a node; level by level until one succeeds. */
 import type { FencingLevel, FencingTarget } from '@systole/cib';
 import { byNumber, sameName } from '@systole/kernel';
+import { compilePosixRegex } from '@systole/kernel/posix-regex';
 import type { FencerNode } from '../context/contract.ts';
 
 export const levelIndexMax = 9;
@@ -29,32 +30,13 @@ function matches(target: FencingTarget, name: string, nodes: readonly FencerNode
   switch (target.type) {
     case 'node':
       return sameName(target.name, name);
-    case 'pattern':
-      return posixPattern(target.pattern)?.test(name) ?? false;
+    case 'pattern': {
+      const pattern = compilePosixRegex(target.pattern, { hasDigitEscapes: true });
+      return pattern.ok && pattern.value.match(name) !== undefined;
+    }
     case 'attribute': {
       const node = nodes.find((candidate) => sameName(candidate.name, name));
       return node?.attributes[target.name] === target.value;
     }
-  }
-}
-
-const characterClasses: Readonly<Record<string, string>> = {
-  alnum: 'a-zA-Z0-9',
-  alpha: 'a-zA-Z',
-  digit: '0-9',
-  lower: 'a-z',
-  upper: 'A-Z',
-  space: '\\s',
-  punct: '!-\\/:-@\\[-`{-~',
-  xdigit: '0-9A-Fa-f',
-};
-
-/** A POSIX extended expression as one of ours; `undefined` if it is none. Unanchored, with regard to case. */
-function posixPattern(pattern: string): RegExp | undefined {
-  const translated = pattern.replace(/\[:(\w+):\]/g, (whole, name: string) => characterClasses[name] ?? whole);
-  try {
-    return new RegExp(translated);
-  } catch {
-    return undefined;
   }
 }
