@@ -24,7 +24,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
  */
 export const folders: Readonly<Record<string, readonly string[]>> = {
   answers: ['questions', 'decision history troubles', 'drafts lint', 'language', 'text'],
-  cib: ['acl rules schema', 'xml', 'changes', 'configuration', 'model'],
+  cib: ['acl schema', 'xml', 'changes', 'configuration', 'options', 'rules', 'model'],
   cli: [
     '.',
     'prompt tree',

@@ -119,6 +119,12 @@ export {
   compareVersions,
   formatVersion,
 } from './model/version.ts';
+export { type ClusterOptionName, clusterOptions } from './options/cluster-options.ts';
+export { findOption, type OptionDefinition, type OptionTable, type OptionValue } from './options/definition.ts';
+export { fenceParameters } from './options/fence-parameters.ts';
+export { alertMeta, cloneMeta, nodeAttributes, operationAttributes, resourceMeta } from './options/meta-attributes.ts';
+export { type OptionProblem, optionProblems } from './options/problems.ts';
+export { clusterOption, OptionValues, readClusterOptions } from './options/read.ts';
 export { addDuration, parseDateTime } from './rules/calendar.ts';
 export { compareValues, compareVersionTexts } from './rules/compare.ts';
 export { specificationProblem } from './rules/date-specification.ts';

@@ -1,44 +1,98 @@
 /**
- * Durations as people write them: `10s`, `5min`, `250ms`, a bare number of seconds, or ISO 8601 (`PT1M30S`).
- * The units are those of OCF metadata and of Pacemaker's configuration.
+ * The duration parser: `10s`, `5min`, `2hours`, a bare number of seconds, or ISO 8601 (`PT1M30S`).
+ *
+ * It accepts everything that Pacemaker accepts, with the same result. Pacemaker drops fractions and matches a unit by its
+ * first letters, so `1.5s` is one second and `1m30s` is one minute. Such input comes back with a caveat.
  */
 import type { Millis } from './brand.ts';
 import { fail, ok, type Result } from './result.ts';
 
-const unitMillis: Readonly<Record<string, number>> = {
-  us: 0.001,
-  usec: 0.001,
-  ms: 1,
-  msec: 1,
-  '': 1000,
-  s: 1000,
-  sec: 1000,
-  m: 60_000,
-  min: 60_000,
-  h: 3_600_000,
-  hr: 3_600_000,
-  d: 86_400_000,
-};
+export interface DurationReading {
+  readonly ms: Millis;
+  /** Present if `ms` is probably not what the author meant. */
+  readonly caveat?: DurationCaveat;
+}
 
-const plain = /^\s*(\d+)\s*([a-z]*)\s*$/i;
-const iso = /^P(?:(\d+)W|(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+)S)?)?)$/i;
-/** `P30S`: without the T that the standard wants, as many configurations have it. Not for M, which would be months. */
-const lax = /^P()(?:(\d+)D)?(?:(\d+)H)?()(?:(\d+)S)?$/i;
+export interface DurationCaveat {
+  /** `truncated`: part of the text is ignored. `unit`: the unit is unknown or misleading. */
+  readonly kind: 'truncated' | 'unit';
+  readonly reason: string;
+  readonly advice: string;
+}
 
-/** Fails with a sentence when `text` is no duration. Fractions of a millisecond are dropped; the largest is 2^53 ms. */
+const secondMs = 1000;
+const minuteMs = 60 * secondMs;
+const hourMs = 60 * minuteMs;
+const dayMs = 24 * hourMs;
+
+/** The first unit whose prefix matches applies. `spelling` matches the correct ways to write it. */
+const units: readonly { readonly prefix: RegExp; readonly spelling: RegExp; readonly ms: number }[] = [
+  { prefix: /^ms/, spelling: /^ms(?:ecs?|econds?)?$/, ms: 1 },
+  { prefix: /^us/, spelling: /^us(?:ecs?|econds?)?$/, ms: 0.001 },
+  { prefix: /^(?:s|$)/, spelling: /^(?:s|secs?|seconds?)?$/, ms: secondMs },
+  { prefix: /^m/, spelling: /^(?:m|mins?|minutes?)$/, ms: minuteMs },
+  { prefix: /^h/, spelling: /^(?:h|hrs?|hours?)$/, ms: hourMs },
+  { prefix: /^(?:d|days?)$/, spelling: /^/, ms: dayMs },
+];
+
+const plain = /^\+?(\d+)(\.\d*)?\s*([a-z]*)(.*)$/s;
+const iso = /^p(?:(\d+)y)?(?:(\d+)m)?(?:(\d+)w)?(?:(\d+)d)?(?:t(?=\d)(?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)?)?$/;
+/** `P30S`: without the T that the standard requires, as many configurations have it. */
+const isoWithoutT = /^p(?:(\d+)y)?(?:(\d+)m)?(?:(\d+)w)?(?:(\d+)d)?(?:(\d+)h)?()(?:(\d+)s)?$/;
+const isoFieldsMs = [365 * dayMs, 30 * dayMs, 7 * dayMs, dayMs, hourMs, minuteMs, secondMs];
+
+export const durationExamples = 'for example 30s, 5min, 250ms or PT1M30S';
+
+const bounded = (ms: number): Millis => Math.min(Math.floor(ms), Number.MAX_SAFE_INTEGER) as Millis;
+
+/**
+ * Reads a duration from a CIB or from agent metadata, which must mean the same as under Pacemaker. Undefined if `text` is not
+ * a duration. Fractions of a millisecond are dropped; the largest result is 2^53 ms.
+ */
+export function readDuration(text: string): DurationReading | undefined {
+  const lower = text.trim().toLowerCase();
+  return lower.startsWith('p') ? readIso(lower) : readPlain(lower);
+}
+
+/** Reads a duration from a command line or a settings file, where a doubtful reading is an error. */
 export function parseDuration(text: string): Result<Millis, string> {
-  const simple = plain.exec(text);
-  const factor = simple === null ? undefined : unitMillis[(simple[2] ?? '').toLowerCase()];
-  if (simple !== null && factor !== undefined) {
-    return ok(Math.min(Math.floor(Number(simple[1]) * factor), Number.MAX_SAFE_INTEGER) as Millis);
+  const reading = readDuration(text);
+  if (reading === undefined) return fail(`"${text}" is not a duration; write ${durationExamples}`);
+  const { ms, caveat } = reading;
+  return caveat === undefined ? ok(ms) : fail(`"${text}" is not a valid duration: ${caveat.reason}; ${caveat.advice}`);
+}
+
+function readPlain(text: string): DurationReading | undefined {
+  const [, whole, fraction = '', word = '', rest = ''] = plain.exec(text) ?? [];
+  const unit = units.find(({ prefix }) => prefix.test(word));
+  if (whole === undefined || unit === undefined || (word === '' && rest !== '')) return undefined;
+  const ms = bounded(Number(whole) * unit.ms);
+  if (!unit.spelling.test(word)) {
+    const caveat = { kind: 'unit', reason: `"${word}" is not a unit`, advice: 'use ms, s, min, h or d' } as const;
+    return { ms, caveat };
   }
-  const calendar = iso.exec(text.trim()) ?? lax.exec(text.trim());
-  if (calendar !== null && /\d/.test(text)) {
-    const [weeks, days, hours, minutes, seconds] = calendar.slice(1).map((part) => Number(part ?? 0));
-    const total = ((((weeks ?? 0) * 7 + (days ?? 0)) * 24 + (hours ?? 0)) * 60 + (minutes ?? 0)) * 60 + (seconds ?? 0);
-    return ok(Math.min(total * 1000, Number.MAX_SAFE_INTEGER) as Millis);
+  const writtenMs = bounded(Math.round(Number(whole + fraction) * unit.ms));
+  if (rest !== '') {
+    const remainder = rest.length <= 32 ? readPlain(rest.trim()) : undefined;
+    const advice =
+      remainder === undefined || remainder.caveat !== undefined
+        ? 'use one number and one unit'
+        : `write ${formatDuration(writtenMs + remainder.ms)}`;
+    return { ms, caveat: { kind: 'truncated', reason: 'nothing may follow the unit', advice } };
   }
-  return fail(`"${text}" is not a duration; write for example 30s, 5min, 250ms or PT1M30S`);
+  if (!/[1-9]/.test(fraction)) return { ms };
+  const advice = `write ${formatDuration(writtenMs)}`;
+  return { ms, caveat: { kind: 'truncated', reason: 'fractions are not supported', advice } };
+}
+
+function readIso(text: string): DurationReading | undefined {
+  const fields = (iso.exec(text) ?? isoWithoutT.exec(text))?.slice(1).map((field) => Number(field ?? 0));
+  if (fields === undefined || !/\d/.test(text)) return undefined;
+  const ms = bounded(fields.reduce((sum, count, index) => sum + count * (isoFieldsMs[index] ?? 0), 0));
+  const months = fields[1] ?? 0;
+  if (months === 0) return { ms };
+  const advice = `write PT${months}M for minutes, or P${months * 30}D`;
+  return { ms, caveat: { kind: 'unit', reason: 'M means months unless it follows a T', advice } };
 }
 
 /** The shortest exact form: `90s`, `5min`, `250ms`. */

@@ -8,6 +8,7 @@ export type * from './quorum-memory.ts';
 export * from './invariant.ts';
 export * from './limits.ts';
 export * from './machine.ts';
+export * from './nearest.ts';
 export * from './node-name.ts';
 export * from './ordering.ts';
 export * from './ports.ts';

@@ -1,41 +1,10 @@
 /** Suggests the nearest known word for a misspelt one. */
+import { nearest } from '@systole/kernel';
 
-/** So different a word is no longer a slip: a third of its length, at least 1. */
-const allowance = (word: string): number => Math.max(1, Math.floor(word.length / 3));
-
-/** The candidate that is nearest to `word`, if any is near enough. Ties go to the earlier. */
-export function nearest(word: string, candidates: Iterable<string>): string | undefined {
-  const wanted = word.toLowerCase();
-  let best: string | undefined;
-  let bestDistance = allowance(wanted) + 1;
-  for (const candidate of candidates) {
-    if (Math.abs(candidate.length - wanted.length) >= bestDistance) continue;
-    const difference = distance(wanted, candidate.toLowerCase());
-    if (difference < bestDistance) [best, bestDistance] = [candidate, difference];
-  }
-  return best;
-}
+export { nearest };
 
 /** ` (did you mean "x"?)`, or nothing. */
 export function didYouMean(word: string, candidates: Iterable<string>): string {
   const candidate = nearest(word, candidates);
   return candidate === undefined ? '' : `; did you mean "${candidate}"?`;
-}
-
-/** Insertions, deletions, replacements and swaps of neighbours that lead from `a` to `b`. */
-function distance(a: string, b: string): number {
-  let beforeLast: number[] = [];
-  let last = Array.from({ length: b.length + 1 }, (_, index) => index);
-  for (let i = 1; i <= a.length; i += 1) {
-    const row = [i];
-    for (let j = 1; j <= b.length; j += 1) {
-      const cost = a[i - 1] === b[j - 1] ? 0 : 1;
-      let value = Math.min((last[j] ?? 0) + 1, (row[j - 1] ?? 0) + 1, (last[j - 1] ?? 0) + cost);
-      if (i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1])
-        value = Math.min(value, (beforeLast[j - 2] ?? 0) + 1);
-      row.push(value);
-    }
-    [beforeLast, last] = [last, row];
-  }
-  return last[b.length] ?? 0;
 }

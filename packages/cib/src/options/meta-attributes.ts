@@ -1,0 +1,173 @@
+/** The meta attributes of resources and alerts, the attributes of operations, and the node attributes that the cluster reads. */
+import type { OptionTable } from './definition.ts';
+import { boolean, choice, dateTime, duration, integer, score, text } from './value-types.ts';
+
+const role = choice(['Started', 'Stopped', 'Promoted', 'Unpromoted'], { Master: 'Promoted', Slave: 'Unpromoted' });
+const requires = choice(['nothing', 'quorum', 'fencing', 'unfencing']);
+
+/** The meta attributes that apply only to clones. */
+export const cloneMeta = {
+  'clone-max': {
+    type: integer(0),
+    defaultHelp: 'the number of nodes',
+    ifInvalid: '0',
+    help: 'Number of instances of a clone',
+  },
+  'clone-min': {
+    type: integer(0),
+    default: '0',
+    help: 'Number of instances that must be runnable before resources ordered after the clone may start',
+  },
+  'clone-node-max': { type: integer(0), default: '1', ifInvalid: '0', help: 'Maximum number of instances on one node' },
+  'globally-unique': {
+    type: boolean,
+    defaultHelp: 'true if clone-node-max is above 1',
+    ifInvalid: 'false',
+    help: 'The instances of a clone are not interchangeable',
+  },
+  interleave: {
+    type: boolean,
+    default: 'false',
+    help: 'In an order between two clones, an instance waits only for the instance on the same node',
+  },
+  notify: {
+    type: boolean,
+    default: 'false',
+    help: "Call the agent's notify action before and after any instance starts, stops or changes its role",
+  },
+  ordered: {
+    type: boolean,
+    defaultHelp: 'false for clones, true for groups',
+    help: 'Start the instances or members sequentially',
+  },
+  promotable: { type: boolean, default: 'false', help: 'The instances of a clone can be promoted' },
+  'promoted-max': {
+    type: integer(0),
+    default: '1',
+    ifInvalid: '0',
+    formerNames: ['master-max'],
+    help: 'Maximum number of promoted instances',
+  },
+  'promoted-node-max': {
+    type: integer(0),
+    default: '1',
+    ifInvalid: '0',
+    formerNames: ['master-node-max'],
+    help: 'Maximum number of promoted instances on one node',
+  },
+} as const satisfies OptionTable;
+
+/** All meta attributes of resources. Members inherit them from their group, clone or bundle, and from `rsc_defaults`. */
+export const resourceMeta = {
+  'target-role': { type: role, default: 'Started', help: 'The state in which the cluster keeps the resource' },
+  'is-managed': {
+    type: boolean,
+    default: 'true',
+    ifInvalid: 'false',
+    help: 'The cluster may start and stop the resource',
+  },
+  maintenance: { type: boolean, default: 'false', help: 'Do not start, stop or monitor the resource' },
+  priority: {
+    type: score(),
+    default: '0',
+    help: 'If not all resources can run, those with a higher priority are placed first',
+  },
+  'resource-stickiness': {
+    type: score(),
+    default: '0',
+    defaultHelp: '0; 1 for clone instances',
+    help: 'Score added to the node on which the resource is running',
+  },
+  'migration-threshold': {
+    type: score(0),
+    default: 'INFINITY',
+    ifInvalid: 'INFINITY',
+    help: 'Number of failures after which the resource is banned from a node; 0 disables this',
+  },
+  'failure-timeout': { type: duration, default: '0', help: 'Time after which failures expire; 0 means never' },
+  'multiple-active': {
+    type: choice(['stop_start', 'stop_only', 'stop_unexpected', 'block']),
+    default: 'stop_start',
+    help: 'What to do if the resource is found running on several nodes',
+  },
+  requires: {
+    type: requires,
+    defaultHelp: 'fencing if it is enabled, otherwise quorum',
+    help: 'What is required before the resource may start',
+  },
+  critical: {
+    type: boolean,
+    default: 'true',
+    ifInvalid: 'false',
+    help: 'If this resource cannot run, the resources that it is colocated with move to a node where it can',
+  },
+  'allow-migrate': {
+    type: boolean,
+    defaultHelp: 'false; true for remote node connections',
+    ifInvalid: 'false',
+    help: 'Move the resource by live migration',
+  },
+  'allow-unhealthy-nodes': { type: boolean, default: 'false', help: 'Ignore node health when placing the resource' },
+  collocated: { type: boolean, default: 'true', help: 'Keep the members of a group on the same node' },
+  provides: { type: choice(['unfencing']), help: 'The fence device must unfence a node before resources start there' },
+  ...cloneMeta,
+  'container-attribute-target': {
+    type: text,
+    help: 'If "host", a resource in a bundle uses the node attributes of the host instead of the container',
+  },
+  'remote-node': { type: text, help: 'Name of the guest node that this resource runs' },
+  'remote-addr': { type: text, defaultHelp: 'the value of remote-node', help: 'Address of the guest node' },
+  'remote-port': { type: integer(1, 65_535), defaultHelp: '5417', help: 'Port of systole-remote on the guest node' },
+  'remote-connect-timeout': { type: duration, default: '60s', help: 'Timeout for connecting to the guest node' },
+  'remote-allow-migrate': {
+    type: boolean,
+    defaultHelp: 'true',
+    help: 'The connection to the guest node may move without a restart of its resources',
+  },
+  'resource-failure-stickiness': {
+    type: score(),
+    help: 'Score added for each failure, in Heartbeat 2',
+    unsupported: 'use migration-threshold',
+  },
+  'restart-type': {
+    type: text,
+    help: 'Restart the resource whenever one that is ordered before it restarts',
+    unsupported: 'use a mandatory order constraint',
+  },
+} as const satisfies OptionTable;
+
+/** Set on an operation, in its meta attributes, or in `op_defaults`. */
+export const operationAttributes = {
+  interval: { type: duration, default: '0', help: 'How often a recurring operation runs; 0 means not recurring' },
+  timeout: { type: duration, default: '20s', help: 'Time after which the operation is killed and counts as failed' },
+  'on-fail': {
+    type: choice(['ignore', 'block', 'stop', 'demote', 'restart', 'standby', 'fence', 'restart-container', 'migrate'], {
+      nothing: 'ignore',
+    }),
+    defaultHelp: 'restart; for stop: fence, or block if fencing is disabled',
+    help: 'What to do if the operation fails',
+  },
+  role: { type: role, help: 'Run a recurring monitor only while the resource has this role' },
+  enabled: { type: boolean, default: 'true', help: 'If false, a recurring operation is not run' },
+  'start-delay': { type: duration, default: '0', help: 'How long to wait before the operation first runs' },
+  'interval-origin': { type: dateTime, help: 'Run a recurring operation at multiples of its interval from this time' },
+  'record-pending': { type: boolean, default: 'true', help: 'Show the operation in the status while it is running' },
+  requires: {
+    type: requires,
+    help: 'What is required before the operation may run, in Pacemaker 1',
+    unsupported: 'set the meta attribute requires on the resource',
+  },
+} as const satisfies OptionTable;
+
+/** Set on an alert or on one of its recipients. */
+export const alertMeta = {
+  enabled: { type: boolean, default: 'true', ifInvalid: 'false', help: 'If false, nothing is sent' },
+  timeout: { type: duration, default: '30s', help: 'Timeout of one delivery' },
+  digest: { type: duration, default: '5s', help: 'How long built-in alerts collect events into one message' },
+  'timestamp-format': { type: text, default: '%H:%M:%S.%6N', help: 'Format of CRM_alert_timestamp, as for date(1)' },
+} as const satisfies OptionTable;
+
+export const nodeAttributes = {
+  standby: { type: boolean, default: 'false', help: 'Move all resources off the node' },
+  maintenance: { type: boolean, default: 'false', help: 'Do not start, stop or monitor any resource on the node' },
+} as const satisfies OptionTable;
