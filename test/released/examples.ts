@@ -371,6 +371,7 @@ export const records: Records = {
     lineage: 7,
     replica,
     entries: [{ view: 7, sequence: 8, message: controller.readmit }],
+    lastCommit: { epoch: 3, members: ['n1', 'n2'] },
   },
   membership: {
     incarnation: 1,

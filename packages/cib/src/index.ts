@@ -15,10 +15,11 @@ export {
   formatPath,
   invertChange,
   isEqual,
+  touchesConfiguration,
 } from './changes/change.ts';
 export { cibDigest, md5 } from './changes/digest.ts';
 export { digestOf, digestOfPairs, digestWithout, operationDigest } from './changes/parameter-digest.ts';
-export { changesMissingIn, Replica, type ReplicaState } from './changes/replica.ts';
+export { changesMissingIn, earlierConfigurationsMax, Replica, type ReplicaState } from './changes/replica.ts';
 export {
   configuredRemotes,
   type ConnectedNode,

@@ -95,8 +95,10 @@ export function pagesApp(sources: Sources): Hono {
       // Those two answer everybody.
       if (answer.ok && path !== consoleRoutes.hello && path !== consoleRoutes.signIn) visit.accepted();
       return answer;
-    } catch {
+    } catch (error) {
       visit.leave();
+      if (method === 'POST' && !neverConnected.has((error as NodeJS.ErrnoException).code))
+        return refuse(context, 504, 'timedOut', 'the daemon of this node did not answer; the outcome is unknown');
       return refuse(context, 503, 'unavailable', 'the daemon of this node does not answer: systole cluster start');
     }
   });
@@ -114,9 +116,12 @@ export function pagesApp(sources: Sources): Hono {
   return app;
 }
 
+/** After any other error the daemon may have received the request, and acted on it. */
+const neverConnected: ReadonlySet<string | undefined> = new Set(['ENOENT', 'ECONNREFUSED', 'EACCES', 'EAGAIN']);
+
 const refuse = (
   context: Context,
-  status: 403 | 404 | 413 | 421 | 429 | 503,
+  status: 403 | 404 | 413 | 421 | 429 | 503 | 504,
   code: string,
   message: string,
   details?: object,

@@ -20,7 +20,15 @@ import {
 import { Agreement, type Delivered } from './replication/agreement.ts';
 import { type Applied, applyDepartures, applyMessage, newsOf, withNewNodes } from './replication/apply-message.ts';
 import { ClientRequests, requestsMax } from './member/client-requests.ts';
-import type { CrmEffect, CrmInput, CrmOptions, RemoteOrder, Report, ViewMember } from './context/contract.ts';
+import type {
+  CrmEffect,
+  CrmInput,
+  CrmOptions,
+  LastCommit,
+  RemoteOrder,
+  Report,
+  ViewMember,
+} from './context/contract.ts';
 import type { CrmContext, QuorumState } from './context/crm-context.ts';
 import { clusterOption } from './context/cluster-options.ts';
 import { clearedCauses, DcTransitions } from './dc/dc-transitions.ts';
@@ -116,6 +124,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       isAgreed: () => this.#agreement.isReached,
       post: (message: ControllerMessage) => this.#post(message),
       withdraw: (messageId: number) => this.#messageQueue.withdraw(messageId),
+      wasSent: (messageId: number) => this.#messageQueue.wasSent(messageId),
     });
     this.#messageQueue = new MessageQueue(this.#context);
     this.#replica = new Replica(options.saved?.state);
@@ -150,7 +159,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   /** Why an operation may not begin here now; undefined if it may. */
   refusalOf(operation: string): string | undefined {
     if (!mayActivate(operation) || this.#quorum.mayStart(this.cib, operation)) return undefined;
-    return `quorum is ${this.#quorum.state} here`;
+    return this.#quorum.state === 'held' ? 'the membership is changing' : `quorum is ${this.#quorum.state} here`;
   }
 
   get cib(): Cib {
@@ -163,6 +172,10 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
 
   get lineage(): number {
     return this.#agreement.lineage;
+  }
+
+  get lastCommit(): LastCommit | undefined {
+    return this.#agreement.lastCommit;
   }
 
   get transitions(): DcTransitions {
@@ -243,7 +256,8 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
         this.#delivered(input);
         break;
       case 'rejected':
-        this.#rejected(input.messageId);
+        // Any other reason means that the view is ending: the installation of the next one settles all undelivered messages.
+        if (input.reason === 'tooLarge') this.#rejected(input.messageId, input.reason);
         break;
       case 'scheduled':
         this.#loop.scheduled(input);
@@ -301,6 +315,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
 
   #viewInstalled(input: Extract<CrmInput, { type: 'viewInstalled' }>): void {
     this.#messageQueue.close();
+    const undelivered = this.#messageQueue.undelivered;
     this.#agreement.viewInstalled(input);
     this.#settledAsOf = undefined;
     this.#position = { view: input.number, sequence: 0 };
@@ -316,6 +331,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     this.#replace(applied.cib);
     this.#forget(applied);
     this.#loop.take({ type: 'viewEnded' });
+    for (const messageId of undelivered) this.#rejected(messageId, 'viewEnded');
     // What they were doing for this node's transition they have told in another view, or may have. (Simulator, seed 207506:
     // both were back in one view, and the DC waited for a start whose end it had missed.)
     for (const name of this.#parted) this.#dc.nodeGone(name);
@@ -428,6 +444,8 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       const delivered = { from, position, isTransitional, message, ...(messageId === undefined ? {} : { messageId }) };
       if (this.#agreement.isReached) this.#apply(delivered);
       else this.#agreement.hold(delivered);
+      // Only the DC can declare the cluster idle again, so every change that ends the idle state must make it plan.
+      if (this.#lastChange === position && this.#loop.state === 'dc.idle') this.#loop.news('a change of the CIB');
     }
   }
 
@@ -457,7 +475,8 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     const applied = applyMessage(before, from, message, this.#agreement.commonFeatureSet, position);
     const after = applied.ok ? applied.value.cib : before;
     this.#replace(after);
-    if (after !== before) this.#lastChange = position;
+    const isPrivate = message.type === 'attributes' && message.isPrivate === true;
+    if (after !== before && !isPrivate) this.#lastChange = position;
     // Before the transition hears that an action of it has ended: it must not go on to a start elsewhere.
     if (applied.ok) this.#forget(applied.value);
     if (messageId !== undefined) this.#requests.delivered(messageId, { isTransitional });
@@ -521,6 +540,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
           ok: false,
           error: [{ path: 'version.epoch', expected: message.ifEpoch, found: before.version.epoch }],
         } as const);
+    if (accepted.ok && !isTransitional) this.#agreement.changeCommitted();
     // By the sender's clock all members say the same.
     const isRenewal = accepted.ok && isTicketRenewal(before, accepted.value, message.at);
     if (accepted.ok && accepted.value !== before) {
@@ -719,8 +739,9 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     for (const order of this.#migrationOrders.towards(target, this.cib)) this.#post({ ...order, type: 'migrating' });
   }
 
-  #rejected(messageId: number): void {
-    const message = this.#messageQueue.rejected(messageId);
+  #rejected(messageId: number, reason: string): void {
+    const message = this.#messageQueue.rejected(messageId, reason !== 'tooLarge');
+    if (reason === 'tooLarge') this.#requests.tooLarge(messageId);
     if (message?.type === 'join') this.#localState.joinRejected();
     if (message?.type === 'perform') this.#dc.orderRejected(messageId);
   }

@@ -8,6 +8,7 @@ export type {
   CrmInput,
   DepartedMember,
   KeepInput,
+  LastCommit,
   RemoteOrder,
   Report,
   ScheduleOutcome,

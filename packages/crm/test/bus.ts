@@ -143,6 +143,18 @@ export class Bus {
     throw new Error('the controllers do not come to rest');
   }
 
+  /** The view ends under the next message: only these members deliver it. */
+  deliverOnlyTo(names: readonly string[]): void {
+    const message = this.#order.shift();
+    if (message === undefined) throw new Error('nothing is in the order');
+    this.#deliver(message, names);
+  }
+
+  /** What is under way is lost with the view, and no rejection arrives. Returns the messages' ids. */
+  loseOrder(): readonly number[] {
+    return this.#order.splice(0).map(({ effect }) => effect.messageId);
+  }
+
   /** Delivers the next message of the order, and answers nothing. */
   deliverOne(): void {
     const message = this.#order.shift();
@@ -150,14 +162,14 @@ export class Bus {
     this.#deliver(message);
   }
 
-  #deliver({ from, effect }: QueuedMessage): void {
+  #deliver({ from, effect }: QueuedMessage, only?: readonly string[]): void {
     this.#sequence += 1;
-    for (const name of this.#view.members) {
+    for (const name of only ?? this.#view.members) {
       this.give(name, {
         type: 'delivered',
         from,
         position: { view: this.#view.number, sequence: this.#sequence },
-        isTransitional: false,
+        isTransitional: only !== undefined,
         message: this.#asSent(from, effect.message),
         ...(name === from ? { messageId: effect.messageId } : {}),
       });

@@ -38,7 +38,7 @@ export interface ReplicaState {
 export function changesMissingIn(
   theirs: ReplicaState,
   ours: ReplicaState,
-  except: string,
+  except?: string,
 ): readonly ConfigurationRecord[] {
   const textOf = (record: ConfigurationRecord): string => JSON.stringify(record);
   const known = new Set(theirs.records.map(textOf));

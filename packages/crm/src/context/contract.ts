@@ -281,6 +281,14 @@ export interface Report {
   readonly fields: Readonly<Record<string, unknown>>;
 }
 
+/** Separates the configuration changes that may have been acknowledged from those that a membership change interrupted. */
+export interface LastCommit {
+  /** The configuration epoch up to which changes were delivered in a stable, quorate view. */
+  readonly epoch: number;
+  /** The members of the last quorate view. */
+  readonly members: readonly string[];
+}
+
 export interface CrmOptions {
   readonly self: string;
   readonly incarnation: number;
@@ -291,7 +299,12 @@ export interface CrmOptions {
   /** Asked before anything is started or fenced: what was last said of quorum may be old news. Absent: it never is. */
   readonly isQuorumHeldNow?: () => boolean;
   /** What survived of the CIB; absent at the first start. `hasLost`: it is an older one, or nothing, and the newest is gone. */
-  readonly saved?: { readonly state: ReplicaState; readonly lineage: number; readonly hasLost?: boolean };
+  readonly saved?: {
+    readonly state: ReplicaState;
+    readonly lineage: number;
+    readonly hasLost?: boolean;
+    readonly lastCommit?: LastCommit | undefined;
+  };
   /** After so long this node's watchdog resets it. 0: it has none; absent: that is not known. */
   readonly watchdogMs?: number;
   readonly now: Instant;

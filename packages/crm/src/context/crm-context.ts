@@ -17,6 +17,8 @@ export interface CrmContext extends StepContext<CrmEffect> {
   readonly isAgreed: () => boolean;
   /** In the agreed order; returns the message's id. */
   readonly post: (message: ControllerMessage) => number;
-  /** False if the message has left already. */
+  /** The message is not sent, or sent again. False if it is in flight and may still be delivered. */
   readonly withdraw: (messageId: number) => boolean;
+  /** Whether the message has ever left this node. */
+  readonly wasSent: (messageId: number) => boolean;
 }

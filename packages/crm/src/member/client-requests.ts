@@ -2,13 +2,16 @@
  * Requests of this node's clients, each answered once. A change is answered when it is safe: delivered as `durable`, so
  * that it is on the disks of a quorum. If the view ended while it was delivered, it is applied, but it is not known on
  * whose disks it is. Then an empty durable change of the next view must be delivered before the client hears of success.
+ *
+ * A request that has left this node is never answered with "nothing was changed": other members may have applied it.
  */
-import { type Cib, type Conflict, formatVersion } from '@systole/cib';
+import { type Conflict, formatVersion, type ReplicaState } from '@systole/cib';
 import { unreachable } from '@systole/kernel';
 import type { Answer, ClientRequest, CrmInput, CrmOptions } from '../context/contract.ts';
 import { type ChangeMessage, clusterAuthor, type ControllerMessage } from '../context/messages.ts';
 import type { CrmContext } from '../context/crm-context.ts';
 import { targetIncarnation, nodeState } from '../status/node-state.ts';
+import { outcomeIn } from './request-outcome.ts';
 
 interface Waiting {
   readonly requestId: string;
@@ -138,11 +141,24 @@ export class ClientRequests {
   }
 
   /**
-   * Another member's CIB has replaced this node's. Changes that the end of the last view left open were applied to this
+   * A different CIB has replaced this node's. Changes that the end of the last view left open were applied to this
    * node's; whether they are in the other is unknown, unless both configurations are equal. (Simulator, seed 67: a
    * minority's last change was confirmed by an empty change on top of a CIB that never had it.)
    */
-  replaced(before: Cib, after: Cib): void {
+  replaced(ours: ReplicaState, theirs: ReplicaState): void {
+    this.#dropUnconfirmed(ours, theirs);
+    for (const [messageId, { requestId, message }] of this.#waiting) {
+      const outcome = this.#context.wasSent(messageId) ? outcomeIn(theirs, ours, message) : 'resend';
+      if (outcome === 'resend') continue;
+      this.#context.withdraw(messageId);
+      this.#forget(messageId);
+      if (outcome === 'applied') this.#unconfirmed = [...this.#unconfirmed, requestId];
+      else
+        this.#refuse(requestId, 'timedOut', 'this node was cut off after sending the request; the outcome is unknown');
+    }
+  }
+
+  #dropUnconfirmed({ cib: before }: ReplicaState, { cib: after }: ReplicaState): void {
     const open = [...this.#unconfirmed, ...[...this.#barriers.values()].flat()];
     if (open.length === 0 || JSON.stringify(before.configuration) === JSON.stringify(after.configuration)) return;
     for (const requestId of open) {
@@ -171,9 +187,13 @@ export class ClientRequests {
     }
     if (this.#context.quorum() !== 'lost') return;
     for (const [messageId, { requestId, message }] of this.#waiting) {
-      if (message.type !== 'change' || !this.#context.withdraw(messageId)) continue;
+      if (message.type !== 'change') continue;
+      const wasSent = this.#context.wasSent(messageId);
+      this.#context.withdraw(messageId);
       this.#forget(messageId);
-      this.#refuse(requestId, 'noQuorum', `no quorum here (${this.#context.quorumReason()}): nothing was changed`);
+      if (wasSent)
+        this.#refuse(requestId, 'timedOut', 'quorum was lost after the change was sent; the outcome is unknown');
+      else this.#refuse(requestId, 'noQuorum', `no quorum here (${this.#context.quorumReason()}): nothing was changed`);
     }
     for (const requestId of this.#unconfirmed) {
       this.#refuse(requestId, 'timedOut', 'quorum was lost while the change was being stored; it may or may not last');
@@ -192,6 +212,16 @@ export class ClientRequests {
       const code = ended.outcome === 'timedOut' ? 'timedOut' : ended.outcome === 'refused' ? 'refused' : 'failed';
       this.#refuse(ended.requestId, code, `could not fence ${ended.target}: ${ended.reason}`);
     }
+  }
+
+  /** Messaging refuses a message of this size. */
+  tooLarge(messageId: number): void {
+    const waiting = this.#waiting.get(messageId);
+    if (waiting === undefined) return;
+    this.#forget(messageId);
+    const text =
+      'the request is larger than a cluster message may be, and nothing was changed; split it into smaller ones';
+    this.#refuse(waiting.requestId, 'invalid', text);
   }
 
   timerExpired(id: string): void {

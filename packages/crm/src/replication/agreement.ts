@@ -11,15 +11,15 @@
  * Where members have lost their CIB and no other has one, no `state` is sent: nothing is started or stopped in this view,
  * until a member comes that has one, or an operator has them go on without.
  */
-import { type Cib, type CibVersion, compareVersions, formatVersion, type Replica } from '@systole/cib';
+import { type CibVersion, compareVersions, formatVersion, type Replica, type ReplicaState } from '@systole/cib';
 import type { QueueUsage } from '@systole/kernel';
 import { reconciled } from './apply-message.ts';
-import type { CrmInput, CrmOptions } from '../context/contract.ts';
+import type { CrmInput, CrmOptions, LastCommit } from '../context/contract.ts';
 import type { CrmContext } from '../context/crm-context.ts';
 import type { ControllerMessage, Hello, Position, GaveWay } from '../context/messages.ts';
 import { report } from '../context/reports.ts';
 import { featureSet, keepsWhatGaveWay } from '../context/feature-set.ts';
-import { gaveWay } from './gave-way.ts';
+import { gaveWay, wasInterrupted } from './gave-way.ts';
 import type { MessageQueue } from './message-queue.ts';
 import type { LocalNodeState } from '../member/local-node-state.ts';
 import { newestCibHolderOf, dcOf, losersOf } from './newest-cib-and-dc.ts';
@@ -44,8 +44,8 @@ export interface AgreementParts {
   readonly replica: Replica;
   readonly messageQueue: MessageQueue;
   readonly localState: LocalNodeState;
-  /** Another member's CIB has replaced that of this node. */
-  readonly replaced: (before: Cib, after: Cib) => void;
+  /** A different CIB has replaced that of this node. */
+  readonly replaced: (ours: ReplicaState, theirs: ReplicaState) => void;
   /** The members of this view have one CIB. */
   readonly agreed: (view: View) => void;
 }
@@ -61,12 +61,14 @@ export class Agreement {
   /** This node had a CIB that is gone; what it has instead is older, or nothing. */
   #hasLost: boolean;
   #isForced = false;
+  #lastCommit: LastCommit | undefined;
 
   constructor(parts: AgreementParts) {
     this.#parts = parts;
     const { self, saved } = parts.options;
     this.#hasLost = saved?.hasLost === true;
     this.#lineage = this.#hasLost ? 0 : (saved?.lineage ?? 0);
+    this.#lastCommit = saved?.lastCommit;
     this.#features = new Map([[self, featureSet]]);
   }
 
@@ -90,6 +92,16 @@ export class Agreement {
   /** The last quorate view whose CIB this node has. */
   get lineage(): number {
     return this.#lineage;
+  }
+
+  get lastCommit(): LastCommit | undefined {
+    return this.#lastCommit;
+  }
+
+  /** The present configuration is that of a stable, quorate view. */
+  changeCommitted(): void {
+    const members = this.#view?.members.map(({ name }) => name) ?? [];
+    this.#lastCommit = { epoch: this.#parts.replica.cib.version.epoch, members };
   }
 
   /** Members have lost the CIB, and none has one: a sentence for an operator. */
@@ -220,12 +232,20 @@ export class Agreement {
       theirs.cib,
       view.members.filter(({ name }) => together.includes(name)),
     );
-    const lost = from === options.self ? undefined : gaveWay(replica.state, theirs);
+    const ours = replica.state;
+    const isDifferent = !together.includes(options.self);
+    const successors = heard.filter(({ lineage }) => lineage > this.#lineage).map(({ name }) => name);
+    const lost = from === options.self ? undefined : gaveWay(ours, theirs);
+    const isRolledBack = lost !== undefined && wasInterrupted(ours, theirs, this.#lastCommit, successors);
+    if (isDifferent) this.#lastCommit = undefined;
     replica.install({ cib, records: theirs.records }, { force: true });
     // Also without quorum: this copy may become the last one, and must not give way to an older CIB (simulator, seed 620187).
     this.#lineage = newestCibHolderOf(heard).lineage;
-    if (lost !== undefined) this.#keep(lost);
-    if (from !== options.self) replaced(before, cib);
+    if (isRolledBack) {
+      const text = 'rolled back a configuration change that a membership change interrupted before it was acknowledged';
+      this.#parts.context.emit(report('info', 'cib.rolledBack', text, {}));
+    } else if (lost !== undefined) this.#keep(lost);
+    if (isDifferent) replaced(ours, replica.state);
     this.#parts.context.emit({ type: 'cibChanged', before, after: cib, isConfiguration: true, isWhole: true });
     agreed(view);
   }
@@ -241,14 +261,16 @@ export class Agreement {
     view.agreedAt = this.#parts.context.now;
     this.#hasLost = false;
     this.#isForced = false;
-    if (isQuorate) this.#lineage = view.number;
+    if (isQuorate) this.quorumHeld();
     const ranked = view.members.map(({ name }) => ({ name, featureSet: this.#featuresOf(name) }));
     return dcOf(ranked) ?? this.#parts.options.self;
   }
 
   /** An agreed view's CIB is the newest from the moment that the view holds quorum. */
   quorumHeld(): void {
-    if (this.#view?.agreedAt !== undefined) this.#lineage = this.#view.number;
+    if (this.#view?.agreedAt === undefined) return;
+    if (this.#lineage !== this.#view.number) this.changeCommitted();
+    this.#lineage = this.#view.number;
   }
 
   /** Keeps a message until the view is agreed. */

@@ -5,6 +5,7 @@
  */
 import { changesMissingIn, type Replica, type ReplicaState } from '@systole/cib';
 import type { Epoch } from '@systole/kernel';
+import type { LastCommit } from '../context/contract.ts';
 import { clusterAuthor, type GaveWay } from '../context/messages.ts';
 
 /** Characters of a command; some hold a whole configuration. */
@@ -23,6 +24,20 @@ export function gaveWay(ours: ReplicaState, theirs: ReplicaState): GaveWay | und
   const what = `${count} that another part of the cluster had made, and that gave way${command}`;
   return { type: 'gaveWay', configuration: ours.cib.configuration, what, at: last.at };
 }
+
+/**
+ * Whether the changes that `theirs` lacks are only the unacknowledged end of a view that both sides shared, which is no split
+ * brain. `successors`: the nodes that have been in a later quorate view than this one.
+ */
+export const wasInterrupted = (
+  ours: ReplicaState,
+  theirs: ReplicaState,
+  lastCommit: LastCommit | undefined,
+  successors: readonly string[],
+): boolean =>
+  lastCommit !== undefined &&
+  successors.some((name) => lastCommit.members.includes(name)) &&
+  changesMissingIn(theirs, ours, clusterAuthor).every(({ version }) => version.epoch > lastCommit.epoch);
 
 /** As it is delivered, alike at all members. False if another member has told it already, or it cannot be kept. */
 export function keepGaveWay(replica: Replica, { configuration, what, at }: GaveWay): boolean {

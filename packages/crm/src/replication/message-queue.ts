@@ -1,10 +1,14 @@
 /**
- * Messages on their way into the agreed order. What a view's end rejects is sent again in the next view, once this
- * node's CIB is that view's; orders of a DC are not: the next transition decides afresh.
+ * Messages on their way into the agreed order. Whatever a view did not deliver is sent again, in its original order, as soon as
+ * the next view is agreed; orders of a DC are not, because the next transition decides again.
+ *
+ * The installation of a view is enough to know what the previous one did not deliver. Messaging runs in another thread, so its
+ * rejections can arrive after the next view is already in use; nothing waits for them.
  */
 import type { StepContext } from '@systole/kernel';
 import type { CrmEffect } from '../context/contract.ts';
 import type { ControllerMessage } from '../context/messages.ts';
+import { report } from '../context/reports.ts';
 
 type Send = Extract<CrmEffect, { type: 'send' }>;
 
@@ -12,10 +16,15 @@ interface QueuedMessage {
   readonly id: number;
   readonly service: Send['service'];
   readonly message: ControllerMessage;
+  /** It was sent in an earlier view: members on the other side of a partition may have applied it. */
+  readonly wasSent: boolean;
 }
 
-/** At most so many messages wait. A node that cannot send for so long is cut off, and its results are in its own CIB. */
-export const queuedMessagesMax = 4096;
+/**
+ * Messages wait here only while a view is not agreed, and there is at most one for each operation or client request. The bound
+ * is far above that: it only limits the memory that a bug can take.
+ */
+export const queuedMessagesMax = 65_536;
 
 /** Messages that belong to one view or one transition: they are not sent again in the next. */
 const isOfItsView = (type: ControllerMessage['type']): boolean =>
@@ -37,6 +46,8 @@ export class MessageQueue {
   #nextId = 1;
   readonly #waiting: QueuedMessage[] = [];
   readonly #sent = new Map<number, QueuedMessage>();
+  /** Sent and undelivered, but no longer wanted: they are not sent again. */
+  readonly #withdrawn = new Set<number>();
   #isOpen = false;
   #isQuorate = false;
 
@@ -50,9 +61,9 @@ export class MessageQueue {
 
   /** Sends, or keeps until the queue opens. `isUrgent`: sent whatever the queue's state. Returns the message's id. */
   post(message: ControllerMessage, isUrgent = false): number {
-    const queued = { id: this.#nextId++, service: serviceOf(message), message };
+    const queued = { id: this.#nextId++, service: serviceOf(message), message, wasSent: false };
     if (isUrgent || this.#mayLeave(queued)) this.#send(queued);
-    else if (this.#waiting.length < queuedMessagesMax) this.#waiting.push(queued);
+    else this.#keep(queued);
     return queued.id;
   }
 
@@ -83,7 +94,7 @@ export class MessageQueue {
   }
 
   #flush(): void {
-    for (const queued of this.#waiting.splice(0)) {
+    for (const queued of this.#waiting.splice(0).toSorted((a, b) => a.id - b.id)) {
       if (this.#mayLeave(queued)) this.#send(queued);
       else this.#waiting.push(queued);
     }
@@ -91,29 +102,49 @@ export class MessageQueue {
 
   delivered(id: number): void {
     this.#sent.delete(id);
+    this.#withdrawn.delete(id);
   }
 
-  /** The message, if its sender must be told; one that will be sent again is kept here and not returned. */
-  rejected(id: number): ControllerMessage | undefined {
+  /** Ids of the messages that were sent and are not delivered yet, oldest first. */
+  get undelivered(): readonly number[] {
+    return [...this.#sent.keys()];
+  }
+
+  /** Returns the message if its sender must be notified. One that will be sent again is kept here and not returned. */
+  rejected(id: number, mayRetry: boolean): ControllerMessage | undefined {
     const queued = this.#sent.get(id);
     if (queued === undefined) return undefined;
     this.#sent.delete(id);
-    if (isOfItsView(queued.message.type)) return queued.message;
-    if (this.#waiting.length < queuedMessagesMax) this.#waiting.push(queued);
+    if (this.#withdrawn.delete(id)) return undefined;
+    if (!mayRetry || isOfItsView(queued.message.type)) return queued.message;
+    this.#keep({ ...queued, wasSent: true });
     return undefined;
   }
 
-  /** Takes a waiting message back: its sender no longer wants it. False if it has left already. */
+  /** Whether a message has left this node, in this view or an earlier one. */
+  wasSent(id: number): boolean {
+    return this.#waiting.find((queued) => queued.id === id)?.wasSent ?? true;
+  }
+
+  /** The message is never sent, or sent again, from now on. False if it is in flight and may still be delivered. */
   withdraw(id: number): boolean {
     const index = this.#waiting.findIndex((queued) => queued.id === id);
     if (index >= 0) this.#waiting.splice(index, 1);
+    else if (this.#sent.has(id)) this.#withdrawn.add(id);
     return index >= 0;
   }
 
   /** Messages that were delivered, but to a replica that could not apply them yet. */
   again(id: number, message: ControllerMessage): void {
-    const queued = { id, service: serviceOf(message), message };
-    if (!isOfItsView(message.type) && this.#waiting.length < queuedMessagesMax) this.#waiting.push(queued);
+    if (!isOfItsView(message.type)) this.#keep({ id, service: serviceOf(message), message, wasSent: true });
+  }
+
+  #keep(queued: QueuedMessage): void {
+    if (this.#waiting.length < queuedMessagesMax) this.#waiting.push(queued);
+    else {
+      const text = `dropped a ${queued.message.type} message: ${queuedMessagesMax} messages are waiting for the membership`;
+      this.#context.emit(report('error', 'message.dropped', text, {}));
+    }
   }
 
   #send(queued: QueuedMessage): void {

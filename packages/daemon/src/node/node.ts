@@ -148,6 +148,7 @@ export class ClusterNode {
               state: cib?.state ?? nothingSaved,
               lineage: cib?.lineage ?? 0,
               hasLost: saved.hasLostCib === true,
+              lastCommit: saved.cib?.lastCommit,
             },
           }),
       now,

@@ -5,6 +5,8 @@ import { sparesWhoIsBack } from './s14-spared.ts';
 import { toldOnce } from './s17-alerts.ts';
 import { locksAreShared } from './s23-locks.ts';
 import { restsWhenDone } from './s24-rest.ts';
+import { nothingWaitsNeedlessly } from './s29-no-waiting.ts';
+import { refusedIsAbsent } from './s30-refused.ts';
 import { oneMachineAName } from './s16-one-name.ts';
 import { exclusive } from './s1-exclusive.ts';
 import { oneDc } from './s10-one-dc.ts';
@@ -46,6 +48,8 @@ export const safetyLaws = (settings: ClusterSettings): readonly Law[] => [
   sparesWhoIsBack(),
   asStarted(),
   restsWhenDone(),
+  nothingWaitsNeedlessly(),
+  refusedIsAbsent(),
   ...(settings.fencing ? [oneMachineAName()] : []),
   ...(settings.alerts === true ? [toldOnce()] : []),
   ...((settings.remotes ?? 0) + guestMachines(settings).length > 0

@@ -161,6 +161,8 @@ export class Operator {
     const { daemons, see } = this.#parts;
     daemons.ask(machine, { type: 'change', change, user: 'root' }, (answer) => {
       if (answer.ok) see({ type: 'acknowledged', machine, marker, change });
+      else if (answer.code !== 'timedOut' && marker !== undefined)
+        see({ type: 'changeRefused', marker, reason: answer.message });
     });
   }
 

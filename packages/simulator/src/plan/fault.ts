@@ -75,6 +75,8 @@ export type Fault =
   | { readonly kind: 'clockSkew'; readonly node: number; readonly ppm: number }
   /** The machine is starved: its daemon's turns come up to so late. */
   | { readonly kind: 'starved'; readonly node: number; readonly lagMs: number; readonly forMs: number }
+  /** What the daemon's main thread submits takes this long to reach its messaging thread. */
+  | { readonly kind: 'slowSubmissions'; readonly node: number; readonly lagMs: number; readonly forMs: number }
   /** The daemon leaves, and comes back speaking a newer protocol beside the old one. */
   | { readonly kind: 'upgrade'; readonly node: number; readonly forMs: number }
   | { readonly kind: 'arbiterDown'; readonly forMs: number }

@@ -89,6 +89,7 @@ const faults: Readonly<Record<FaultKind, TObject>> = {
   clockStep: Type.Object({ node, byMs: Type.Number() }),
   clockSkew: Type.Object({ node, ppm: Type.Number() }),
   starved: Type.Object({ node, lagMs: ms, forMs: ms }),
+  slowSubmissions: Type.Object({ node, lagMs: ms, forMs: ms }),
   upgrade: Type.Object({ node, forMs: ms }),
   arbiterDown: Type.Object({ forMs: ms }),
   arbiterCut: Type.Object({ side: nodes, forMs: ms }),

@@ -312,6 +312,7 @@ function faultFor(kind: FaultKind, seed: number, index: number, settings: Cluste
     case 'clockSkew':
       return { kind, node, ppm: between(-200, 200, seed, 'skew', index) };
     case 'starved':
+    case 'slowSubmissions':
       return { kind, node, lagMs: pick([5, 20, 60, 150], seed, 'lag', index), forMs };
     case 'upgrade':
       return { kind, node, forMs: Math.min(forMs, 5000) };

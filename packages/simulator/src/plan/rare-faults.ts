@@ -248,6 +248,20 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
       ];
     },
   },
+  /** A node leaves while the others' submissions are slow: some are rejected only after the next view is in use. */
+  lateRejection: {
+    share: 0.2,
+    make: (seed, { nodes }, index) => {
+      if (nodes < 2) return [];
+      const leaving = between(1, nodes, seed, 'lateRejection', index);
+      const lagMs = pick([20, 60, 200], seed, 'lateRejectionLag', index);
+      const others = Array.from({ length: nodes }, (_, each) => each + 1).filter((node) => node !== leaving);
+      return [
+        ...others.map((node): readonly [number, Fault] => [0, { kind: 'slowSubmissions', node, lagMs, forMs: 5000 }]),
+        [10, { kind: 'leave', node: leaving, forMs: 8000 }],
+      ];
+    },
+  },
   reconfiguration: { share: 0.35, make: reconfiguration },
   votePassedOn: { share: 0.3, make: votePassedOn },
   interruptedMigration: { share: 0, make: interruptedMigration },

@@ -36,6 +36,8 @@ function words(event: WorldEvent, world: ToldWorld): string | undefined {
       return `THREW ${event.error instanceof Error ? event.error.message : String(event.error)}`;
     case 'acknowledged':
       return event.marker === undefined ? 'change acknowledged' : `change ${event.marker} acknowledged`;
+    case 'changeRefused':
+      return `change ${event.marker} refused: ${event.reason}`;
     case 'locks':
       return event.members === undefined ? '  locks: none' : `  locks: shared by ${event.members.join(', ')}`;
     case 'told':

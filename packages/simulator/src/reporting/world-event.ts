@@ -57,6 +57,8 @@ export type WorldEvent =
       readonly marker: string | undefined;
       readonly change: Change;
     }
+  /** A client was told that the change with this marker was not made. */
+  | { readonly type: 'changeRefused'; readonly marker: string; readonly reason: string }
   /** A record on its disk was not what had been written. */
   | { readonly type: 'damage'; readonly machine: number; readonly text: string; readonly isBelieved: boolean }
   | { readonly type: 'threw'; readonly machine: number; readonly daemon: number; readonly error: unknown }

@@ -135,6 +135,12 @@ export function inject(fault: Fault, parts: FaultyParts): void {
       undo(fault.forMs, () => (machine.lagMs = 0));
       break;
     }
+    case 'slowSubmissions': {
+      const machine = machines.get(fault.node);
+      machine.submitDelayMs = fault.lagMs;
+      undo(fault.forMs, () => (machine.submitDelayMs = 0));
+      break;
+    }
     case 'upgrade': {
       const machine = machines.get(fault.node);
       machine.protocol = nextProtocol;

@@ -8,7 +8,7 @@
  */
 import type { ConsoleNotice, NetworkChange, TakeoverOrder } from '@systole/api';
 import type { Cib } from '@systole/cib';
-import type { Answer, ClientRequest, KeepInput, Report, ScheduleOutcome } from '@systole/crm';
+import type { Answer, ClientRequest, KeepInput, LastCommit, Report, ScheduleOutcome } from '@systole/crm';
 import type { Epoch, KillProcess, ProcessEnded, StartProcess } from '@systole/kernel';
 import type { Hint, SavedResource, SecretsRead, WatchResource } from '@systole/lrm';
 import type { Configuration, EngineEffect, EngineInput, KeyRing, StateRecord } from '@systole/messaging';
@@ -177,4 +177,6 @@ export interface CibRecord {
   /** A `ReplicaState` without what is void after a restart. */
   readonly replica: unknown;
   readonly entries: readonly { readonly view: number; readonly sequence: number; readonly message: unknown }[];
+  /** Absent in records of earlier releases. */
+  readonly lastCommit?: LastCommit;
 }

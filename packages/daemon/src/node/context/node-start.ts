@@ -52,6 +52,8 @@ export interface NodePorts {
   readonly messaging?: MessagingPort;
   /** This machine's address on the first link that it has one on; empty: none. */
   readonly ownAddress?: () => string;
+  /** For the simulator: how long a submission takes to reach local messaging, as if that ran in its own thread. */
+  readonly submitDelayMs?: () => number;
   /** In place of the configured rules of quorum; for tests. */
   readonly quorumPolicy?: QuorumPolicy;
   /** Sees every effect of every part before it is routed; for the simulator's laws. Must not act. */

@@ -3,10 +3,11 @@ import { type Instant, invariant } from '@systole/kernel';
 import { createEngine, type QuorumPolicy, type SavedRecord } from '@systole/messaging';
 import { quorumOptions, quorumPolicy } from '@systole/quorum';
 import type { MessagingPort, MessagingSetup, NodePorts } from '../context/node-start.ts';
+import { withDelayedSubmissions } from './delayed-submissions.ts';
 
 export function localMessaging(
   setup: MessagingSetup,
-  ports: Pick<NodePorts, 'random' | 'seal' | 'wallClock' | 'quorumPolicy'>,
+  ports: Pick<NodePorts, 'random' | 'seal' | 'wallClock' | 'quorumPolicy' | 'submitDelayMs'>,
   saved: SavedRecord | undefined,
   now: Instant,
 ): MessagingPort {
@@ -20,7 +21,7 @@ export function localMessaging(
     wall: ports.wallClock(),
     now,
   });
-  return {
+  const port: MessagingPort = {
     step: (input, at) => engine.step(input, at),
     wakeAt: () => engine.wakeAt(),
     isHeartbeatPrepared: (at) => engine.isHeartbeatPrepared(at),
@@ -31,6 +32,7 @@ export function localMessaging(
     },
     isQuorumHeldNow: () => true, // what it said last was said in this very step
   };
+  return ports.submitDelayMs === undefined ? port : withDelayedSubmissions(port, ports.submitDelayMs);
 }
 
 function policyOf({ quorum, names }: MessagingSetup): QuorumPolicy {

@@ -61,8 +61,13 @@ export class MessagingRouter {
    * had agreed on a CIB could be stored by none of them, and would hold up everything behind it.)
    */
   submit(submission: Submission, view?: number): void {
-    const input = this.#submissions.submit(submission);
-    this.#context.enqueue({ for: 'messaging', input, ...(view === undefined ? {} : { view }) });
+    this.#submissions.add(submission, view);
+    this.#sendReady();
+  }
+
+  #sendReady(): void {
+    for (const { input, view } of this.#submissions.takeReady())
+      this.#context.enqueue({ for: 'messaging', input, ...(view === undefined ? {} : { view }) });
   }
 
   /** Hands an input to the engine, and takes what it answers at once. */
@@ -121,6 +126,8 @@ export class MessagingRouter {
         this.tellFencer();
         break;
       case 'drained':
+        this.#submissions.resume();
+        this.#sendReady();
         break;
       case 'left':
         stop(0, 'has left the membership', effect.isKnown);
@@ -154,7 +161,8 @@ export class MessagingRouter {
     const { self, requests, nameOf } = this.#parts;
     const { enqueue, report } = this.#context;
     const from = nameOf(origin);
-    const sent = this.#submissions.resolve(handle);
+    const sent = this.#submissions.resolve(handle)?.submission;
+    this.#sendReady();
     const envelope = readEnvelope(body);
     if (envelope === undefined) {
       return report(
@@ -205,9 +213,12 @@ export class MessagingRouter {
       const text = 'a message is larger than messages may be; it is not sent';
       this.#context.report('messaging', 'error', 'message.tooLarge', text, {});
     }
-    const { crmId: messageId } = sent;
-    if (messageId !== undefined) this.#context.enqueue({ for: 'crm', input: { type: 'rejected', messageId, reason } });
-    else if (reason !== 'tooLarge' && sent.envelope.to === 'stonith') this.#submissions.holdForNextView(sent);
+    const { envelope, crmId: messageId } = sent.submission;
+    if (reason === 'queueFull') this.#submissions.retryLater(sent, 'room');
+    else if (messageId !== undefined)
+      this.#context.enqueue({ for: 'crm', input: { type: 'rejected', messageId, reason } });
+    else if (reason !== 'tooLarge' && envelope.to === 'stonith') this.#submissions.retryLater(sent, 'view');
+    this.#sendReady();
   }
 
   #viewInstalled({ view, departed }: Extract<EngineEffect, { type: 'view' }>): void {
@@ -240,7 +251,8 @@ export class MessagingRouter {
     const runs = members.map(({ node, incarnation }) => ({ name: this.#parts.nameOf(node), incarnation }));
     enqueue({ for: 'locks', input: { type: 'view', members: runs } });
     this.tellFencer();
-    for (const submission of this.#submissions.takeHeld()) this.submit(submission);
+    this.#submissions.resume();
+    this.#sendReady();
   }
 
   #quorumChanged({ state: quorum }: Extract<EngineEffect, { type: 'quorum' }>): void {
@@ -254,6 +266,7 @@ export class MessagingRouter {
 
   /** A change of keys or files that is under way means nothing in another view. */
   #tellViewEnded(): void {
+    this.#submissions.viewEnded();
     this.#context.enqueue({ for: 'keys', input: { type: 'viewEnded' } });
     this.#context.enqueue({ for: 'network', input: { type: 'viewEnded' } });
   }

@@ -24,10 +24,14 @@ export class Persistence {
   /** The last quorate view, and the save from which on the disk holds its CIB. */
   #confirmed = { view: 0, token: 0, isTold: true };
 
-  constructor(crm: Pick<Controller, 'replica' | 'lineage'>, context: NodeContext) {
+  constructor(crm: Pick<Controller, 'replica' | 'lineage' | 'lastCommit'>, context: NodeContext) {
     this.#crm = crm;
     this.#context = context;
-    this.#cib = new DurableCib(() => this.#nextToken++, context.emit);
+    this.#cib = new DurableCib(
+      () => this.#nextToken++,
+      context.emit,
+      () => crm.lastCommit,
+    );
   }
 
   saveMembership(record: StateRecord, messagingToken: number): void {

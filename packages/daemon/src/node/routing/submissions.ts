@@ -2,11 +2,14 @@
  * Messages of this node's parts on their way through the agreed order: to whom they go, under which handle messaging
  * knows them, and what becomes of them when a view ends under them.
  *
- * The controller sends again what it still means, and is therefore told of each rejection. The fencer does not know of
+ * Backpressure: messaging is handed only as much as it is sure to accept. The rest waits here, in order, and follows as earlier
+ * messages are delivered. The fencer's messages have their own backlog and a reserved share, so they never wait behind the others.
+ *
+ * When a view ends, the controller itself sends again what is still needed. The fencer does not know of
  * views: its messages wait here for the next one. What is said of keys is void with its view: the next one tells anew.
  */
 import type { QueueUsage } from '@systole/kernel';
-import type { EngineInput } from '@systole/messaging';
+import { type EngineInput, pendingBytes, pendingEntries } from '@systole/messaging';
 
 type Destination = 'crm' | 'stonith' | 'keys' | 'files' | 'gathering' | 'locks';
 
@@ -24,40 +27,110 @@ export interface Submission {
   readonly crmId?: number;
 }
 
-/** So many fencer messages wait for the next view at most; older ones go first, their requests have deadlines. */
+/** A submission and the input that hands it to messaging. */
+export interface Submit {
+  readonly submission: Submission;
+  readonly input: Extract<EngineInput, { type: 'submit' }>;
+  /** The only view in which it may be sent; absent: any. */
+  readonly view: number | undefined;
+  /** Its place among all submissions; unlike the handle, it stays the same when the message is sent again. */
+  readonly order: number;
+}
+
+interface Window {
+  readonly messages: number;
+  readonly bytes: number;
+}
+
+/** How much may be in flight. Both stay below messaging's own limits, which also count its internal messages. */
+export const ordinaryWindow: Window = { messages: pendingEntries / 2, bytes: pendingBytes / 2 };
+const fencerWindow: Window = { messages: pendingEntries - 64, bytes: pendingBytes - 64 * 1024 };
+
+/** So many fencer messages wait at most; older ones are dropped first, since their requests have deadlines. */
 export const waitingMax = 256;
 
+/**
+ * Each waiting message stands for an action, a result or a request that its sender already holds in memory, so the senders
+ * bound the backlog. This is more than the probes of 3000 resources on 32 nodes; the simulator checks it.
+ */
+const backlogMax = 131_072;
+
 export class Submissions {
-  readonly #sent = new Map<number, Submission>();
-  #waiting: Submission[] = [];
+  readonly #inFlight = new Map<number, Submit>();
+  #inFlightBytes = 0;
+  readonly #backlog: Submit[] = [];
+  readonly #fencerBacklog: Submit[] = [];
+  /** Why messaging has rejected a message that is to be sent again. Without a view only the fencer's messages are kept. */
+  #waitsFor: 'room' | 'view' | undefined;
   #nextHandle = 1;
 
-  /** The input that hands a message to messaging. */
-  submit(submission: Submission): Extract<EngineInput, { type: 'submit' }> {
-    const handle = this.#nextHandle++;
-    this.#sent.set(handle, submission);
+  add(submission: Submission, view?: number): void {
     const body = encoder.encode(JSON.stringify(submission.envelope));
-    return { type: 'submit', handle, service: submission.service, body };
+    const input = { type: 'submit', handle: this.#nextHandle++, service: submission.service, body } as const;
+    this.#backlogOf(submission).push({ submission, input, view, order: input.handle });
+    if (this.#fencerBacklog.length > waitingMax) this.#fencerBacklog.shift();
+  }
+
+  /** What may be handed to messaging now. From here on it counts as in flight. */
+  takeReady(): readonly Submit[] {
+    if (this.#waitsFor === 'room') return [];
+    if (this.#waitsFor === 'view') return this.#take(this.#backlog, ordinaryWindow);
+    const ofFencer = this.#take(this.#fencerBacklog, fencerWindow);
+    return this.#fencerBacklog.length > 0 ? ofFencer : [...ofFencer, ...this.#take(this.#backlog, ordinaryWindow)];
+  }
+
+  #take(backlog: Submit[], { messages, bytes }: Window): readonly Submit[] {
+    let count = 0;
+    for (const submit of backlog) {
+      const { handle, body } = submit.input;
+      const fits = this.#inFlight.size < messages && this.#inFlightBytes + body.length <= bytes;
+      // A message that is larger than the window travels alone.
+      if (!fits && this.#inFlight.size > 0) break;
+      this.#inFlight.set(handle, submit);
+      this.#inFlightBytes += body.length;
+      count += 1;
+    }
+    return backlog.splice(0, count);
   }
 
   /** A message was delivered, or never will be: its submission, if it was ours. */
-  resolve(handle: number | undefined): Submission | undefined {
-    if (handle === undefined) return undefined;
-    const submission = this.#sent.get(handle);
-    this.#sent.delete(handle);
-    return submission;
+  resolve(handle: number | undefined): Submit | undefined {
+    const submit = handle === undefined ? undefined : this.#inFlight.get(handle);
+    if (submit === undefined) return undefined;
+    this.#inFlight.delete(submit.input.handle);
+    this.#inFlightBytes -= submit.input.body.length;
+    return submit;
   }
 
-  holdForNextView(submission: Submission): void {
-    this.#waiting = [...this.#waiting.slice(1 - waitingMax), submission];
+  /** Puts a rejected message back in its place. It is sent again after `resume`. */
+  retryLater(submit: Submit, waitsFor: 'room' | 'view'): void {
+    const backlog = this.#backlogOf(submit.submission);
+    const later = backlog.findIndex(({ order }) => order > submit.order);
+    const input = { ...submit.input, handle: this.#nextHandle++ };
+    backlog.splice(later < 0 ? backlog.length : later, 0, { ...submit, input });
+    if (this.#fencerBacklog.length > waitingMax) this.#fencerBacklog.shift();
+    this.#waitsFor = waitsFor;
+  }
+
+  /** Messaging has room again, or a new view is active. */
+  resume(): void {
+    this.#waitsFor = undefined;
+  }
+
+  /** The view has ended: what was waiting to be sent in it is void. The fencer's messages stay. */
+  viewEnded(): void {
+    this.#backlog.length = 0;
   }
 
   get queueUsage(): readonly QueueUsage[] {
-    return [{ queue: 'fencer messages for the next view', count: this.#waiting.length, max: waitingMax }];
+    return [
+      { queue: 'messaging backlog', count: this.#backlog.length, max: backlogMax },
+      { queue: 'fencer messages for the next view', count: this.#fencerBacklog.length, max: waitingMax },
+    ];
   }
 
-  takeHeld(): readonly Submission[] {
-    return this.#waiting.splice(0);
+  #backlogOf({ envelope }: Submission): Submit[] {
+    return envelope.to === 'stonith' ? this.#fencerBacklog : this.#backlog;
   }
 }
 

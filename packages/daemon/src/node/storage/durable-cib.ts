@@ -6,7 +6,7 @@
  * have it" about an entry without having what it builds on would be counted as a disk that can restore the change.
  */
 import { type Cib, emptyCib, Replica, type ReplicaState } from '@systole/cib';
-import { checkMessage, keepGaveWay, nodesAtRest } from '@systole/crm';
+import { checkMessage, keepGaveWay, type LastCommit, nodesAtRest } from '@systole/crm';
 import type { EngineEffect, EngineInput } from '@systole/messaging';
 import { type CibFormat, cibFormat, type CibRecord, type NodeEffect } from '../context/contract.ts';
 
@@ -21,6 +21,7 @@ interface Entry {
 export class DurableCib {
   readonly #nextToken: () => number;
   readonly #want: (effect: NodeEffect) => void;
+  readonly #lastCommit: () => LastCommit | undefined;
   #entries: readonly Entry[] = [];
   #waiting: StoreDurable[] = [];
   #agreedView: number | undefined;
@@ -30,7 +31,12 @@ export class DurableCib {
   /** Only releases that know it may read what is written. */
   format: CibFormat = cibFormat;
 
-  constructor(nextToken: () => number, want: (effect: NodeEffect) => void) {
+  constructor(
+    nextToken: () => number,
+    want: (effect: NodeEffect) => void,
+    lastCommit: () => LastCommit | undefined = () => undefined,
+  ) {
+    this.#lastCommit = lastCommit;
     this.#nextToken = nextToken;
     this.#want = want;
   }
@@ -93,11 +99,13 @@ export class DurableCib {
   #save(replica: ReplicaState, lineage: number, entry: StoreDurable | undefined): number {
     const token = this.#nextToken();
     this.#asked.set(token, entry);
+    const lastCommit = this.#lastCommit();
     const record: CibRecord = {
       format: this.format,
       lineage,
       replica: { cib: withoutVoid(replica.cib), records: replica.records },
       entries: this.#entries,
+      ...(lastCommit === undefined ? {} : { lastCommit }),
     };
     this.#want({ type: 'saveCib', token, record });
     return token;

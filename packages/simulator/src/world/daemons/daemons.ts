@@ -297,6 +297,7 @@ export class Daemons {
         random: seededRandom(draw(seed, 'node', machine.id, number)),
         seal,
         wallClock: () => epoch(machine.wall()),
+        submitDelayMs: () => machine.submitDelayMs,
         firstExisting: (paths) => paths.find((path) => installed.has(path)),
       },
       saved: {

@@ -143,6 +143,7 @@ export class MachineControl {
       machine.disk.isFull = false;
       machine.disk.flushMs = 1;
       machine.lagMs = 0;
+      machine.submitDelayMs = 0;
       machine.setWallClock();
       if (machine.isPaused) machine.resume();
       if (!isGuestMachine(machine.id)) this.powerOn(machine.id);

@@ -118,6 +118,8 @@ export class Machine {
 
   /** The machine is starved: each turn of its daemon comes up to so many milliseconds late. */
   lagMs = 0;
+  /** How long a submission takes from the daemon's main thread to its messaging thread. */
+  submitDelayMs = 0;
 
   // --- power and pauses -------------------------------------------------------------------------------------------
 

@@ -1,0 +1,38 @@
+/**
+ * What became of a request that left this node in a view that ended before delivering it here. Members on the other side of a
+ * partition may have applied it. When this node takes over their CIB, the request may be sent again only if it is provably absent.
+ */
+import {
+  changesMissingIn,
+  earlierConfigurationsMax,
+  invertChange,
+  type ReplicaState,
+  touchesConfiguration,
+} from '@systole/cib';
+import { type ChangeMessage, type ControllerMessage } from '../context/messages.ts';
+
+/** `resend`: it was not applied, or applying it twice does no harm. */
+export type RequestOutcome = 'applied' | 'resend' | 'unknown';
+
+/** `ours` does not contain the request; `theirs` differs from it and replaces it. */
+export function outcomeIn(theirs: ReplicaState, ours: ReplicaState, message: ControllerMessage): RequestOutcome {
+  if (message.type === 'cleaned' || message.type === 'markFailed') return 'unknown'; // they leave no record
+  if (message.type !== 'change' || message.change.edits.length === 0) return 'resend';
+  if (!touchesConfiguration(message.change))
+    return isEqual(theirs.cib.status.tickets, ours.cib.status.tickets) ? 'resend' : 'unknown';
+  if (isRecorded(theirs, ours, message)) return 'applied';
+  const oldest = theirs.records.length < earlierConfigurationsMax ? undefined : theirs.records[0];
+  const isHistoryComplete = oldest === undefined || ours.records.some((record) => isEqual(record, oldest));
+  return isHistoryComplete ? 'resend' : 'unknown';
+}
+
+function isRecorded(theirs: ReplicaState, ours: ReplicaState, { change, user, at, command }: ChangeMessage): boolean {
+  const { edits } = invertChange(change, change.base);
+  return changesMissingIn(ours, theirs).some(
+    (record) =>
+      record.user === user && record.at === at && record.command === command && isEqual(record.inverse.edits, edits),
+  );
+}
+
+/** Both come from the same messages, so their fields are in the same order. */
+const isEqual = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
