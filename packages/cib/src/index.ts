@@ -125,7 +125,15 @@ export { findOption, type OptionDefinition, type OptionTable, type OptionValue }
 export { fenceParameters } from './options/fence-parameters.ts';
 export { alertMeta, cloneMeta, nodeAttributes, operationAttributes, resourceMeta } from './options/meta-attributes.ts';
 export { type OptionProblem, optionProblems } from './options/problems.ts';
-export { clusterOption, OptionValues, readClusterOptions } from './options/read.ts';
+export {
+  clusterOption,
+  type ClusterOptions,
+  metaAttribute,
+  optionValue,
+  OptionValues,
+  readClusterOptions,
+  watchdogTimeoutMs,
+} from './options/read.ts';
 export { addDuration, parseDateTime } from './rules/calendar.ts';
 export { compareValues, compareVersionTexts } from './rules/compare.ts';
 export { specificationProblem } from './rules/date-specification.ts';

@@ -16,6 +16,7 @@ import {
   references,
   resourceMeta,
   type Rule,
+  watchdogTimeoutMs,
 } from '../src/index.ts';
 
 const set = (id: string, values: Record<string, string>, more: Partial<AttributeSet> = {}): AttributeSet => ({
@@ -100,6 +101,17 @@ describe('reading cluster options', () => {
       'error: property: fencing-enabled=flase is not a boolean -> did you mean false?',
       'error: property: ticket-lease=1s is too small -> use at least 10s',
     ]);
+  });
+});
+
+describe('the watchdog timeout', () => {
+  it.each([
+    ['10', 5000, 10_000],
+    ['-1', 5000, 10_000],
+    ['-1', undefined, 0],
+    ['0', 5000, 0],
+  ])('%s with a watchdog of %s ms is %s ms', (value, own, expected) => {
+    expect(watchdogTimeoutMs(withOptions(set('a', { 'stonith-watchdog-timeout': value })), own)).toBe(expected);
   });
 });
 

@@ -1,5 +1,6 @@
+import { clusterOption } from '@systole/cib';
 import { expect, test } from 'vitest';
-import { clusterOption, unseenGaveWay } from '../src/index.ts';
+import { unseenGaveWay } from '../src/index.ts';
 import { Bus } from './bus.ts';
 
 const both = ['alpha', 'beta'];
@@ -26,13 +27,13 @@ test('changes that give way to those of another part of the cluster become an ea
 
   expect(bus.digests(both).size).toBe(1);
   const { replica } = bus.node('beta').controller;
-  expect(clusterOption(replica.cib, 'stop-all-resources')).toBeUndefined();
-  expect(clusterOption(replica.cib, 'batch-limit')).toBe('7');
+  expect(clusterOption(replica.cib.configuration, 'stop-all-resources')).toBe(false);
+  expect(clusterOption(replica.cib.configuration, 'batch-limit')).toBe(7);
 
   const lost = unseenGaveWay(replica.state);
   expect(lost?.what).toContain('a change that another part of the cluster had made, and that gave way');
   const kept = replica.configurationAt(lost?.epoch ?? 0);
-  expect(kept.ok && clusterOption({ ...replica.cib, configuration: kept.value }, 'stop-all-resources')).toBe('true');
+  expect(kept.ok && clusterOption(kept.value, 'stop-all-resources')).toBe(true);
 });
 
 test('it is told until somebody changes the configuration', () => {

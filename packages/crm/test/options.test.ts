@@ -1,20 +1,27 @@
-import { type Cib, emptyCib } from '@systole/cib';
+import { type AttributeSet, type Cib, emptyCib } from '@systole/cib';
 import { expect, test } from 'vitest';
-import { watchdogTimeoutMs } from '../src/index.ts';
+import { sharesOptionReader } from '../src/context/feature-set.ts';
+import { replicatedOption } from '../src/context/replicated-options.ts';
 
-const withTimeout = (value: string): Cib => ({
+const set = (id: string, name: string, value: string, score = 0): AttributeSet => ({
+  id,
+  score,
+  pairs: [{ name, value }],
+});
+const withOptions = (...options: AttributeSet[]): Cib => ({
   ...emptyCib,
-  configuration: {
-    ...emptyCib.configuration,
-    options: [{ id: 'o', pairs: [{ id: 'o-1', name: 'stonith-watchdog-timeout', value }] }],
-  },
+  configuration: { ...emptyCib.configuration, options },
 });
 
 test.each([
-  ['10', 5000, 10_000],
-  ['-1', 5000, 10_000],
-  ['-1', undefined, 0],
-  ['0', 5000, 0],
-])('a watchdog timeout of %s beside a watchdog of %s ms is %s ms', (value, own, expected) => {
-  expect(watchdogTimeoutMs(withTimeout(value), own)).toBe(expected);
+  [
+    'the bootstrap set',
+    [set('cib-bootstrap-options', 'stonith-enabled', 'false'), set('b', 'stonith-enabled', 'true', 100)],
+    true,
+  ],
+  ['equal scores', [set('a', 'fencing-enabled', 'true'), set('b', 'fencing-enabled', 'false')], true],
+  ['an invalid value', [set('a', 'fencing-enabled', 'ture')], false],
+])('with %s, messages are applied as older releases apply them until all members are upgraded', (_, sets, older) => {
+  expect(replicatedOption(withOptions(...sets), 'fencing-enabled', sharesOptionReader - 1)).toBe(older);
+  expect(replicatedOption(withOptions(...sets), 'fencing-enabled', sharesOptionReader)).toBe(!older);
 });

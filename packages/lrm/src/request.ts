@@ -1,4 +1,5 @@
 /** Reads requests for operations: timeout, meta attributes, secrets; and makes the executor's own probes. */
+import { operationAttributes, optionValue } from '@systole/cib';
 import { byCodeUnit } from '@systole/kernel';
 import { exitCode } from '@systole/ra';
 import type { Execute } from './contract.ts';
@@ -17,7 +18,7 @@ export const metaOf = ({ meta }: Execute, name: string): string | undefined =>
 
 /** Whether the status is to say that the operation is under way: yes, unless its configuration says no. */
 export const recordsPending = (request: Execute): boolean =>
-  !['false', 'no', 'off', '0'].includes(metaOf(request, 'record_pending')?.toLowerCase() ?? '');
+  optionValue(operationAttributes['record-pending'], metaOf(request, 'record_pending'));
 
 /** A failure that an operator declares (`crm_resource --fail`), under Pacemaker's name for it. No agent is run. */
 export const markedFailed = 'asyncmon';

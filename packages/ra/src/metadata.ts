@@ -6,7 +6,7 @@
  * Nothing branches on the version an agent claims: nearly all claim a wrong one. What it offers counts.
  */
 import { parseXml, type XmlElement, XmlText } from '@rgrove/parse-xml';
-import { fail, ok, parseDuration, type Result } from '@systole/kernel';
+import { fail, ok, readDuration, type Result } from '@systole/kernel';
 
 export interface AgentDescription {
   readonly name: string;
@@ -136,11 +136,7 @@ function parameter(element: XmlElement): ParameterDescription {
 
 function action(element: XmlElement): ActionDescription {
   const { attributes } = element;
-  const millis = (name: string): number | undefined => {
-    const text = attributes[name];
-    const parsed = text === undefined ? undefined : parseDuration(text);
-    return parsed?.ok === true ? parsed.value : undefined;
-  };
+  const millis = (name: string): number | undefined => readDuration(attributes[name] ?? '')?.ms;
   return {
     name: attributes['name'] ?? '',
     ...present('timeoutMs', millis('timeout')),

@@ -10,6 +10,7 @@ import type { Cib } from '../model/cib.ts';
 import type { AclPermission, Configuration } from '../model/configuration.ts';
 import type { Resource } from '../model/resources.ts';
 import type { ResourceHistory } from '../model/status.ts';
+import { clusterOption } from '../options/read.ts';
 import { treeOf } from '../xml/export.ts';
 import type { Output } from '../xml/writer.ts';
 import { type AclUser, permissionsOf, type Right, type Rights, rightsIn, rolesOf } from './rights.ts';
@@ -34,11 +35,7 @@ export interface Refusal {
 
 const refusedMax = 10;
 
-/** Whether the configuration wants its permissions enforced: one set of options that says so is enough. */
-export const isAclEnabled = ({ options }: Configuration): boolean =>
-  options.some((set) =>
-    set.pairs.some(({ name, value }) => name === 'enable-acl' && /^(?:true|yes|on|y|1)$/i.test(value ?? '')),
-  );
+export const isAclEnabled = (configuration: Configuration): boolean => clusterOption(configuration, 'enable-acl');
 
 /** Undefined if it is allowed. */
 export function checkAccess(cib: Cib, user: AclUser, accessRequest: AccessRequest): Refusal | undefined {

@@ -3,10 +3,9 @@
  * keeps in the configuration itself, and what this release can carry out. They are in what is kept of a decision, and
  * belong into no configuration.
  */
-import { parseDuration } from '@systole/kernel';
-import { parseBoolean } from '../model/boolean.ts';
 import type { Cib } from '../model/cib.ts';
 import type { Configuration } from '../model/configuration.ts';
+import { clusterOption, watchdogTimeoutMs } from '../options/read.ts';
 import { type ConnectionKind, nodesOutside } from './connections.ts';
 
 const factsId = 'systole-facts';
@@ -30,37 +29,23 @@ export const withoutFacts = (configuration: Configuration): Configuration => ({
 /** Which connections to machines that are no members are carried out: any of `remote`, `guest`, `bundle`, or `none`. */
 export const connectionsFact = 'systole-connections';
 
-/** A cluster option that says whether remote nodes are connected. They are, unless it says `false`. */
-const remoteNodesOption = 'systole-remote-nodes';
-
-/** One that has guest nodes connected: virtual machines that the cluster runs, and whose services it runs as well. */
-const guestNodesOption = 'systole-guest-nodes';
-
-/** One that says whether bundles with a primitive inside run. They do, unless it says `false`. */
-const bundlesOption = 'systole-bundles';
-
 /** Noted of a remote node that has been connected by this cluster: its state has the term that it obeyed last. */
 export const obeyedTerm = 'systole-obeyed';
 
-function isAllowed({ options }: Configuration, option: string): boolean {
-  const said = options.flatMap(({ pairs }) => pairs.filter(({ name }) => name === option));
-  return said.length === 0 || said.some(({ value = '' }) => parseBoolean(value) !== false);
-}
-
 /** Whether an operator lets remote nodes be connected. */
 export const connectsRemoteNodes = (configuration: Configuration): boolean =>
-  isAllowed(configuration, remoteNodesOption);
+  clusterOption(configuration, 'systole-remote-nodes');
 
 /** Whether an operator lets bundles with a primitive inside run. */
-export const runsBundles = (configuration: Configuration): boolean => isAllowed(configuration, bundlesOption);
+export const runsBundles = (configuration: Configuration): boolean => clusterOption(configuration, 'systole-bundles');
 
 /** Whether a remote node has obeyed the cluster: services may run there. */
 export const hasBeenObeyed = ({ status }: Cib): boolean =>
   status.nodes.some(({ other }) => other?.[obeyedTerm] !== undefined);
 
 /** Whether an operator has asked for guest nodes. */
-export const hasGuestNodes = ({ options }: Configuration): boolean =>
-  options.some(({ pairs }) => pairs.some(({ name, value }) => name === guestNodesOption && value === 'true'));
+export const hasGuestNodes = (configuration: Configuration): boolean =>
+  clusterOption(configuration, 'systole-guest-nodes');
 
 /**
  * A live cluster's CIB as its policy engine is to read it. Without this fact, as in a file of Pacemaker's, all connections
@@ -97,15 +82,5 @@ function carriedOut({ configuration, status }: Cib): readonly ConnectionKind[] {
 const watchdogFact = 'have-watchdog';
 
 /** `fencing-watchdog-timeout` is set, and nobody has said whether there are any. */
-function hasWatchdogs({ options }: Configuration, ownWatchdogMs: number): boolean {
-  const pairs = options.flatMap((set) => set.pairs);
-  const isReliedOn = (timeout: string): boolean => {
-    if (/^\s*-/.test(timeout)) return ownWatchdogMs > 0;
-    const parsed = parseDuration(timeout);
-    return parsed.ok && parsed.value > 0;
-  };
-  return (
-    !pairs.some(({ name }) => name === watchdogFact) &&
-    pairs.some(({ name, value = '' }) => /^(?:fencing|stonith)-watchdog-timeout$/.test(name ?? '') && isReliedOn(value))
-  );
-}
+const hasWatchdogs = (configuration: Configuration, ownWatchdogMs: number): boolean =>
+  clusterOption(configuration, watchdogFact) === undefined && watchdogTimeoutMs(configuration, ownWatchdogMs) > 0;

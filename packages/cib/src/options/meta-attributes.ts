@@ -112,8 +112,9 @@ export const resourceMeta = {
   provides: { type: choice(['unfencing']), help: 'The fence device must unfence a node before resources start there' },
   ...cloneMeta,
   'container-attribute-target': {
-    type: text,
-    help: 'If "host", a resource in a bundle uses the node attributes of the host instead of the container',
+    type: choice(['container', 'host']),
+    default: 'container',
+    help: 'Whose node attributes a resource in a bundle uses',
   },
   'remote-node': { type: text, help: 'Name of the guest node that this resource runs' },
   'remote-addr': { type: text, defaultHelp: 'the value of remote-node', help: 'Address of the guest node' },

@@ -179,7 +179,7 @@ function checkUnknownName(table: OptionTable, name: string, owner: Owner): reado
   return [problemAt(owner, 'name', name, name, { level, reason: 'is unknown and has no effect', advice })];
 }
 
-const amount = integer(-(2 ** 31), Number.MAX_SAFE_INTEGER);
+const amount = integer(-(2 ** 31));
 
 const checkUtilization = (entries: readonly Entry[], owner: Owner): readonly OptionProblem[] =>
   entries.flatMap(([name, value = '']) => {

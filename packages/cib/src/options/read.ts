@@ -6,6 +6,7 @@ import { valuesOf } from '../rules/merge-sets.ts';
 import { type References, references } from '../rules/references.ts';
 import { type ClusterOptionName, clusterOptions } from './cluster-options.ts';
 import { findOption, type OptionDefinition, type OptionTable, type OptionValue } from './definition.ts';
+import { resourceMeta } from './meta-attributes.ts';
 
 /** The set of cluster options that wins over all others, whatever their scores. */
 export const bootstrapSetId = 'cib-bootstrap-options';
@@ -23,8 +24,7 @@ export class OptionValues<Table extends OptionTable> {
 
   /** The effective value. Durations are in milliseconds. `optionProblems` reports values that are invalid. */
   get<Name extends keyof Table & string>(name: Name): OptionValue<Table[Name]> {
-    const definition = this.#table[name] as OptionDefinition;
-    return effectiveValue(definition, this.written(name)) as OptionValue<Table[Name]>;
+    return effectiveValue(this.#table[name] as OptionDefinition, this.written(name)) as OptionValue<Table[Name]>;
   }
 
   /** The text as configured under any name of the option; undefined if it is not set. `name` need not be in the table. */
@@ -52,6 +52,18 @@ function effectiveValue(definition: OptionDefinition, written: string | undefine
   if (cache.size < cachedValuesMax) cache.set(written, value);
   return value;
 }
+
+/** The effective value of one option, given the text that is configured for it, if any. */
+export const optionValue = <Definition extends OptionDefinition>(
+  definition: Definition,
+  written: string | undefined,
+): OptionValue<Definition> => effectiveValue(definition, written) as OptionValue<Definition>;
+
+/** The effective value of a resource's meta attribute, given its merged meta attributes. */
+export const metaAttribute = <Name extends keyof typeof resourceMeta>(
+  meta: ReadonlyMap<string, string>,
+  name: Name,
+): OptionValue<(typeof resourceMeta)[Name]> => new OptionValues(resourceMeta, meta).get(name);
 
 export type ClusterOptions = OptionValues<typeof clusterOptions>;
 
@@ -86,6 +98,15 @@ export const clusterOption = <Name extends ClusterOptionName>(
   configuration: Configuration,
   name: Name,
 ): OptionValue<(typeof clusterOptions)[Name]> => readClusterOptions(configuration).get(name);
+
+/**
+ * The time after which a node without quorum has been reset by its watchdog, or runs nothing; 0 if the cluster does not rely on
+ * that. A negative option stands for twice `ownWatchdogMs`, the timeout of this node's watchdog.
+ */
+export function watchdogTimeoutMs(configuration: Configuration, ownWatchdogMs = 0): number {
+  const timeoutMs = clusterOption(configuration, 'fencing-watchdog-timeout');
+  return timeoutMs < 0 ? 2 * ownWatchdogMs : timeoutMs;
+}
 
 /** Names that are not in the table belong to agents and operators, and may follow any rule. */
 export function allowsDateRules(name: string): boolean {

@@ -74,6 +74,7 @@ function within(value: number, min: number, max: number, format: (bound: number)
   return value > max ? { ...invalid('is too large', `use at most ${format(max)}`), value: max } : { value };
 }
 
+/** Larger numbers are cut to this. No limit or count makes a difference beyond it. */
 const integerMax = 2 ** 31 - 1;
 
 export const integer = (min: number, max = integerMax): ValueType<number> => ({
@@ -81,7 +82,7 @@ export const integer = (min: number, max = integerMax): ValueType<number> => ({
   description: max === integerMax ? `integer, at least ${min}` : `integer, ${min} to ${max}`,
   parse: (written) =>
     /^\s*[+-]?\d+\s*$/.test(written)
-      ? within(Number(written), min, max, String)
+      ? within(Math.min(Number(written), integerMax), min, max, String)
       : invalid('is not an integer', 'use digits only, without a unit'),
 });
 

@@ -12,7 +12,7 @@ import type {
   ResourceExpression,
   Rule,
 } from '../model/attributes.ts';
-import { parseDuration } from '@systole/kernel';
+import { readDuration } from '@systole/kernel';
 import type { AgentName } from '../model/resources.ts';
 import { addDuration, parseDateTime } from './calendar.ts';
 import { compareValues, type ValueType } from './compare.ts';
@@ -161,6 +161,5 @@ function evaluateResource(expression: ResourceExpression, agent: Partial<AgentNa
 function evaluateOperation(expression: OperationExpression, operation: RuleContext['operation']): boolean {
   if (operation === undefined || operation.name !== expression.name) return false;
   if (expression.interval === undefined) return true;
-  const interval = parseDuration(expression.interval);
-  return interval.ok && interval.value === operation.intervalMs;
+  return readDuration(expression.interval)?.ms === operation.intervalMs;
 }

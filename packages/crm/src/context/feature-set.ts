@@ -39,3 +39,6 @@ export const tellsMigrations = 8;
 
 /** From this one on a migration whose record is lost while its target is away is noted there, and probed when that joins. */
 export const notesArrivals = 9;
+
+/** From this one on, replicated messages are applied with the options that the policy engine reads (`replicated-options.ts`). */
+export const sharesOptionReader = 10;

@@ -5,7 +5,7 @@
  * Carries out what `controller.machine.ts` decides. This state is dropped when the node stops being DC; what members are
  * still doing then is in the status as pending.
  */
-import { type Cib, withClusterFacts } from '@systole/cib';
+import { type Cib, clusterOption, watchdogTimeoutMs, withClusterFacts } from '@systole/cib';
 import { elapsed, idMaker, type Instant, later, unreachable } from '@systole/kernel';
 import type { Transition, TransitionAction } from '@systole/pe';
 import { type TransitionEffect, TransitionEngine } from '@systole/te';
@@ -16,7 +16,6 @@ import { withFinalProbe, withRemoteStopsFirst } from './final-probe.ts';
 import { withGuestsFenced } from './guest-fencing.ts';
 import { movingResources, withoutMoving } from './moving-resources.ts';
 import { isSamePlan, withSettingsOf } from './same-plan.ts';
-import { clusterOption, durationOption, numberOption, watchdogTimeoutMs } from '../context/cluster-options.ts';
 import type { Fenced } from '../context/messages.ts';
 import { report } from '../context/reports.ts';
 import type { CrmContext } from '../context/crm-context.ts';
@@ -75,8 +74,6 @@ const weakCauses: ReadonlySet<string> = new Set([
   ...Object.values(clearedCauses),
 ]);
 
-const recheckDefaultMs = 15 * 60_000; // cluster-recheck-interval
-const attemptsDefault = 10; // stonith-max-attempts
 const retryMs = 60_000; // a fence device that was given up is tried again after so long
 
 export class DcTransitions {
@@ -315,7 +312,7 @@ export class DcTransitions {
     }
     const attempts = (this.#fenceFailures.get(target) ?? 0) + 1;
     this.#fenceFailures.set(target, attempts);
-    const max = numberOption(this.#context.cib(), attemptsDefault, 'fencing-max-attempts', 'stonith-max-attempts');
+    const max = clusterOption(this.#context.cib().configuration, 'fencing-max-attempts');
     if (outcome === 'noDevice' || attempts >= max) this.#hasGivenUp = true;
   }
 
@@ -351,7 +348,7 @@ export class DcTransitions {
     this.#backoffUntil = undefined;
     this.#cause = '';
     const { wallClock } = this.#options;
-    const own = durationOption(this.#context.cib(), recheckDefaultMs, 'cluster-recheck-interval');
+    const own = clusterOption(this.#context.cib().configuration, 'cluster-recheck-interval');
     const by = this.#planned?.settings.recheckBy;
     const planned = by === undefined ? own : Math.max(1000, by * 1000 - wallClock() + 1);
     return Math.min(own > 0 ? own : planned, planned, this.#hasGivenUp ? retryMs : Number.POSITIVE_INFINITY);
@@ -457,7 +454,7 @@ export class DcTransitions {
     if (
       begins.has(action.operation) &&
       this.#context.quorum() === 'lost' &&
-      watchdogTimeoutMs(this.#context.cib(), this.#options.watchdogMs) > 0
+      watchdogTimeoutMs(this.#context.cib().configuration, this.#options.watchdogMs) > 0
     ) {
       // The others count the watchdog's time from the last heartbeat of this node. What it began after that might run longer.
       this.#refuse(operationId, action, 'without quorum the watchdog would end it');
@@ -501,7 +498,8 @@ export class DcTransitions {
     }
     // Without quorum at this moment nothing is fenced, whatever the plan says.
     const mayFence =
-      this.#context.isQuorumHeldNow() || clusterOption(this.#context.cib(), 'no-quorum-policy') === 'ignore';
+      this.#context.isQuorumHeldNow() ||
+      clusterOption(this.#context.cib().configuration, 'no-quorum-policy') === 'ignore';
     if (!mayFence) {
       const text = `not fencing ${node}: this partition has no quorum`;
       this.#context.emit(report('error', 'fencing.refused', text, { target: node }));

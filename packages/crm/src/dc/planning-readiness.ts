@@ -5,18 +5,16 @@
  * the member that runs it has not told yet. So the DC waits, but not without end: each barrier either ends with an input,
  * which leads here again, or counts no longer after a certain time.
  */
-import type { Cib } from '@systole/cib';
+import { type Cib, clusterOption } from '@systole/cib';
 import { elapsed, type Instant } from '@systole/kernel';
 import type { CrmOptions } from '../context/contract.ts';
 import { clusterAuthor, type ControllerMessage } from '../context/messages.ts';
-import { clusterOption, durationOption, hasFencing } from '../context/cluster-options.ts';
 import type { QuorumState } from '../context/crm-context.ts';
 import { isJoined, nodeState } from '../status/node-state.ts';
 import { type StoppingTime, stoppingTime } from '../status/stopping-time.ts';
 import type { View } from '../replication/view.ts';
 
 const joinPatienceMs = 1000; // a member that has not said what runs on it delays planning no longer than this
-const startupPatienceMs = 20_000; // dc-deadtime: nodes unseen since the cluster started may still be booting
 
 /** The partition as its DC sees it at one instant. */
 export interface PartitionState {
@@ -106,7 +104,7 @@ export class PlanningReadiness {
   }
 }
 
-const isQuorumIgnored = (cib: Cib): boolean => clusterOption(cib, 'no-quorum-policy') === 'ignore';
+const isQuorumIgnored = (cib: Cib): boolean => clusterOption(cib.configuration, 'no-quorum-policy') === 'ignore';
 
 const namesIn = ({ members }: View): readonly string[] => members.map(({ name }) => name);
 
@@ -122,7 +120,7 @@ function unseenPatience({ cib, firstQuorateAt, now }: PartitionState): PlanningB
     ({ name, type }) => type !== 'remote' && type !== 'ping' && nodeState(cib, name) === undefined,
   );
   if (unseen.length === 0 || firstQuorateAt === undefined) return undefined;
-  const delayMs = durationOption(cib, startupPatienceMs, 'dc-deadtime') - elapsed(firstQuorateAt, now);
+  const delayMs = clusterOption(cib.configuration, 'dc-deadtime') - elapsed(firstQuorateAt, now);
   if (delayMs <= 0) return undefined;
   const names = unseen.map(({ name }) => name).join(', ');
   return { type: 'wait', delayMs, reason: `${names} may still be booting, and is taken for lost only then` };
@@ -130,7 +128,7 @@ function unseenPatience({ cib, firstQuorateAt, now }: PartitionState): PlanningB
 
 /** Without fencing, only time proves that a lost node has stopped its services: it must have noticed that it has no quorum. */
 function exclusivePatience({ cib, exclusiveAt, now }: PartitionState): PlanningBarrier | undefined {
-  if (exclusiveAt === undefined || hasFencing(cib)) return undefined;
+  if (exclusiveAt === undefined || clusterOption(cib.configuration, 'fencing-enabled')) return undefined;
   const last = stoppingTime(cib);
   const delayMs = elapsed(now, exclusiveAt) + (last?.ms ?? 0);
   if (delayMs <= 0) return undefined;

@@ -5,14 +5,12 @@
  * A node that leaves cleanly needs no fencing, and what ran on it may be started elsewhere at once. So it may leave as
  * clean only if none of the cluster's resources run on it, or if the DC, which has seen them stop, told it to go.
  */
+import { clusterOption } from '@systole/cib';
 import type { CrmOptions } from '../context/contract.ts';
 import type { CrmContext } from '../context/crm-context.ts';
 import { report } from '../context/reports.ts';
-import { durationOption } from '../context/cluster-options.ts';
 import type { LocalNodeState } from './local-node-state.ts';
 import { nodeState, transientAttributes } from '../status/node-state.ts';
-
-const escalationMs = 20 * 60_000; // shutdown-escalation: resources that take longer to stop are left behind
 
 export const escalationTimer = 'crm.escalation';
 
@@ -37,7 +35,7 @@ export class GracefulLeave {
   begin(reason: string): void {
     this.#reason = reason;
     this.#context.emit(report('info', 'node.leaving', `leaving: ${reason}`));
-    const delayMs = durationOption(this.#context.cib(), escalationMs, 'shutdown-escalation');
+    const delayMs = clusterOption(this.#context.cib().configuration, 'shutdown-escalation');
     this.#context.emit({ type: 'startTimer', id: escalationTimer, delayMs });
   }
 

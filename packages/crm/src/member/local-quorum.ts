@@ -2,11 +2,10 @@
  * Whether this node may act, as messaging has said last; until when another partition may still believe itself quorate;
  * and what `no-quorum-policy` means for the services here.
  */
-import type { Cib } from '@systole/cib';
+import { type Cib, clusterOption } from '@systole/cib';
 import { type Instant, later } from '@systole/kernel';
 import type { CrmInput, CrmOptions } from '../context/contract.ts';
 import type { QuorumState } from '../context/crm-context.ts';
-import { clusterOption, hasFencing } from '../context/cluster-options.ts';
 
 export class LocalQuorum {
   readonly #options: Pick<CrmOptions, 'isQuorumHeldNow'>;
@@ -61,7 +60,7 @@ export class LocalQuorum {
   /** True if an operation that makes something run may begin on this node now. */
   mayStart(cib: Cib, operation: string): boolean {
     if (this.#state === 'held') return this.isHeldNow;
-    const policy = clusterOption(cib, 'no-quorum-policy') ?? 'stop';
+    const policy = clusterOption(cib.configuration, 'no-quorum-policy');
     if (this.#state !== 'lost') return false;
     return policy === 'ignore' || policy === 'freeze' || (policy === 'demote' && operation !== 'promote');
   }
@@ -71,9 +70,9 @@ export class LocalQuorum {
    * fence each other, since that needs quorum. Returns the reason, or undefined if this node is not to reset itself.
    */
   resetReason(cib: Cib): string | undefined {
-    const policy = clusterOption(cib, 'no-quorum-policy');
-    const isAsked = policy === 'fence' || policy === 'suicide';
-    if (!isAsked || !hasFencing(cib) || this.#firstHeldAt === undefined) return undefined;
+    const policy = clusterOption(cib.configuration, 'no-quorum-policy');
+    const isAsked = policy === 'fence' && clusterOption(cib.configuration, 'fencing-enabled');
+    if (!isAsked || this.#firstHeldAt === undefined) return undefined;
     return `quorum is lost (${this.#reason}), and no-quorum-policy is ${policy}`;
   }
 }

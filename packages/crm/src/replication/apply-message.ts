@@ -94,11 +94,12 @@ export function applyMessage(
     knowsBundles: features >= knowsBundles,
     closesByStart: features >= tellsMigrations,
     notesArrivals: features >= notesArrivals,
+    features,
     position,
   };
   const result = effectOf(cib, from, message, how);
   if (!result.ok || features < keepsMigrationsOpen) return result;
-  const { cib: after, arrivals } = withOpenMigrations(cib, result.value.cib, how.notesArrivals);
+  const { cib: after, arrivals } = withOpenMigrations(cib, result.value.cib, features);
   return ok({ cib: after, arrivals, forgotten: [...result.value.forgotten, ...arrivals] });
 }
 
@@ -108,6 +109,7 @@ interface How {
   readonly knowsBundles: boolean;
   readonly closesByStart: boolean;
   readonly notesArrivals: boolean;
+  readonly features: number;
   readonly position: Position;
 }
 
@@ -134,7 +136,7 @@ function effectOf(cib: Cib, from: string, message: ControllerMessage, how: How):
       return status(cib, how.knowsBundles ? withMachine(after, message.action) : after);
     }
     case 'result': {
-      const after = withResult(cib, { node: from, ...message }, keepsOpen);
+      const after = withResult(cib, { node: from, ...message }, how.features);
       const tells = keepsOpen && tellsState(message.record);
       const heard = tells ? withArrivalKnown(after, from, message.resource) : after;
       const isStarted = how.closesByStart && message.record.operation === 'start' && message.hasSucceeded;
@@ -180,9 +182,7 @@ export function applyDepartures(cib: Cib, departed: readonly DepartedMember[], f
     return keepsOpen ? withArrivalsLeftBehind(before, left, name) : left;
   }, cib);
   const left = departed.reduce((before, { name }) => withoutHolder(before, name), after);
-  const { cib: known, arrivals } = keepsOpen
-    ? withOpenMigrations(cib, left, features >= notesArrivals)
-    : { cib: left, arrivals: [] };
+  const { cib: known, arrivals } = keepsOpen ? withOpenMigrations(cib, left, features) : { cib: left, arrivals: [] };
   return { cib: counted(cib, known), arrivals, forgotten: arrivals };
 }
 

@@ -13,9 +13,8 @@
  * Attributes that last until the node leaves go with it in all three cases: above all `shutdown`, which would make a
  * crash during a shutdown look like a clean end.
  */
-import type { Cib, NodeState, ResourceHistory } from '@systole/cib';
+import { type Cib, clusterOption, type NodeState, type ResourceHistory } from '@systole/cib';
 import { sortedEntries } from '@systole/kernel';
-import { hasFencing } from '../context/cluster-options.ts';
 import { mayRun } from './may-run.ts';
 
 /** The state of the node of this name, if the status has one. */
@@ -143,7 +142,9 @@ export const fenced = (cib: Cib, name: string): Cib =>
 export function nodesGoneDown(before: Cib, after: Cib): readonly string[] {
   if (before.status.nodes === after.status.nodes) return [];
   const isDown = ({ isRemote, inCluster, expected, history }: NodeState): boolean =>
-    isRemote !== true && inCluster === 'false' && (expected === 'down' ? history.length === 0 : !hasFencing(after));
+    isRemote !== true &&
+    inCluster === 'false' &&
+    (expected === 'down' ? history.length === 0 : !clusterOption(after.configuration, 'fencing-enabled'));
   return after.status.nodes.flatMap((state, index) => {
     const earlier = before.status.nodes[index];
     if (state === earlier || !isDown(state) || (earlier?.id === state.id && isDown(earlier))) return [];

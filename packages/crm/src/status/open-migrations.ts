@@ -12,7 +12,8 @@
  * moment; and a clean-up does not forget the migration.
  */
 import type { Cib, NodeState, OperationRecord, ResourceHistory } from '@systole/cib';
-import { hasFencing } from '../context/cluster-options.ts';
+import { notesArrivals } from '../context/feature-set.ts';
+import { replicatedOption } from '../context/replicated-options.ts';
 import { isPending, mayRun, newestOf, runsNothing } from './may-run.ts';
 import { editNodeState, isLost, nodeState } from './node-state.ts';
 import { withoutRecords } from './operations.ts';
@@ -168,20 +169,26 @@ interface LostMigration extends Arrival {
 }
 
 /** What a message has made of `before`, without records that a lost migration has outdated. */
-export function withOpenMigrations(before: Cib, after: Cib, notesArrivals: boolean): Outdated {
+export function withOpenMigrations(before: Cib, after: Cib, features: number): Outdated {
+  const isNoted = features >= notesArrivals;
   if (before.status.nodes === after.status.nodes) return { cib: after, arrivals: [] };
   const arrivals: LostMigration[] = [];
   for (const [index, state] of before.status.nodes.entries()) {
     // A state keeps its place; only what the message has touched is another object now.
     if (after.status.nodes[index] === state) continue;
     const told = nodeState(after, state.name ?? state.id);
-    const isUnread = notesArrivals && told !== undefined && isLost(told) && !isLost(state) && !hasFencing(after);
+    const isUnread =
+      isNoted &&
+      told !== undefined &&
+      isLost(told) &&
+      !isLost(state) &&
+      !replicatedOption(after, 'fencing-enabled', features);
     const now = isUnread ? stillSending(told) : told;
     for (const [position, entry] of state.history.entries())
       if (now?.history[position] !== entry) arrivals.push(...lostArrivals(entry, now));
   }
   if (arrivals.length === 0) return { cib: after, arrivals };
-  const away = notesArrivals ? arrivals.filter((one) => needsNote(nodeState(after, one.node), one)) : [];
+  const away = isNoted ? arrivals.filter((one) => needsNote(nodeState(after, one.node), one)) : [];
   const unknown = arrivals
     .filter((one) => !away.includes(one) && canForget(nodeState(after, one.node), one.resource))
     .map(({ resource, node }) => ({ resource, node }));
@@ -191,7 +198,7 @@ export function withOpenMigrations(before: Cib, after: Cib, notesArrivals: boole
   );
   const cib = unknown.reduce((left, { node, resource }) => withoutKnown(left, node, resource), noted);
   // From there it may have gone on, and that record has gone now.
-  const further = withOpenMigrations(after, cib, notesArrivals);
+  const further = withOpenMigrations(after, cib, features);
   return { cib: further.cib, arrivals: [...unknown, ...further.arrivals] };
 }
 

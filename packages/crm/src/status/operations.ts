@@ -7,7 +7,8 @@
  */
 import type { AgentName, Cib, OperationRecord, OperationResult, ResourceHistory } from '@systole/cib';
 import { formatScore, INFINITY, parseScore } from '@systole/cib';
-import { booleanOption } from '../context/cluster-options.ts';
+import { featureSet, keepsMigrationsOpen } from '../context/feature-set.ts';
+import { replicatedOption } from '../context/replicated-options.ts';
 import { editNodeState, nodeState, transientAttributes, withAttributes } from './node-state.ts';
 
 const makesActive = new Set(['start', 'promote', 'migrate_to', 'migrate_from']);
@@ -66,10 +67,11 @@ export const tellsState = ({ operation, status }: OperationRecord): boolean =>
 
 /**
  * Enters a result, and where it is a failure, counts it. What is pending has ended with it, unless it is that of a recurring
- * monitor, which may come after the order for the next operation. (`knowsMigrations` is false while a member of an earlier
- * release makes less of a result.)
+ * monitor, which may come after the order for the next operation. `features` is the feature set that all members
+ * have.
  */
-export function withResult(cib: Cib, result: ResultOnNode, knowsMigrations = true): Cib {
+export function withResult(cib: Cib, result: ResultOnNode, features = featureSet): Cib {
+  const knowsMigrations = features >= keepsMigrationsOpen;
   const { node, resource, agent, record, alsoChanged, removed, hasSucceeded } = result;
   const isKept = tellsState(record);
   const after = editHistory(cib, node, { id: resource, agent }, (records) => {
@@ -77,7 +79,7 @@ export function withResult(cib: Cib, result: ResultOnNode, knowsMigrations = tru
     const left = records.filter(({ id }) => !gone.has(id));
     return isKept ? [record, ...alsoChanged].reduce(withRecord, left) : alsoChanged.reduce(withRecord, left);
   });
-  return hasSucceeded || !isKept ? after : withFailure(after, result, knowsMigrations);
+  return hasSucceeded || !isKept ? after : withFailure(after, result, features);
 }
 
 /** Removes records of a resource, or (without `records`) all of its history on the node. */
@@ -139,10 +141,11 @@ function withRecord(records: readonly OperationRecord[], record: OperationRecord
  * Counts a failure in the node's attributes. A failed stop counts INFINITY, and so does a failed start with
  * `start-failure-is-fatal`. Recurring monitors, promote, demote, migrations and `markFailed` count 1, probes nothing.
  */
-function withFailure(cib: Cib, { node, resource, record }: ResultOnNode, knowsMigrations: boolean): Cib {
+function withFailure(cib: Cib, { node, resource, record }: ResultOnNode, features: number): Cib {
   const { operation, intervalMs } = record;
-  const isFatal = operation === 'stop' || (operation === 'start' && booleanOption(cib, true, 'start-failure-is-fatal'));
-  const isMigration = knowsMigrations && (operation === 'migrate_to' || operation === 'migrate_from');
+  const isFatal =
+    operation === 'stop' || (operation === 'start' && replicatedOption(cib, 'start-failure-is-fatal', features));
+  const isMigration = features >= keepsMigrationsOpen && (operation === 'migrate_to' || operation === 'migrate_from');
   const counts =
     isFatal || isMigration || intervalMs > 0 || ['start', 'promote', 'demote', 'asyncmon'].includes(operation);
   if (!counts) return cib;

@@ -2,9 +2,15 @@
  * Without fencing: how long nodes that were cut off may still be stopping what ran there, once they know that they have
  * lost quorum. Known where the configuration gives each stop its time, and `no-quorum-policy` has them stop at all.
  */
-import { allPrimitives, type Cib, type Operation, type Primitive, type ResourceHistory } from '@systole/cib';
-import { parseDuration } from '@systole/kernel';
-import { clusterOption } from '../context/cluster-options.ts';
+import {
+  allPrimitives,
+  type Cib,
+  clusterOption,
+  type Operation,
+  type Primitive,
+  type ResourceHistory,
+} from '@systole/cib';
+import { readDuration } from '@systole/kernel';
 import { isPending, mayRun, newestOf } from './may-run.ts';
 import { isLost } from './node-state.ts';
 
@@ -19,7 +25,9 @@ export interface StoppingTime {
 
 /** The longest of them; undefined where nothing is to be waited for. What is in a group stops one after the other. */
 export function stoppingTime(cib: Cib): StoppingTime | undefined {
-  if ((clusterOption(cib, 'no-quorum-policy') ?? 'stop') !== 'stop') return undefined;
+  // Without fencing, the policy `fence` stops resources as well, and `demote` stops those that are not promotable.
+  const policy = clusterOption(cib.configuration, 'no-quorum-policy');
+  if (policy === 'ignore' || policy === 'freeze') return undefined;
   const { resources } = cib.configuration;
   const times = cib.status.nodes.filter(isLost).flatMap(({ id, name = id, history }) => {
     const running = new Set(
@@ -48,6 +56,5 @@ function stopTimeoutMs({ configuration }: Cib, { operations, template }: Primiti
   const inherited = base?.kind === 'template' ? base.operations.list : [];
   const isStop = ({ name }: Operation): boolean => name === 'stop';
   const text = (operations.list.find(isStop) ?? inherited.find(isStop))?.timeout;
-  const parsed = text === undefined ? undefined : parseDuration(text);
-  return parsed?.ok === true ? parsed.value : undefined;
+  return readDuration(text ?? '')?.ms;
 }

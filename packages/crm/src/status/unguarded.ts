@@ -3,8 +3,15 @@
  * (in maintenance, or unmanaged). Nothing resets such a node any more: only a fence device or an operator can tell that its
  * services are gone.
  */
-import type { AttributeSet, Cib, Configuration, NodeState, Resource } from '@systole/cib';
-import { booleanOption, isTrue } from '../context/cluster-options.ts';
+import {
+  type AttributeSet,
+  type Cib,
+  clusterOption,
+  type Configuration,
+  type NodeState,
+  parseBoolean,
+  type Resource,
+} from '@systole/cib';
 
 const markKey = 'systole-unguarded';
 
@@ -22,7 +29,7 @@ export const isUnguarded = (state: NodeState): boolean =>
  */
 export function nodesAtRest(cib: Cib): readonly NodeState[] {
   // Without startup fencing nodes that are not there count as down, whatever they run: the operator takes responsibility for that.
-  const mayLeave = mayLeaveServices(cib.configuration) && booleanOption(cib, true, 'startup-fencing');
+  const mayLeave = mayLeaveServices(cib.configuration) && clusterOption(cib.configuration, 'startup-fencing');
   return cib.status.nodes.flatMap((state): readonly NodeState[] => {
     if (isUnguarded(state)) return [state];
     if (!mayLeave || state.inCluster !== 'true' || state.isRemote === true) return [];
@@ -45,7 +52,9 @@ export function nodesAtRest(cib: Cib): readonly NodeState[] {
  */
 export function mayLeaveServices({ options, nodes, resourceDefaults, resources }: Configuration): boolean {
   const says = (sets: readonly AttributeSet[], name: string, wanted: boolean): boolean =>
-    sets.some(({ pairs }) => pairs.some(({ name: one, value }) => one === name && isTrue(value) === wanted));
+    sets.some(({ pairs }) =>
+      pairs.some(({ name: one, value }) => one === name && (parseBoolean(value ?? '') === true) === wanted),
+    );
   const isHandsOff = (meta: readonly AttributeSet[]): boolean =>
     says(meta, 'maintenance', true) || says(meta, 'is-managed', false);
   return (

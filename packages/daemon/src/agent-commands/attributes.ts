@@ -6,8 +6,15 @@
  * are other nodes, and one agreed place is the simplest that is right. A change of them is no reason to decide anew: agents
  * write them while they are being promoted, and a transition that such a note ended would never come to its promotion.
  */
-import { type AttributeSet, type Configuration, nodesOutside, type Pair } from '@systole/cib';
-import { clusterOption, nodeState, transientAttributes } from '@systole/crm';
+import {
+  type AttributeSet,
+  type Configuration,
+  metaAttribute,
+  nodesOutside,
+  type Pair,
+  readClusterOptions,
+} from '@systole/cib';
+import { nodeState, transientAttributes } from '@systole/crm';
 import { parseDuration } from '@systole/kernel';
 import { type Arguments, lastOf, type OptionTable, readArguments, textOf } from './call/arguments.ts';
 import type { NodeRequest } from '../node/index.ts';
@@ -64,7 +71,7 @@ export const withoutInstance = (resource: string): string => resource.replace(/:
 function ownNode({ instance }: AgentCall, { self, host, clusterState }: CommandContext): string {
   if (host === undefined) return self;
   const [asking] = clusterState().instancesByConfigId.get(withoutInstance(instance)) ?? [];
-  return asking?.meta.get('container-attribute-target')?.toLowerCase() === 'host' ? host : self;
+  return asking !== undefined && metaAttribute(asking.meta, 'container-attribute-target') === 'host' ? host : self;
 }
 
 export async function crmAttribute(call: AgentCall, context: CommandContext): Promise<CommandOutput> {
@@ -150,7 +157,7 @@ interface Place {
 }
 
 function readValue(context: CommandContext, { scope, node, name, set }: Place): string | undefined {
-  if (scope === 'crm_config' && set === undefined) return clusterOption(context.cib, name);
+  if (scope === 'crm_config' && set === undefined) return readClusterOptions(context.cib.configuration).written(name);
   if (scope === 'status') return transientAttributes(nodeState(context.cib, node)).get(name);
   const { nodes } = context.cib.configuration;
   const configured = nodes.find((one) => one.name === node);

@@ -1,9 +1,9 @@
 /** Nodes whose silence does not prove that their watchdogs have reset them, though `fencing-watchdog-timeout` relies on it. */
-import type { Cib } from '@systole/cib';
-import { nodeState, toldWatchdogMs, watchdogTimeoutMs } from '@systole/crm';
+import { type Cib, watchdogTimeoutMs } from '@systole/cib';
+import { nodeState, toldWatchdogMs } from '@systole/crm';
 
 export function watchdogProblemOf(cib: Cib, node: string): string | undefined {
-  const timeoutMs = watchdogTimeoutMs(cib);
+  const timeoutMs = watchdogTimeoutMs(cib.configuration);
   const state = nodeState(cib, node);
   const ownMs = state === undefined ? undefined : toldWatchdogMs(state);
   if (timeoutMs <= 0 || ownMs === undefined || (ownMs > 0 && ownMs < timeoutMs)) return undefined;

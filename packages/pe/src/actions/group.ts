@@ -1,15 +1,15 @@
 /** Groups: members in order, and the points in time at which all of them have started or stopped. */
+import { metaAttribute } from '@systole/cib';
 import { Flag, set } from '../graph/draft.ts';
 import { Means } from '../graph/link-meaning.ts';
 import type { Plan } from '../graph/plan.ts';
 import type { Subject } from '../graph/plan-elements.ts';
-import { isTrue } from '../config/values.ts';
 import type { GroupInstance } from '../cluster-state/nodes-and-instances.ts';
 
 /** The points in time of the group itself; its members' actions are drafted by the caller. */
 export function draftGroupPoints(plan: Plan, group: Subject): void {
   const operations = ['start', 'running', 'stop', 'stopped'];
-  if (isTrue(group.of.meta.get('promotable'))) operations.push('demote', 'demoted', 'promote', 'promoted');
+  if (metaAttribute(group.of.meta, 'promotable')) operations.push('demote', 'demoted', 'promote', 'promoted');
   for (const operation of operations) {
     set(plan.action(group, operation, { isOptional: true }), Flag.pseudo | Flag.runnable);
   }

@@ -4,7 +4,7 @@
  * what; and for stops that a fencing implies, at once.
  */
 import { byCodeUnit } from '@systole/kernel';
-import { INFINITY } from '@systole/cib';
+import { INFINITY, metaAttribute } from '@systole/cib';
 import { clear, Flag, isOptional, isPseudo, isRunnable, note } from '../graph/draft.ts';
 import { keyOf } from '../graph/action-keys.ts';
 import { Means } from '../graph/link-meaning.ts';
@@ -110,7 +110,7 @@ function describe(plan: Plan, clone: Subject, facts: Facts): ReadonlyMap<string,
   meta.set('notify_available_uname', words(allowed.map((node) => node.name)));
   const { nodes } = plan.clusterState;
   meta.set('notify_all_uname', words(nodes.map((node) => node.name)));
-  if (clone.of.meta.get('container-attribute-target') === 'host') {
+  if (metaAttribute(clone.of.meta, 'container-attribute-target') === 'host') {
     meta.set('notify_all_hosts', words(nodes.map((node) => hostOf(plan, node).name)));
   }
   return meta;

@@ -2,7 +2,7 @@
  * Orders that follow from probes: nothing that depends on a resource is disturbed before it is known where that
  * resource runs.
  */
-import { isTrue } from '../config/values.ts';
+import { metaAttribute } from '@systole/cib';
 import { compatibleInstance } from '../graph/collective.ts';
 import { isPseudo, isRunnable } from '../graph/draft.ts';
 import { has, Means } from '../graph/link-meaning.ts';
@@ -115,7 +115,7 @@ function beforeDependentRestarts(plan: Plan, probe: Draft, start: Draft, leading
       for (const down of plan.find(subject, undo)) if (!isPseudo(down)) plan.link(probe, down, Means.ordered);
     }
     const interleaved =
-      subject !== undefined && isCollective(subject) && isTrue(subject.of.meta.get('interleave'))
+      subject !== undefined && isCollective(subject) && metaAttribute(subject.of.meta, 'interleave')
         ? { with: compatibleInstance(plan, probe.subject as Subject, subject, 'next') }
         : undefined;
     for (const link of after.after) {

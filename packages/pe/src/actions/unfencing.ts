@@ -1,5 +1,5 @@
 /** Unfencing: a node is let back to what it shares (a disk, a network) before resources that need that start there. */
-import { readHostList, readHostMap } from '@systole/cib';
+import { fenceParameters, optionValue, readHostList, readHostMap } from '@systole/cib';
 import { parametersOn } from '../cluster-state/parameters.ts';
 import type { Draft, Subject } from '../graph/plan-elements.ts';
 import { Means } from '../graph/link-meaning.ts';
@@ -18,8 +18,8 @@ function isEverKeptOut({ clusterState, unfencingDevices }: Plan, node: Node): bo
   return unfencingDevices.some((device) => {
     const parameters = parametersOn(clusterState, device.of, node);
     const [list, map] = [parameters.get('pcmk_host_list'), parameters.get('pcmk_host_map')];
-    if ((list ?? map) === undefined || (parameters.get('pcmk_host_check') ?? 'static-list') !== 'static-list')
-      return true;
+    const check = optionValue(fenceParameters.pcmk_host_check, parameters.get('pcmk_host_check') ?? 'static-list');
+    if ((list ?? map) === undefined || check !== 'static-list') return true;
     const named = [...readHostList(list), ...readHostMap(map).map(([name]) => name)];
     return named.some((name) => name.toLowerCase() === node.name.toLowerCase());
   });

@@ -4,7 +4,7 @@
  *
  * Semantics: Pacemaker's lib/pengine/failcounts.c.
  */
-import { addScores, type OperationRecord, parseScore } from '@systole/cib';
+import { addScores, operationAttributes, type OperationRecord, optionValue, parseScore } from '@systole/cib';
 import { secondsOf, wholeNumber, withoutNumber } from '../config/values.ts';
 import { isBundled, type PrimitiveInstance, type FailureRecord, type Node } from './nodes-and-instances.ts';
 import type { RecordedHistory } from './recorded-history.ts';
@@ -110,7 +110,7 @@ export function effectiveTimeoutMs(
 function blocks(source: FailureSource, instance: PrimitiveInstance, node: Node, record?: OperationRecord): boolean {
   const name = withoutNumber(instance.id);
   return instance.operations.some((operation) => {
-    if (operation.source.onFail?.toLowerCase() !== 'block') return false;
+    if (optionValue(operationAttributes['on-fail'], operation.source.onFail) !== 'block') return false;
     const candidates = record === undefined ? (source.recorded.of(name, node.name)?.operations ?? []) : [record];
     return candidates.some(
       (one) =>

@@ -6,7 +6,7 @@
  * bundle, or what the history knows although the configuration no longer does: a tree with links both ways. A node is
  * configured, seen in the status, or implied by a resource that connects to it (remote and guest nodes).
  */
-import type { AgentName, AttributeSet, OperationRecord } from '@systole/cib';
+import { type AgentName, type AttributeSet, metaAttribute, type OperationRecord } from '@systole/cib';
 import type { OperationConfig } from '../config/operations.ts';
 import type { HistoryEntry, ReadHistory } from './history.ts';
 import type { SomeNodes } from './node-list.ts';
@@ -299,4 +299,4 @@ export const replicaOf = (instance: Instance): Replica | undefined =>
     : undefined;
 
 /** By its `target-role`. What `isDisabled` may also be only kept unpromoted. */
-export const isToBeStopped = ({ meta }: Instance): boolean => meta.get('target-role')?.toLowerCase() === 'stopped';
+export const isToBeStopped = ({ meta }: Instance): boolean => metaAttribute(meta, 'target-role') === 'Stopped';

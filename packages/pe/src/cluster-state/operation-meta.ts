@@ -4,14 +4,21 @@
  *
  * Semantics: Pacemaker's pcmk__unpack_action_meta() and friends (lib/pengine/pe_actions.c).
  */
-import { mergeSets, type Operation, parseDateTime, type RuleContext } from '@systole/cib';
+import {
+  mergeSets,
+  type Operation,
+  operationAttributes,
+  optionValue,
+  parseDateTime,
+  type RuleContext,
+} from '@systole/cib';
 import { isProbe, isPromotedMonitor, type OperationConfig } from '../config/operations.ts';
 import { durationOf } from '../config/values.ts';
 import type { PrimitiveInstance, Node } from './nodes-and-instances.ts';
 import { parametersOn, type ParameterSource } from './parameters.ts';
 
 /** The timeout of an operation for which none is configured. */
-export const defaultTimeoutMs = 20_000;
+export const defaultTimeoutMs = optionValue(operationAttributes.timeout, undefined);
 const largestMs = 2 ** 31 - 1;
 
 /**
@@ -79,6 +86,8 @@ function mostFrequentMonitor(operations: readonly OperationConfig[]): OperationC
   return best;
 }
 
+const onFailWord = (text: string | undefined): string | undefined => optionValue(operationAttributes['on-fail'], text);
+
 const notForStop: ReadonlySet<string> = new Set(['standby', 'demote', 'stop']);
 
 /** Takes away what is not allowed for this operation, and gives `demote` what the promoted monitor says. */
@@ -88,13 +97,13 @@ function checkOnFail(
   config: OperationConfig | undefined,
   meta: Map<string, string>,
 ): void {
-  const value = meta.get('on-fail')?.toLowerCase();
+  const value = onFailWord(meta.get('on-fail'));
   if (name === 'stop' && value !== undefined && notForStop.has(value)) {
     meta.delete('on-fail');
   } else if (name === 'demote' && value === undefined) {
     for (const one of owner.operations) {
       const onFail = one.source.onFail;
-      if (onFail !== undefined && onFail.toLowerCase() !== 'demote' && isPromotedMonitor(one))
+      if (onFail !== undefined && onFailWord(onFail) !== 'demote' && isPromotedMonitor(one))
         meta.set('on-fail', onFail);
     }
   } else if (name === 'lrm_delete') {

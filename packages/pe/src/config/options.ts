@@ -1,26 +1,29 @@
-/** Cluster options with their types, defaults and older names. */
+/** The cluster options as the policy engine needs them. Their types and defaults are in the option table of `cib`. */
 import {
   type AttributeSet,
   type Cib,
+  type ClusterOptions,
+  clusterOptions,
   type ConnectionKind,
   connectionsFact,
   factOf,
   INFINITY,
-  mergeSets,
+  optionValue,
   type Primitive,
+  readClusterOptions,
   type Resource,
+  resourceMeta,
   type RuleContext,
   type Template,
 } from '@systole/cib';
-import { parseDuration } from '@systole/kernel';
-import { booleanOf, durationOf, integerOf, scoreOf, wholeNumber } from './values.ts';
+import { wholeNumber } from './values.ts';
 
 type NoQuorumPolicy = 'stop' | 'freeze' | 'ignore' | 'demote' | 'fence';
 type PlacementStrategy = 'default' | 'utilization' | 'minimal' | 'balanced';
 type HealthStrategy = 'none' | 'migrate-on-red' | 'only-green' | 'progressive' | 'custom';
 
 export interface Options {
-  /** All options as configured, by their present names; for what is not typed here. */
+  /** All options as configured, by the names under which they are written; for what is not typed here. */
   readonly raw: ReadonlyMap<string, string>;
   readonly isFencingEnabled: boolean;
   /** A fence device is configured, or a watchdog is there. Fencing enabled without one makes everything unmanaged. */
@@ -69,72 +72,46 @@ export interface Options {
   readonly isLive: boolean;
 }
 
-const oldNames: readonly (readonly [present: string, old: string])[] = [
-  ['fencing-enabled', 'stonith-enabled'],
-  ['fencing-action', 'stonith-action'],
-  ['fencing-timeout', 'stonith-timeout'],
-  ['fencing-reaction', 'fence-reaction'],
-  ['fencing-max-attempts', 'stonith-max-attempts'],
-  ['fencing-watchdog-timeout', 'stonith-watchdog-timeout'],
-  ['stop-removed-resources', 'stop-orphan-resources'],
-  ['cancel-removed-actions', 'stop-orphan-actions'],
-];
-
-/** Reads the cluster options. The set `cib-bootstrap-options` wins over all others, whatever their scores. */
 export function readOptions(cib: Cib, context: RuleContext): Options {
-  const raw = new Map<string, string>();
-  mergeSets(cib.configuration.options, context, raw, { firstId: 'cib-bootstrap-options' });
-  for (const [present, old] of oldNames) {
-    const value = raw.get(old);
-    if (value !== undefined && !raw.has(present)) raw.set(present, value);
-  }
-  const yes = (name: string, otherwise: boolean): boolean => booleanOf(raw.get(name)) ?? otherwise;
-  const time = (name: string, otherwise: string): string =>
-    parseDuration(raw.get(name) ?? '').ok ? (raw.get(name) ?? otherwise) : otherwise;
-  const oneOf = <T extends string>(name: string, values: readonly T[], otherwise: T): T => {
-    const value = raw.get(name)?.toLowerCase();
-    return values.find((known) => known === value) ?? otherwise;
+  const options = readClusterOptions(cib.configuration, context);
+  const asWritten = (name: 'fencing-timeout' | 'cluster-delay'): string => {
+    const { type, default: otherwise } = clusterOptions[name];
+    const written = options.written(name) ?? otherwise;
+    return type.parse(written).value === undefined ? otherwise : written;
   };
-  const isFencingEnabled = yes('fencing-enabled', true);
-  const strategy = oneOf<HealthStrategy>(
-    'node-health-strategy',
-    ['none', 'migrate-on-red', 'only-green', 'progressive', 'custom'],
-    'none',
-  );
   const connections = factOf(cib.configuration, connectionsFact);
   return {
-    raw,
-    isFencingEnabled,
-    hasFencing: yes('have-watchdog', false) || hasFenceDevice(cib.configuration.resources),
+    raw: options.raw,
+    isFencingEnabled: options.get('fencing-enabled'),
+    hasFencing: options.get('have-watchdog') === true || hasFenceDevice(cib.configuration.resources),
     hasUnfencing: asksForUnfencing(cib),
-    // `poweroff` is the older word for `off`.
-    fencingAction: oneOf('fencing-action', ['reboot', 'off', 'poweroff'], 'reboot') === 'reboot' ? 'reboot' : 'off',
-    fencingTimeout: time('fencing-timeout', '60s'),
-    fencingTimeoutMs: durationOf(time('fencing-timeout', '60s')),
-    hasConcurrentFencing: yes('concurrent-fencing', true),
-    priorityFencingDelayMs: durationOf(time('priority-fencing-delay', '0')),
-    isStartupFencing: yes('startup-fencing', true),
-    fencesRemoteWithoutQuorum: yes('fence-remote-without-quorum', false),
-    nodePendingTimeoutMs: durationOf(time('node-pending-timeout', '0')),
-    isSymmetric: yes('symmetric-cluster', true),
-    isMaintenance: yes('maintenance-mode', false),
-    stopsAll: yes('stop-all-resources', false),
-    stopsRemoved: yes('stop-removed-resources', true),
-    cancelsRemoved: yes('cancel-removed-actions', true),
-    isStartFailureFatal: yes('start-failure-is-fatal', true),
-    probes: yes('enable-startup-probes', true),
-    noQuorumPolicy: readNoQuorumPolicy(raw.get('no-quorum-policy'), isFencingEnabled, cib),
-    placementStrategy: oneOf('placement-strategy', ['default', 'utilization', 'minimal', 'balanced'], 'default'),
-    healthStrategy: strategy,
-    healthBase: scoreOf(raw.get('node-health-base'), 0),
-    healthScores: healthScores(strategy, raw),
-    hasShutdownLock: yes('shutdown-lock', false),
-    shutdownLockLimitMs: durationOf(time('shutdown-lock-limit', '0')),
-    clusterDelay: time('cluster-delay', '60s'),
-    clusterDelayMs: durationOf(time('cluster-delay', '60s')),
-    batchLimit: integerOf(raw.get('batch-limit') ?? '0', -(2 ** 31)),
-    nodeActionLimit: wholeNumber(raw.get('node-action-limit')) ?? 0,
-    migrationLimit: wholeNumber(raw.get('migration-limit')) ?? -1,
+    fencingAction: options.get('fencing-action'),
+    fencingTimeout: asWritten('fencing-timeout'),
+    fencingTimeoutMs: options.get('fencing-timeout'),
+    hasConcurrentFencing: options.get('concurrent-fencing'),
+    priorityFencingDelayMs: options.get('priority-fencing-delay'),
+    isStartupFencing: options.get('startup-fencing'),
+    fencesRemoteWithoutQuorum: options.get('fence-remote-without-quorum'),
+    nodePendingTimeoutMs: options.get('node-pending-timeout'),
+    isSymmetric: options.get('symmetric-cluster'),
+    isMaintenance: options.get('maintenance-mode'),
+    stopsAll: options.get('stop-all-resources'),
+    stopsRemoved: options.get('stop-removed-resources'),
+    cancelsRemoved: options.get('cancel-removed-actions'),
+    isStartFailureFatal: options.get('start-failure-is-fatal'),
+    probes: options.get('enable-startup-probes'),
+    noQuorumPolicy: readNoQuorumPolicy(options, cib),
+    placementStrategy: options.get('placement-strategy'),
+    healthStrategy: options.get('node-health-strategy'),
+    healthBase: options.get('node-health-base'),
+    healthScores: healthScores(options),
+    hasShutdownLock: options.get('shutdown-lock'),
+    shutdownLockLimitMs: options.get('shutdown-lock-limit'),
+    clusterDelay: asWritten('cluster-delay'),
+    clusterDelayMs: options.get('cluster-delay'),
+    batchLimit: options.get('batch-limit'),
+    nodeActionLimit: options.get('node-action-limit'),
+    migrationLimit: options.get('migration-limit'),
     connections: readConnections(connections),
     isLive: connections !== undefined,
   };
@@ -148,27 +125,15 @@ function readConnections(fact: string | undefined): ReadonlySet<ConnectionKind> 
 }
 
 /** `fence` needs fencing, and a partition that once had quorum (else every start would fence all nodes). */
-function readNoQuorumPolicy(value: string | undefined, isFencingEnabled: boolean, cib: Cib): NoQuorumPolicy {
-  switch (value?.toLowerCase()) {
-    case 'ignore':
-      return 'ignore';
-    case 'freeze':
-      return 'freeze';
-    case 'demote':
-      return 'demote';
-    case 'fence':
-    case 'suicide': {
-      const hadQuorum =
-        cib.header.hasQuorum === true || (wholeNumber(cib.header.other?.['no-quorum-panic']) ?? 0) !== 0;
-      return isFencingEnabled && hadQuorum ? 'fence' : 'stop';
-    }
-    default:
-      return 'stop';
-  }
+function readNoQuorumPolicy(options: ClusterOptions, { header }: Cib): NoQuorumPolicy {
+  const policy = options.get('no-quorum-policy');
+  if (policy !== 'fence') return policy;
+  const hadQuorum = header.hasQuorum === true || (wholeNumber(header.other?.['no-quorum-panic']) ?? 0) !== 0;
+  return options.get('fencing-enabled') && hadQuorum ? 'fence' : 'stop';
 }
 
-function healthScores(strategy: HealthStrategy, raw: ReadonlyMap<string, string>): Options['healthScores'] {
-  switch (strategy) {
+function healthScores(options: ClusterOptions): Options['healthScores'] {
+  switch (options.get('node-health-strategy')) {
     case 'none':
       return { red: 0, yellow: 0, green: 0 };
     case 'migrate-on-red':
@@ -178,9 +143,9 @@ function healthScores(strategy: HealthStrategy, raw: ReadonlyMap<string, string>
     case 'progressive':
     case 'custom':
       return {
-        red: scoreOf(raw.get('node-health-red'), -INFINITY),
-        yellow: scoreOf(raw.get('node-health-yellow'), 0),
-        green: scoreOf(raw.get('node-health-green'), 0),
+        red: options.get('node-health-red'),
+        yellow: options.get('node-health-yellow'),
+        green: options.get('node-health-green'),
       };
   }
 }
@@ -211,7 +176,10 @@ function hasFenceDevice(resources: readonly Resource[]): boolean {
 /** As Pacemaker has it: a plain look for `provides` or `requires` = `unfencing`, whatever rules say. */
 function asksForUnfencing(cib: Cib): boolean {
   const asks = (set: AttributeSet): boolean =>
-    set.pairs.some(({ name, value }) => value === 'unfencing' && (name === 'provides' || name === 'requires'));
+    set.pairs.some(
+      ({ name, value }) =>
+        (name === 'provides' || name === 'requires') && optionValue(resourceMeta.requires, value) === 'unfencing',
+    );
   const { resources, resourceDefaults } = cib.configuration;
   return (
     resourceDefaults.some(asks) ||

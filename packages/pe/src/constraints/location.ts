@@ -6,7 +6,15 @@
  *
  * Semantics: Pacemaker Explained, "Deciding Which Nodes a Resource Can Run On" and "Rules".
  */
-import { evaluateRule, parseScore, type Location, type Role, type Rule, type RuleContext } from '@systole/cib';
+import {
+  evaluateRule,
+  type Location,
+  metaAttribute,
+  parseScore,
+  type Role,
+  type Rule,
+  type RuleContext,
+} from '@systole/cib';
 import { unreachable } from '@systole/kernel';
 import { compilePosixRegex } from '@systole/kernel/posix-regex';
 import type { Instance } from '../cluster-state/nodes-and-instances.ts';
@@ -147,7 +155,7 @@ function byRule(
       scores.push({ node, score: rule.score ?? 0 });
       continue;
     }
-    const host = resource.meta.get('container-attribute-target') === 'host' ? hostOf(node) : node;
+    const host = metaAttribute(resource.meta, 'container-attribute-target') === 'host' ? hostOf(node) : node;
     const value = host?.attributes.get(scoreAttribute);
     const score = value === undefined || value === '' ? undefined : parseScore(value);
     if (score !== undefined) scores.push({ node, score });

@@ -2,6 +2,7 @@
  * What a node is told when it is fenced or unfenced: digests of the devices that unfence, so that later it can be seen
  * whether their parameters have changed and the node must be unfenced anew.
  */
+import { metaAttribute } from '@systole/cib';
 import type { ClusterState } from '../cluster-state/cluster-state.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import { compareUnfencing, currentDigests } from '../cluster-state/digests.ts';
@@ -39,8 +40,7 @@ export function unfencingDevicesOf(subjects: readonly Subject[]): readonly Subje
   const add = (subject: Subject): void => {
     for (const child of subject.children) add(child);
     if (subject.children.length > 0 || !isPrimitive(subject) || !primitive(subject).isFenceDevice) return;
-    if (subject.of.needsUnfencing || subject.of.meta.get('provides')?.toLowerCase() === 'unfencing')
-      found.push(subject);
+    if (subject.of.needsUnfencing || metaAttribute(subject.of.meta, 'provides') === 'unfencing') found.push(subject);
   };
   for (const subject of subjects) add(subject);
   return found.toReversed();

@@ -2,7 +2,7 @@
  * The ends of a link as the other end sees them: an order with a group, clone or bundle is about the completion of all of
  * it, or about its part on one node, or about one instance after the other.
  */
-import { isTrue } from '../config/values.ts';
+import { metaAttribute } from '@systole/cib';
 import { keyOf } from './action-keys.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import { completionOf, flagsOf } from './collective.ts';
@@ -44,5 +44,5 @@ export function isInterleaved(first: Draft, then: Draft): boolean {
   if (first.subject === undefined || then.subject === undefined || first.subject === then.subject) return false;
   if (!isCollective(first.subject) || !isCollective(then.subject)) return false;
   const decider = then.key.endsWith('stop_0') || then.key.endsWith('demote_0') ? first.subject : then.subject;
-  return isTrue(decider.of.meta.get('interleave'));
+  return metaAttribute(decider.of.meta, 'interleave');
 }

@@ -4,7 +4,7 @@
  *
  * All of these add up, so their order does not matter; only -INFINITY beats what is added to it.
  */
-import { INFINITY } from '@systole/cib';
+import { INFINITY, metaAttribute } from '@systole/cib';
 import type { LocationRule, TicketRule } from '../constraints/constraint.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import {
@@ -107,7 +107,7 @@ function applyHealth(state: PlacementState): void {
     const score = nodeSlot.node.healthScore;
     if (score === 0) continue;
     for (const root of state.roots) {
-      if (score < 0 && isTrue(root.instance.meta.get('allow-unhealthy-nodes'))) continue;
+      if (score < 0 && metaAttribute(root.instance.meta, 'allow-unhealthy-nodes')) continue;
       applyScores(state, root, [{ at: nodeSlot.index, score }], true, (slot) =>
         note(state, slot, nodeSlot.index, score, { type: 'health' }),
       );
@@ -233,5 +233,3 @@ function applyExclusiveDiscovery(state: PlacementState, slot: Slot): void {
     note(state, slot, at, -INFINITY, { type: 'exclusiveDiscovery' });
   }
 }
-
-const isTrue = (text: string | undefined): boolean => text !== undefined && /^(?:true|on|yes|y|1)$/i.test(text);

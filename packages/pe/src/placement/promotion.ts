@@ -5,7 +5,7 @@
  * twice: towards where instances are placed, and, once they are, towards which of them is promoted; there together
  * with location constraints for the role, colocations by role, and the scores of what goes with the promoted one.
  */
-import { INFINITY, parseScore } from '@systole/cib';
+import { INFINITY, metaAttribute, parseScore } from '@systole/cib';
 import { byNumber, type Compare } from '@systole/kernel';
 import {
   ABSENT,
@@ -84,7 +84,7 @@ function promotionScore(
 }
 
 function promotionAttribute(state: PlacementState, slot: Slot, nodeSlot: NodeSlot, name: string): string | undefined {
-  const isOnHost = slot.instance.meta.get('container-attribute-target')?.toLowerCase() === 'host';
+  const isOnHost = metaAttribute(slot.instance.meta, 'container-attribute-target') === 'host';
   const { launcher } = nodeSlot;
   if (launcher === undefined || !isOnHost) return nodeSlot.node.attributes.get(`master-${name}`);
   // Before placement, the host is where the container is; after it, where it will be.

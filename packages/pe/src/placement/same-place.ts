@@ -1,4 +1,5 @@
 /** Which nodes count as the same place for a colocation. */
+import { metaAttribute } from '@systole/cib';
 import { NOWHERE, primitiveOf, topSlot, type PlacementState, type NodeSlot, type Slot } from './placement-state.ts';
 
 /**
@@ -25,7 +26,7 @@ function usesHost(nodeSlot: NodeSlot, slot: Slot): boolean {
       if (topSlot(slot, false) === inner) return true;
     }
   }
-  return slot.instance.meta.get('container-attribute-target')?.toLowerCase() === 'host';
+  return metaAttribute(slot.instance.meta, 'container-attribute-target') === 'host';
 }
 
 function hostNode(state: PlacementState, launcher: Slot): NodeSlot['node'] | undefined {

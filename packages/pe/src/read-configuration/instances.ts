@@ -4,8 +4,7 @@
  *
  * Semantics: Pacemaker's lib/pengine/{complex,group,clone,native}.c.
  */
-import { type Clone, type Group, INFINITY, type Primitive } from '@systole/cib';
-import { booleanOf, integerOf, isTrue } from '../config/values.ts';
+import { type Clone, type Group, INFINITY, metaAttribute, type Primitive } from '@systole/cib';
 import { defaultAllowed } from './allowed-nodes.ts';
 import {
   type DraftClone,
@@ -179,8 +178,8 @@ export function buildGroup(
     activeNodes: [],
     probedNodes: new NodeList(),
     allowed: defaultAllowed(reader, false),
-    isOrdered: booleanOf(settings.meta.get('ordered')) ?? true,
-    isColocated: booleanOf(settings.meta.get('collocated')) ?? true,
+    isOrdered: metaAttribute(settings.meta, 'ordered') ?? true,
+    isColocated: metaAttribute(settings.meta, 'collocated'),
   };
   rememberMetaSets(reader, draft, group.meta);
   for (const member of group.members) {
@@ -200,13 +199,9 @@ export function buildClone(reader: Reader, clone: Clone, parent: DraftInstance |
   const { meta } = settings;
   const agents = agentsIn(reader, clone.member);
   const isUnique = settings.isUnique && agents.every(allowsUnique);
-  const count = (name: string, former: string | undefined, otherwise: number): number => {
-    const text = meta.get(name) ?? (former === undefined ? undefined : meta.get(former));
-    return text === undefined ? otherwise : integerOf(text, 0);
-  };
-  const nodeMax = count('clone-node-max', undefined, 1);
+  const nodeMax = metaAttribute(meta, 'clone-node-max');
   const nodeCount = Math.max(1, reader.nodes.length);
-  const max = boundedInstances(reader, clone.id, count('clone-max', undefined, nodeCount));
+  const max = boundedInstances(reader, clone.id, metaAttribute(meta, 'clone-max') ?? nodeCount);
   const isForcedAnonymous = settings.isUnique && !isUnique;
   const draft: DraftClone = {
     ...common(settings, clone.id, parent, undefined),
@@ -218,11 +213,11 @@ export function buildClone(reader: Reader, clone: Clone, parent: DraftInstance |
     allowed: defaultAllowed(reader, false),
     max: isForcedAnonymous ? Math.min(max, reader.nodes.length) : max,
     nodeMax: isUnique ? nodeMax : Math.min(nodeMax, 1),
-    promotedMax: settings.isPromotable ? count('promoted-max', 'master-max', 1) : 0,
-    promotedNodeMax: settings.isPromotable ? count('promoted-node-max', 'master-node-max', 1) : 0,
-    min: integerOf(meta.get('clone-min'), 0),
-    isOrdered: isTrue(meta.get('ordered')),
-    isInterleaved: isTrue(meta.get('interleave')),
+    promotedMax: settings.isPromotable ? metaAttribute(meta, 'promoted-max') : 0,
+    promotedNodeMax: settings.isPromotable ? metaAttribute(meta, 'promoted-node-max') : 0,
+    min: metaAttribute(meta, 'clone-min'),
+    isOrdered: metaAttribute(meta, 'ordered') ?? false,
+    isInterleaved: metaAttribute(meta, 'interleave'),
     made: 0,
   };
   rememberMetaSets(reader, draft, isForcedAnonymous ? [...sets, anonymous] : sets);

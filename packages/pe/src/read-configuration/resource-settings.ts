@@ -8,9 +8,9 @@ import {
   type AgentName,
   type AttributeSet,
   type Group,
-  INFINITY,
   isRemoteAgent,
   mergeSets,
+  metaAttribute,
   type Operation,
   type Operations,
   type Primitive,
@@ -18,7 +18,7 @@ import {
   type Template,
 } from '@systole/cib';
 import { operationConfig, type OperationConfig } from '../config/operations.ts';
-import { booleanOf, durationOf, integerOf, isTrue, scoreOf } from '../config/values.ts';
+import { durationOf, integerOf } from '../config/values.ts';
 import type { Options } from '../config/options.ts';
 import type { DraftInstance, Reader } from './reader.ts';
 import type { InstanceRole, MultipleActivePolicy, ParameterMemo } from '../cluster-state/nodes-and-instances.ts';
@@ -107,52 +107,35 @@ export function readSettings(reader: Reader, subject: Subject, parent: DraftInst
   const meta = effectiveMeta(reader, subject, parent);
   const isFenceDevice = subject.agent?.class.toLowerCase() === 'stonith';
   const isConnection = subject.agent !== undefined && isRemoteAgent(subject.agent);
-  const allowMigrate = meta.get('allow-migrate');
-  const isMaintenance = isTrue(meta.get('maintenance')) || options.isMaintenance;
-  const isPromotable = subject.isInClone && isTrue(meta.get('promotable'));
-  const threshold = scoreOf(meta.get('migration-threshold'), INFINITY);
-  const required = needs(meta.get('requires')?.toLowerCase(), isFenceDevice, isConnection, options);
+  const isMaintenance = metaAttribute(meta, 'maintenance') || options.isMaintenance;
+  const isPromotable = subject.isInClone && metaAttribute(meta, 'promotable');
+  const required = needs(metaAttribute(meta, 'requires'), isFenceDevice, isConnection, options);
   return {
     meta,
     parameterSets: subject.parameters,
     memo: { parameters: undefined, comparisons: [] },
-    priority: scoreOf(meta.get('priority'), 0),
-    stickiness: scoreOf(meta.get('resource-stickiness'), 0),
-    migrationThreshold: threshold < 0 ? INFINITY : threshold,
-    failureTimeoutMs: durationOf(meta.get('failure-timeout')),
-    multipleActive: multipleActiveOf(meta.get('multiple-active')),
-    isCritical: !meta.has('critical') || isTrue(meta.get('critical')),
-    allowsMigration: isTrue(allowMigrate) || (allowMigrate === undefined && isConnection && !meta.has('container')),
+    priority: metaAttribute(meta, 'priority'),
+    stickiness: metaAttribute(meta, 'resource-stickiness'),
+    migrationThreshold: metaAttribute(meta, 'migration-threshold'),
+    failureTimeoutMs: metaAttribute(meta, 'failure-timeout'),
+    multipleActive: metaAttribute(meta, 'multiple-active'),
+    isCritical: metaAttribute(meta, 'critical'),
+    allowsMigration: metaAttribute(meta, 'allow-migrate') ?? (isConnection && !meta.has('container')),
     needsQuorum: required.needsQuorum,
     needsFencing: required.needsFencing,
     needsUnfencing: required.needsUnfencing,
     isUnique: !subject.isInClone || isGloballyUnique(meta),
     isPromotable,
-    hasNotify: isTrue(meta.get('notify')),
-    isManaged: !isMaintenance && (booleanOf(meta.get('is-managed')) ?? !meta.has('is-managed')),
+    hasNotify: metaAttribute(meta, 'notify'),
+    isManaged: !isMaintenance && metaAttribute(meta, 'is-managed'),
     isMaintenance,
     wantedRole: targetRole(meta, isPromotable) ?? 'Unknown',
-    isDisabled: isDisabled(meta, isPromotable),
+    isDisabled: targetRole(meta, isPromotable) !== undefined,
   };
 }
 
-const isGloballyUnique = (meta: ReadonlyMap<string, string>): boolean => {
-  const value = meta.get('globally-unique');
-  return value === undefined ? integerOf(meta.get('clone-node-max') ?? '1', 0) > 1 : isTrue(value);
-};
-
-function multipleActiveOf(value: string | undefined): MultipleActivePolicy {
-  switch (value?.toLowerCase()) {
-    case 'stop_only':
-      return 'stop_only';
-    case 'block':
-      return 'block';
-    case 'stop_unexpected':
-      return 'stop_unexpected';
-    default:
-      return 'stop_start';
-  }
-}
+const isGloballyUnique = (meta: ReadonlyMap<string, string>): boolean =>
+  metaAttribute(meta, 'globally-unique') ?? metaAttribute(meta, 'clone-node-max') > 1;
 
 type Needs = Pick<Settings, 'needsQuorum' | 'needsFencing' | 'needsUnfencing'>;
 const nothing: Needs = { needsQuorum: false, needsFencing: false, needsUnfencing: false };
@@ -179,28 +162,12 @@ function needs(value: string | undefined, isFenceDevice: boolean, isConnection: 
   }
 }
 
-const roleNames: Readonly<Record<string, InstanceRole>> = {
-  stopped: 'Stopped',
-  started: 'Started',
-  unpromoted: 'Unpromoted',
-  slave: 'Unpromoted',
-  promoted: 'Promoted',
-  master: 'Promoted',
-};
-
 /** The role that `target-role` holds it to; undefined where it asks for what the cluster does anyway, or is wrong. */
 export function targetRole(meta: ReadonlyMap<string, string>, isPromotable: boolean): InstanceRole | undefined {
-  const written = meta.get('target-role');
-  if (written === undefined) return undefined;
-  const role = roleNames[written.toLowerCase()];
+  const role = metaAttribute(meta, 'target-role');
   if (role === 'Stopped') return role;
   return role === 'Unpromoted' && isPromotable ? role : undefined;
 }
-
-const isDisabled = (meta: ReadonlyMap<string, string>, isPromotable: boolean): boolean => {
-  const role = roleNames[meta.get('target-role')?.toLowerCase() ?? ''];
-  return role === 'Stopped' || (role === 'Unpromoted' && isPromotable);
-};
 
 /** The settings of a primitive with its template's; undefined, with a message, if it cannot be. */
 export function readPrimitiveSettings(

@@ -3,6 +3,7 @@
  *
  * Semantics: Pacemaker's lib/pengine/pe_actions.c.
  */
+import { operationAttributes, optionValue } from '@systole/cib';
 import { isProbe } from '../config/operations.ts';
 import type { InstanceRole } from '../cluster-state/nodes-and-instances.ts';
 
@@ -51,7 +52,11 @@ export function onFailOf(
 ): OnFail {
   const needsReset = owner.isRemoteConnection && !isProbe(name, intervalMs) && name !== 'start';
   const isExplicitAllowed = !(needsReset && !owner.isManaged);
-  const explicit = explicitOnFail(value?.toLowerCase(), owner.launcher !== undefined, isFencingEnabled);
+  const explicit = explicitOnFail(
+    optionValue(operationAttributes['on-fail'], value),
+    owner.launcher !== undefined,
+    isFencingEnabled,
+  );
   if (explicit !== undefined && isExplicitAllowed) return explicit;
   if (owner.launcher !== undefined) return 'restart-container';
   if (needsReset) return owner.isManaged ? 'reset-remote' : 'stop';
@@ -74,7 +79,6 @@ function explicitOnFail(
     case 'fence':
       return isFencingEnabled ? 'fence' : 'stop';
     case 'ignore':
-    case 'nothing':
       return 'ignore';
     case 'migrate':
       return 'ban';

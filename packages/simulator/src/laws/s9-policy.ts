@@ -5,7 +5,7 @@
  * Times count while nothing else speaks against it: a pause, a slow disk or a broken agent may make any stop late, and a
  * stop that failed leaves its service to the fencing that only the others can do.
  */
-import { clusterOption } from '@systole/crm';
+import { readClusterOptions } from '@systole/cib';
 import { WATCHDOG_MS } from '../world/machines/machine-control.ts';
 import type { WorldEvent } from '../reporting/world-event.ts';
 import { type ClusterSettings, hasWatchdogs, primitivesOf } from '../plan/settings.ts';
@@ -120,7 +120,10 @@ export function obeysPolicy(settings: ClusterSettings): Law {
             leaving.add(daemon);
           if (seen.part === 'crm' && seen.effect.type === 'integrated') haveCib.add(daemon);
           if (seen.part === 'crm' && seen.effect.type === 'cibChanged')
-            lacksPolicy.set(daemon, clusterOption(seen.effect.after, 'no-quorum-policy') === undefined);
+            lacksPolicy.set(
+              daemon,
+              readClusterOptions(seen.effect.after.configuration).written('no-quorum-policy') === undefined,
+            );
           if (seen.part !== 'messaging') break;
           if (seen.effect.type === 'quorum') noteQuorum(daemon, lastReport?.quorum === 'held', world.now);
           const isNews =

@@ -4,8 +4,16 @@
  *
  * Semantics: Pacemaker Explained, "Special meta-attributes of fencing resources"; Pacemaker's fencer where they differ.
  */
-import { readFenceDelays, readHostList, readHostMap } from '@systole/cib';
-import { parseDuration, sameName } from '@systole/kernel';
+import {
+  fenceParameters,
+  optionValue,
+  OptionValues,
+  readFenceDelays,
+  readHostList,
+  readHostMap,
+  resourceMeta,
+} from '@systole/cib';
+import { sameName } from '@systole/kernel';
 import type { AgentDescription, LocatedAgent } from '@systole/ra';
 import type { FenceDevice } from '../context/contract.ts';
 import type { FenceAction } from '../context/fencing-event.ts';
@@ -15,6 +23,9 @@ export type DeviceAction = FenceAction | 'list' | 'status' | 'monitor';
 
 /** How the fencer finds out whether a device can fence a node. */
 export type HostCheck = 'static-list' | 'dynamic-list' | 'status' | 'none' | 'invalid';
+
+const parametersOf = ({ parameters }: FenceDevice): OptionValues<typeof fenceParameters> =>
+  new OptionValues(fenceParameters, new Map(Object.entries(parameters)));
 
 const hostList = ({ parameters }: FenceDevice): readonly string[] => readHostList(parameters['pcmk_host_list']);
 
@@ -45,10 +56,7 @@ export function supports(description: AgentDescription | undefined, action: stri
 /** The check as configured, or the one that suits what is configured and what the agent offers. */
 export function hostCheck(device: FenceDevice, description: AgentDescription | undefined): HostCheck {
   const explicit = device.parameters['pcmk_host_check'];
-  if (explicit !== undefined) {
-    const known: readonly string[] = ['static-list', 'dynamic-list', 'status', 'none'] satisfies HostCheck[];
-    return known.includes(explicit) ? (explicit as HostCheck) : 'invalid';
-  }
+  if (explicit !== undefined) return optionValue(fenceParameters.pcmk_host_check, explicit) ?? 'invalid';
   if (hostList(device).length > 0 || hostMap(device).length > 0) return 'static-list';
   if (offers(description, 'list') || offers(description, 'list-status')) return 'dynamic-list';
   return offers(description, 'status') ? 'status' : 'none';
@@ -64,27 +72,23 @@ export function targetArgument(device: FenceDevice, description: AgentDescriptio
 
 /** `pcmk_off_timeout` and the like; absent where nothing valid is configured. */
 export function ownTimeoutMs(device: FenceDevice, action: DeviceAction): number | undefined {
-  const text = device.parameters[`pcmk_${action}_timeout`];
-  const parsed = text === undefined ? undefined : parseDuration(text);
-  return parsed?.ok === true && parsed.value > 0 ? parsed.value : undefined;
+  const timeoutMs = parametersOf(device).get(`pcmk_${action}_timeout`);
+  return timeoutMs === 0 ? undefined : timeoutMs;
 }
 
 /** `pcmk_off_retries` and the like: how often the agent is run in all, 2 unless configured. */
-export function tries(device: FenceDevice, action: DeviceAction): number {
-  const count = Number(device.parameters[`pcmk_${action}_retries`] ?? '2');
-  return Number.isSafeInteger(count) && count >= 1 ? count : 2;
-}
+export const tries = (device: FenceDevice, action: DeviceAction): number =>
+  parametersOf(device).get(`pcmk_${action}_retries`);
 
 /** `pcmk_action_limit`: how many actions the device runs at a time; Infinity for -1. */
 export function actionLimit(device: FenceDevice): number {
-  const limit = Number(device.parameters['pcmk_action_limit'] ?? '1');
-  if (limit === -1) return Number.POSITIVE_INFINITY;
-  return Number.isSafeInteger(limit) && limit >= 1 ? limit : 1;
+  const limit = parametersOf(device).get('pcmk_action_limit');
+  return limit === -1 ? Number.POSITIVE_INFINITY : Math.max(1, limit);
 }
 
 /** What the agent is told to do: `pcmk_reboot_action=off` and the like. */
 export const agentAction = (device: FenceDevice, action: DeviceAction): string =>
-  device.parameters[`pcmk_${action}_action`] ?? action;
+  parametersOf(device).get(`pcmk_${action}_action`);
 
 /** The least and the most that off and reboot of a node wait. */
 export const delayBounds = ({ parameters }: FenceDevice, target: string): ReturnType<typeof readFenceDelays> =>
@@ -99,7 +103,7 @@ const actionAttribute = (description: AgentDescription | undefined, action: stri
 export const isUnfencing = (device: FenceDevice, description: AgentDescription | undefined): boolean =>
   actionAttribute(description, 'on', 'automatic') ||
   actionAttribute(description, 'on', 'required') ||
-  device.meta['provides'] === 'unfencing';
+  optionValue(resourceMeta.provides, device.meta['provides']) === 'unfencing';
 
 /** Whether `on` has to be run by the very node that it is for. */
 export const mustRunOnTarget = (description: AgentDescription | undefined): boolean =>

@@ -1,14 +1,15 @@
 /** Whom alerts tell, and how: each recipient of each alert with the settings that hold for it now. */
 import {
   type Alert,
+  alertMeta,
   type AttributeSet,
   type Configuration,
-  parseBoolean,
+  optionValue,
   references,
   type RuleContext,
   valuesOf,
 } from '@systole/cib';
-import { type Epoch, parseDuration } from '@systole/kernel';
+import type { Epoch } from '@systole/kernel';
 import type { TellableEvent } from './tellable-event.ts';
 
 export interface Recipient {
@@ -36,10 +37,6 @@ export const nameOf = ({ alert, to }: Named): string =>
 
 /** Whoever knows the path of a webhook may write there: it is not for logs. */
 export const shownAddress = (to: string): string => to.replace(/^(https?:\/\/)(?:[^/@]*@)?([^/?#]*).+$/i, '$1$2/…');
-
-const timeoutDefaultMs = 30_000;
-const digestDefaultMs = 5000;
-const timestampDefault = '%H:%M:%S.%6N';
 
 /** Those who want to hear of the event, in the order of the configuration. */
 export function recipientsOf(
@@ -88,9 +85,9 @@ function readRecipients(alert: Alert, context: RuleContext): readonly Recipient[
         alert: alert.id,
         path: alert.path,
         to,
-        timeoutMs: durationOf(meta.get('timeout')) || timeoutDefaultMs,
-        digestMs: durationOf(meta.get('digest')) ?? digestDefaultMs,
-        timestampFormat: meta.get('timestamp-format') ?? timestampDefault,
+        timeoutMs: optionValue(alertMeta.timeout, meta.get('timeout')) || optionValue(alertMeta.timeout, undefined),
+        digestMs: optionValue(alertMeta.digest, meta.get('digest')),
+        timestampFormat: optionValue(alertMeta['timestamp-format'], meta.get('timestamp-format')),
         parameters: Object.fromEntries([...valuesOf(alert.parameters, context), ...valuesOf(parameters, context)]),
       },
     ];
@@ -99,10 +96,5 @@ function readRecipients(alert: Alert, context: RuleContext): readonly Recipient[
   return alert.recipients.flatMap(({ value, meta, parameters }) => read(value, meta, parameters));
 }
 
-function durationOf(text = ''): number | undefined {
-  const duration = parseDuration(text);
-  return duration.ok ? duration.value : undefined;
-}
-
 /** What is neither yes nor no switches it off, as in Pacemaker. */
-const isEnabled = (meta: ReadonlyMap<string, string>): boolean => parseBoolean(meta.get('enabled') ?? 'true') === true;
+const isEnabled = (meta: ReadonlyMap<string, string>): boolean => optionValue(alertMeta.enabled, meta.get('enabled'));

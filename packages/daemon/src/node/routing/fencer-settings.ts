@@ -3,19 +3,16 @@ import {
   allPrimitives,
   type AttributeSet,
   type Cib,
+  clusterOption,
   nodesOutside,
+  optionValue,
   references,
+  resourceMeta,
   type RuleContext,
   valuesOf,
-} from '@systole/cib';
-import {
-  booleanOption,
-  isUnguarded,
-  nodeState,
-  toldWatchdogMs,
-  transientAttributes,
   watchdogTimeoutMs,
-} from '@systole/crm';
+} from '@systole/cib';
+import { isUnguarded, nodeState, toldWatchdogMs, transientAttributes } from '@systole/crm';
 import type { Epoch } from '@systole/kernel';
 import type { FenceDevice, FencerNode, FencerOptions } from '@systole/stonith';
 
@@ -53,7 +50,7 @@ export function fenceDevices(cib: Cib, self: string, { at, timeZone }: RuleTime)
     if (agent?.class !== 'stonith') return [];
     const meta = values(primitive.meta, template?.meta ?? [], { agent });
     const parameters = values(primitive.parameters, template?.parameters ?? [], { agent });
-    const isStopped = meta['target-role']?.toLowerCase() === 'stopped';
+    const isStopped = optionValue(resourceMeta['target-role'], meta['target-role']) === 'Stopped';
     return [
       { id: primitive.id, agent, parameters, meta, isAllowedHere: !isStopped && !isBanned(cib, primitive.id, self) },
     ];
@@ -84,15 +81,15 @@ export function fencerOptions(
     outdatedQuorumMs,
   }: { readonly isTwoNode: boolean; readonly watchdogMs: number; readonly outdatedQuorumMs: number },
 ): FencerOptions {
-  const timeoutMs = isTwoNode ? 0 : watchdogTimeoutMs(cib, watchdogMs);
+  const timeoutMs = isTwoNode ? 0 : watchdogTimeoutMs(cib.configuration, watchdogMs);
   return {
     watchdogTimeoutMs: timeoutMs === 0 ? 0 : timeoutMs + outdatedQuorumMs,
-    isConcurrent: booleanOption(cib, true, 'concurrent-fencing'),
+    isConcurrent: clusterOption(cib.configuration, 'concurrent-fencing'),
   };
 }
 
 /** Whether the time after which silence proves a reset is to be made from the watchdog's own. */
-export const wantsOwnWatchdogTime = (cib: Cib): boolean => watchdogTimeoutMs(cib, 1) === 2;
+export const wantsOwnWatchdogTime = (cib: Cib): boolean => watchdogTimeoutMs(cib.configuration, 1) === 2;
 
 /**
  * Nodes with their attributes, for topologies that select by attribute, and whether silence proves anything of them. It never

@@ -2,8 +2,8 @@
  * Tells the lock manager what it goes by, beside its own messages: who holds quorum, who is away and may still run something, and
  * who was proven to be off. What it wants done goes to the kernel, by way of the host.
  */
-import type { Cib } from '@systole/cib';
-import { booleanOption, type Controller, nodeState } from '@systole/crm';
+import { type Cib, clusterOption } from '@systole/cib';
+import { type Controller, nodeState } from '@systole/crm';
 import { elapsed, type Instant, unreachable } from '@systole/kernel';
 import type { LocksEffect, LocksInput, LockspaceStatus } from '../locks/contract.ts';
 import type { LockManager } from '../locks/lock-manager.ts';
@@ -116,7 +116,7 @@ export class LocksRouter {
  * With fencing switched off nothing is proven by itself.
  */
 function unprovenNodes(cib: Cib, members: readonly string[]): readonly string[] {
-  const fencesAtStart = booleanOption(cib, true, 'startup-fencing');
+  const fencesAtStart = clusterOption(cib.configuration, 'startup-fencing');
   return cib.configuration.nodes.flatMap(({ name, type }) => {
     if ((type ?? 'member') !== 'member' || members.includes(name)) return [];
     const state = nodeState(cib, name);

@@ -11,6 +11,7 @@
  */
 import {
   type Cib,
+  clusterOption,
   type Configuration,
   connectedNodes,
   type ConnectionKind,
@@ -20,7 +21,7 @@ import {
   obeyedTerm,
   runsBundles,
 } from '@systole/cib';
-import { clusterOption, type Controller, mayRun } from '@systole/crm';
+import { type Controller, mayRun } from '@systole/crm';
 import { bundlesProtocol, remoteNodesProtocol, type View } from '@systole/messaging';
 import { bundlesCibFormat, type CibFormat, cibFormat, remoteNodesCibFormat } from '../context/contract.ts';
 import type { MessagingSettings } from './messaging-settings.ts';
@@ -74,7 +75,7 @@ export class RemoteNodesRequirement {
     const { crm, view } = this.#parts;
     const { isAgreed, quorum, viewNumber } = crm.state;
     const { tag, protocol = 0 } = view() ?? {};
-    const mayAct = quorum === 'held' || clusterOption(crm.cib, 'no-quorum-policy') === 'ignore';
+    const mayAct = quorum === 'held' || clusterOption(crm.cib.configuration, 'no-quorum-policy') === 'ignore';
     return isAgreed && mayAct && tag?.number === viewNumber && protocol >= remoteNodesProtocol;
   }
 

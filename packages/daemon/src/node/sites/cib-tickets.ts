@@ -1,36 +1,26 @@
 /** Tickets that voters lend, as the CIB keeps them: among a ticket's other attributes, beside those that booth uses. */
 import {
   type Cib,
+  clusterOption,
   type Configuration,
   isBoothTicket,
   siteTicketNames as names,
   type TicketState,
-  ticketTimeBounds,
 } from '@systole/cib';
-import { clusterOption } from '@systole/crm';
-import { parseDuration } from '@systole/kernel';
 import { type ClusterState, type Instance, readConstraints } from '@systole/pe';
 import type { SiteTicket, TicketChange, TicketLoan, TicketOrder } from '@systole/quorum';
 
-const lengthDefaultMs = 60_000;
-const afterDefaultMs = 60_000;
-
 /** How long tickets are lent, and how long another site waits after that. */
 export function ticketTimes(cib: Cib): { readonly lengthMs: number; readonly afterMs: number } {
-  const duration = (name: keyof typeof ticketTimeBounds, fallback: number): number => {
-    const parsed = parseDuration(clusterOption(cib, name) ?? '');
-    const { leastMs, mostMs } = ticketTimeBounds[name];
-    return parsed.ok ? Math.min(mostMs, Math.max(leastMs, parsed.value)) : fallback;
-  };
   return {
-    lengthMs: duration('ticket-lease', lengthDefaultMs),
-    afterMs: duration('ticket-acquire-after', afterDefaultMs),
+    lengthMs: clusterOption(cib.configuration, 'ticket-lease'),
+    afterMs: clusterOption(cib.configuration, 'ticket-acquire-after'),
   };
 }
 
 /** All tickets of a site but those of booth. `clusterState` and `isBusy` tell what is in use; they are asked only where it matters. */
 export function siteTickets(cib: Cib, isBusy: boolean, clusterState: () => ClusterState): readonly SiteTicket[] {
-  const automatic = new Set((clusterOption(cib, 'ticket-auto') ?? '').split(/[\s,]+/));
+  const automatic = new Set(clusterOption(cib.configuration, 'ticket-auto').split(/[\s,]+/));
   const mentioned = ticketsIn(cib.configuration);
   const known = new Map(cib.status.tickets.map((ticket) => [ticket.id, ticket]));
   for (const id of mentioned) if (!known.has(id)) known.set(id, { id });
