@@ -45,6 +45,8 @@ export interface LabOptions {
   readonly timing?: object;
   /** More of every node's file. */
   readonly settings?: object;
+  /** Settings that differ between nodes. */
+  readonly settingsOf?: (node: string) => object;
   readonly onLog?: (line: LogLine) => void;
   /** What a daemon prints that is no log line: on standard error, or when it fails. */
   readonly onText?: (node: string, text: string) => void;
@@ -327,6 +329,7 @@ export class Lab {
       quorum: this.#options.quorum ?? {},
       timing: this.#options.timing ?? { profile: 'lan' },
       ...this.#options.settings,
+      ...this.#options.settingsOf?.(node),
       ...(this.#options.agents === undefined ? {} : { agents: this.#options.agents }),
     };
   }

@@ -2,8 +2,8 @@
  * Machines made of namespaces: each has a network, process table, mounts and name of its own, so several of them on one
  * kernel behave like hosts. Killing a machine's first process is pulling its plug: everything in it is gone at once.
  */
-import { readFileSync } from 'node:fs';
 import { type Background, run, start, tryRun, type Finished, type RunOptions, until } from './command.ts';
+import { childrenOf, sendSignal } from './processes.ts';
 
 /** First process of a machine: makes its private places, says that it is ready, then only buries orphans. */
 const init = (prepare: string, hasOwnRoot: boolean): string =>
@@ -14,25 +14,6 @@ const init = (prepare: string, hasOwnRoot: boolean): string =>
   (hasOwnRoot ? '' : `[ ! -d /dev/shm ] || mount -t tmpfs -o mode=1777 tmpfs /dev/shm; `) +
   `mount -t sysfs sysfs /sys && mount -t tmpfs -o mode=755 tmpfs /run && mkdir -p /run/lock /run/resource-agents && ${prepare} echo ready; ` +
   'exec 0</dev/null; while :; do sleep 100000 & wait; done';
-
-const isGone = (error: unknown): boolean => ['ESRCH', 'ENOENT'].includes((error as NodeJS.ErrnoException).code ?? '');
-
-function childrenOf(pid: number | undefined): readonly number[] {
-  try {
-    return readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/gu)?.map(Number) ?? [];
-  } catch (error) {
-    if (isGone(error)) return [];
-    throw error;
-  }
-}
-
-function kill(pid: number): void {
-  try {
-    process.kill(pid, 'SIGKILL');
-  } catch (error) {
-    if (!isGone(error)) throw error;
-  }
-}
 
 /** A network as a machine sees it. */
 export interface Cabling {
@@ -105,12 +86,12 @@ export class Machine {
     const machine = this.#init;
     if (machine === undefined) return;
     this.#init = undefined;
-    kill(this.#pid);
+    sendSignal(this.#pid, 'SIGKILL');
     // nsenter stops itself when what it runs is stopped, and would never take note of its end; the namespace waits for that.
     for (const { process: entered } of this.#entered) {
       if (entered.exitCode !== null || entered.signalCode !== null) continue; // its number may be another's by now
       // It wakes that process too, which the end of the namespace may not have reached yet.
-      for (const child of childrenOf(entered.pid)) kill(child);
+      for (const child of childrenOf(entered.pid)) sendSignal(child, 'SIGKILL');
       entered.kill('SIGCONT');
     }
     await machine.ended;

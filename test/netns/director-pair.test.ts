@@ -20,7 +20,7 @@ const canTunnel = availableParallelism() >= 4;
 describe.skipIf(reason !== undefined)('a pair of directors, as in examples/lvs-pair', () => {
   test.for(['dr', 'nat', 'tun'] as const)(
     '%s: clients are served through the other director when the active one goes, and their connections go on',
-    { timeout: 6 * minutes, retry: 1 }, // each try is minutes long, and a run of all tests has an end
+    { timeout: 6 * minutes },
     async (method, { skip }) => {
       if (method === 'tun' && !canTunnel) skip('four kernels at once stand still for too long on so few processors');
       const { activeAtFirst, takeovers, deadServer } = await directorTrial({ method, manager: 'systole', timing });
