@@ -37,6 +37,8 @@ export interface StatusReport {
   readonly selfFencing?: SelfFencingReport;
   /** Resources that ran on several nodes at once, until `cleanup` says that an operator has seen it. Times are seconds since 1970. */
   readonly ranTwice?: readonly { readonly resource: string; readonly nodes: readonly string[]; readonly at: number }[];
+  /** Resources that are blocked on a node which was not fenced, because their failure comes from the configuration. */
+  readonly withheldFencing?: readonly { readonly resource: string; readonly node: string; readonly reason: string }[];
   /** Changes of another part of the cluster that gave way when the parts met, until the next change. `epoch`: to restore them. */
   readonly gaveWay?: { readonly epoch: number; readonly what: string };
   /** Recipients of alerts whom the node that answers could not tell several times in a row; absent if there are none. */

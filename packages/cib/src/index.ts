@@ -54,6 +54,17 @@ export {
 } from './configuration/facts.ts';
 export { ticketTimeBounds } from './configuration/ticket-times.ts';
 export { readFenceDelays } from './configuration/fence-delays.ts';
+export {
+  type ConfigurationCause,
+  definitionOf,
+  type FailureContext,
+  failureContextName,
+  type FencingFailure,
+  fencingFailures,
+  fencingFailuresAttribute,
+  formatFencingFailures,
+  whyNotFenced,
+} from './configuration/fencing-limit.ts';
 export { isFenceHost, readHostList, readHostMap } from './configuration/fence-hosts.ts';
 export { namedResources } from './configuration/named-resources.ts';
 export { allPrimitives, membersOf } from './configuration/primitives.ts';

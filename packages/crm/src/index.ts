@@ -20,6 +20,7 @@ export { movingResources } from './dc/moving-resources.ts';
 export { keepGaveWay, unseenGaveWay } from './replication/gave-way.ts';
 export { mayRun } from './status/may-run.ts';
 export { mayReceive } from './status/open-migrations.ts';
+export { leadsToFencing } from './status/fencing-failures.ts';
 export { notedCause } from './status/fencing-causes.ts';
 export { isJoined, nodesGoneDown, nodeState, toldWatchdogMs, transientAttributes } from './status/node-state.ts';
 export { lastFailureId } from './status/operations.ts';

@@ -15,7 +15,7 @@
  */
 import type { ResourceHistory } from '@systole/cib';
 import { byCodeUnit, type QueueUsage, type Instant, type Subsystem, unreachable } from '@systole/kernel';
-import { checkAgentName, executionStatus, exitCode, isSameAgent, locateAgent, unitName } from '@systole/ra';
+import { executionStatus, exitCode, isSameAgent, locateAgent, unitName } from '@systole/ra';
 import { LrmContext } from './lrm-context.ts';
 import type { Execute, Forget, LrmEffect, LrmInput, LrmOptions, Restore } from './contract.ts';
 import { Descriptions } from './descriptions.ts';
@@ -192,12 +192,6 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
   // -- asking ---------------------------------------------------------------------------------
 
   #execute(request: Execute): void {
-    const named = checkAgentName(request.agent);
-    if (!named.ok) {
-      const { errorFatal } = executionStatus;
-      refuse(this.#context, request, { status: errorFatal, exitCode: exitCode.configured, exitReason: named.error });
-      return;
-    }
     const known = this.#context.resources.get(request.resource);
     if (known !== undefined && isKnown(known, request.operationId)) {
       this.#context.reject(`operation ${request.operationId} of ${request.resource} has been asked for already`);

@@ -9,6 +9,8 @@
  * Semantics: Pacemaker's pcmk__create_history_xml and controld_cib.c.
  */
 import {
+  type FailureContext,
+  failureContextName,
   digestWithout,
   isRemoteAgent,
   machineName,
@@ -79,6 +81,8 @@ export interface Run {
   readonly description?: AgentDescription;
   /** Of the start by which it runs; see `StartedWith.calls`. */
   readonly startCalls?: string;
+  /** Recorded only with a failure. */
+  readonly failureContext?: FailureContext;
 }
 
 /** The record of a run, and under which other id the same is kept. Its first id is where the result belongs. */
@@ -140,10 +144,16 @@ function body(run: Run, operation: string, key: string, failed: boolean): Omit<O
     ...(run.queueMs === undefined ? {} : { queueMs: run.queueMs }),
     featureSet: request.featureSet ?? agentFeatureSet,
     ...digests(request, run.description),
-    ...ofStart(run),
+    ...otherAttributes(run, failed),
     ...(migrateSource === undefined ? {} : { migrateSource }),
     ...(migrateTarget === undefined ? {} : { migrateTarget }),
   };
+}
+
+function otherAttributes(run: Run, failed: boolean): Pick<OperationRecord, 'other'> {
+  const known = ofStart(run);
+  if (!failed || run.failureContext === undefined) return known;
+  return { other: { ...known.other, [failureContextName]: run.failureContext } };
 }
 
 /** What must be known of its start when its configuration is gone. */

@@ -4,6 +4,7 @@ import type { AgentResult, Epoch } from '@systole/kernel';
 import { type AgentDescription, executionStatus, exitCode } from '@systole/ra';
 import type { LrmContext } from './lrm-context.ts';
 import type { Execute } from './contract.ts';
+import { failureContext } from './failure-context.ts';
 import { type RunOutcome, succeeded } from './run-outcome.ts';
 import { hasSucceeded, isRecorded, lastFailureId, lastId, pendingRecord, recordsOf } from './record.ts';
 import { recordsPending } from './request.ts';
@@ -37,11 +38,13 @@ export function report(context: LrmContext, { state, current, outcome, descripti
   // A notification is for the instance's information: its result cannot fail the transition.
   const result = request.operation === 'notify' && !isCancelled ? succeeded : outcome.result;
   const startCalls = callsOfStart(context, state, current, result);
+  const failure = failureContext(current, state.startedWith);
   const [record, ...alsoKept] = recordsOf({
     request,
     result,
     isPromoted: state.records.get(lastId(state.name))?.operation === 'promote',
     ...(startCalls === undefined ? {} : { startCalls }),
+    ...(failure === undefined ? {} : { failureContext: failure }),
     callId: current.callId,
     node: context.options.node,
     ...timesOf(outcome),

@@ -5,7 +5,7 @@ import { exitCode } from '@systole/ra';
 import type { Execute } from './contract.ts';
 
 /** An operation whose configuration gives no timeout. */
-const defaultTimeoutMs = 20_000;
+export const defaultTimeoutMs = 20_000;
 
 /** A parameter with this value is a secret that is kept on the node. */
 const secretMark = 'lrm://';

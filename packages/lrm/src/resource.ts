@@ -24,6 +24,8 @@ type Phase =
       readonly type: 'running';
       readonly located: LocatedAgent;
       readonly processId: string;
+      /** Before this operation, the resource had been started or found here. */
+      readonly mayHaveRun: boolean;
       /** With secrets filled in; never told. */
       readonly parameters: Readonly<Record<string, string>>;
     }

@@ -8,6 +8,7 @@ import type { AgentResult, ProcessEnded } from '@systole/kernel';
 import {
   agentCommand,
   type AgentPlaces,
+  checkAgentName,
   executionStatus,
   exitCode,
   formatAgentName,
@@ -21,6 +22,7 @@ import type { ConnectionAnswered, Execute, SecretsRead } from './contract.ts';
 import type { Descriptions } from './descriptions.ts';
 import { afterRun, cancelled, type RunOutcome, succeeded, withoutRun } from './run-outcome.ts';
 import { resultOfAnswer, resultWithoutAsking } from './fence-device.ts';
+import { lastId } from './record.ts';
 import { metaOf, leavesTrace, secretsIn, timeoutOf } from './request.ts';
 import type { Current, ResourceState } from './resource.ts';
 import { isStart, knownSecrets, startedBy } from './started-with.ts';
@@ -30,6 +32,20 @@ const killAfterMs = 1000;
 
 /** What is kept of each stream of an agent, at its beginning and at its end. */
 export const outputLimitBytes = 16 * 1024;
+
+/** The program, its interpreter or its parameters cannot be executed, and a retry would not change that. */
+const permanentLaunchErrors: ReadonlySet<string> = new Set([
+  'E2BIG',
+  'EACCES',
+  'EINVAL',
+  'EISDIR',
+  'ELOOP',
+  'ENAMETOOLONG',
+  'ENOENT',
+  'ENOTDIR',
+  'EPERM',
+  'ERR_INVALID_ARG_VALUE',
+]);
 
 /** What is put before the agent that starts a replica's container. Parameters stay as they are, and so do their digests. */
 function starterOf(run: Execute, { replicas }: AgentPlaces): readonly string[] {
@@ -87,6 +103,12 @@ export class Runner {
       this.#ended(state, current, withoutRun({ status: noSecrets, exitCode: exitCode.arguments, exitReason }));
       return;
     }
+    const last = state.records.get(lastId(state.name));
+    if (outcome.type === 'failed' && state.startedWith === undefined && last?.status === executionStatus.noSecrets) {
+      // Its start never reached the agent, for the same reason.
+      this.#ended(state, current, withoutRun(succeeded));
+      return;
+    }
     const values = outcome.type === 'read' ? outcome.values : {};
     this.#run(state, current, { ...current.run.parameters, ...knownSecrets(state, current.run), ...values });
   }
@@ -94,6 +116,11 @@ export class Runner {
   #run(state: ResourceState, current: Current, parameters: Readonly<Record<string, string>>): void {
     const { run } = current;
     const { places, firstExisting, node } = this.#context.options;
+    const named = checkAgentName(run.agent);
+    if (!named.ok) {
+      this.#cannotInvoke(state, current, named.error);
+      return;
+    }
     if (run.agent.class === 'stonith') {
       this.#runDevice(state, current);
       return;
@@ -103,18 +130,19 @@ export class Runner {
       return;
     }
     const located = locateAgent(run.agent, places, firstExisting);
-    if (located === undefined && run.operation === 'stop' && state.startedWith === undefined) {
-      // Its start has failed for the same reason, and the node would be fenced for a name that was mistyped.
-      this.#ended(state, current, withoutRun(succeeded));
-      return;
-    }
     if (located === undefined) {
-      const exitReason = `${formatAgentName(run.agent)} is not installed on ${node}`;
-      const { notInstalled } = executionStatus;
-      this.#ended(state, current, withoutRun({ status: notInstalled, exitCode: exitCode.installed, exitReason }));
+      this.#cannotInvoke(state, current, `${formatAgentName(run.agent)} is not installed on ${node}`);
       return;
     }
     this.#startProcess(state, current, { located, parameters, shell: [] });
+  }
+
+  /** A resource whose agent could never be invoked has never run, so its stop succeeds: a failed stop would get the node fenced. */
+  #cannotInvoke(state: ResourceState, current: Current, exitReason: string): void {
+    const { operation, agent } = current.run;
+    const isStopped = operation === 'stop' && (state.startedWith === undefined || agent.class === 'stonith');
+    const result = { status: executionStatus.notInstalled, exitCode: exitCode.installed, exitReason };
+    this.#ended(state, current, withoutRun(isStopped ? succeeded : result));
   }
 
   #startProcess(
@@ -138,13 +166,14 @@ export class Runner {
     const asked = { agent, resource, operation: action ?? operation, intervalMs };
     const context = { ...asked, timeoutMs, parameters, meta, node, nodeId };
     const command = agentCommand({ ...context, ...(featureSet === undefined ? {} : { featureSet }) }, located, places);
+    const mayHaveRun = current.phase.type === 'running' ? current.phase.mayHaveRun : state.startedWith !== undefined;
     this.#processes += 1;
     const processId = `lrm/${current.callId}.${this.#processes}/${resource}/${operation}`;
     state.current = {
       ...current,
       begunAt: current.begunAt ?? this.#context.now,
       startedAt: current.startedAt ?? wallClock(),
-      phase: { type: 'running', located, processId, parameters },
+      phase: { type: 'running', located, processId, parameters, mayHaveRun },
     };
     if (isStart(run)) {
       state.startedWith = startedBy(run, parameters);
@@ -241,7 +270,7 @@ export class Runner {
       return;
     }
     const { current } = state;
-    const { located, parameters } = state.current.phase;
+    const { located, parameters, mayHaveRun } = state.current.phase;
     if (current.isCancelled) {
       this.#ended(state, current, afterRun(cancelled, ended));
       return;
@@ -249,6 +278,11 @@ export class Runner {
     if (ended.outcome.type === 'notStarted' && ended.outcome.code === 'ENOEXEC') {
       // A script without an interpreter line: what exec refuses, a shell runs, as agents expect.
       this.#startProcess(state, current, { located, parameters, shell: ['/bin/sh'] });
+      return;
+    }
+    if (ended.outcome.type === 'notStarted' && permanentLaunchErrors.has(ended.outcome.code) && !mayHaveRun) {
+      state.startedWith = undefined;
+      this.#cannotInvoke(state, current, ended.outcome.message);
       return;
     }
     const { run } = current;

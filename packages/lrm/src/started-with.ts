@@ -56,6 +56,12 @@ function ownParameters({ parameters, resourceParameters }: Execute): Readonly<Re
 const resourceParameters = (request: Execute): Readonly<Record<string, string>> =>
   request.resourceParameters ?? request.parameters;
 
+export function hasSameParameters(one: Execute, other: Execute): boolean {
+  const text = (request: Execute): string =>
+    JSON.stringify(Object.entries(resourceParameters(request)).toSorted(([a], [b]) => byCodeUnit(a, b)));
+  return text(one) === text(other);
+}
+
 /** It was found running by a probe: it was not started here, as far as is known, and is not monitored. */
 const isOnlyFound = ({ request, isTakenOver }: StartedWith): boolean => isProbe(request) && isTakenOver !== true;
 
@@ -142,9 +148,7 @@ export const knownSecrets = (state: ResourceState, request: Execute): Readonly<R
 export function stopBefore(start: Execute, startedWith: StartedWith | undefined): Execute | undefined {
   if (startedWith?.calls === undefined || !isStart(start) || isDevice(start)) return undefined;
   const { request: origin } = startedWith;
-  const text = (request: Execute): string =>
-    JSON.stringify(Object.entries(resourceParameters(request)).toSorted(([a], [b]) => byCodeUnit(a, b)));
-  if (isSameAgent(origin.agent, start.agent) && text(origin) === text(start)) return undefined;
+  if (isSameAgent(origin.agent, start.agent) && hasSameParameters(origin, start)) return undefined;
   return {
     ...withoutDelay(origin),
     operationId: `room/${start.operationId}`,

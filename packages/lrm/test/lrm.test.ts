@@ -110,13 +110,6 @@ describe('an operation', () => {
     expect(stop?.record).toMatchObject({ status: 0, exitCode: 0 });
   });
 
-  test('of a name that can be no agent is refused for the whole cluster', () => {
-    const host = new VirtualHost();
-    const [ended] = endedOf(host.give(execute('start', { agent: { class: 'ocf', type: 'Dummy' } })));
-    expect(ended?.record).toMatchObject({ status: 6, exitCode: 6 });
-    expect(host.lrm.history()).toEqual([]);
-  });
-
   test('whose script has no interpreter line is run by the shell', () => {
     const host = new VirtualHost();
     host.give(execute('start'));
@@ -387,7 +380,7 @@ describe('secrets', () => {
     expect(JSON.stringify([...host.disk])).not.toContain('x1!');
   });
 
-  test('that cannot be read fail everything but a stop', () => {
+  test('that cannot be read fail a start, and the stop that follows has nothing to do', () => {
     const host = new VirtualHost();
     const fails = (operation: string): void => {
       const asked = host.give(execute(operation, { parameters: { password: 'lrm://' } }));
@@ -396,6 +389,10 @@ describe('secrets', () => {
     };
     fails('start');
     expect(endedOf(host.effects)[0]?.record).toMatchObject({ status: 11, exitCode: 2 });
+    fails('stop');
+    expect(host.agents).toEqual([]);
+    expect(endedOf(host.effects)[1]?.hasSucceeded).toBe(true);
+    // Without that knowledge a stop is tried: it may succeed without them.
     fails('stop');
     expect(host.agents).toEqual(['web stop']);
   });

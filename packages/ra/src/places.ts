@@ -3,7 +3,7 @@
  * host says which is the first that exists.
  */
 import type { AgentName } from './agent-name.ts';
-import { ourProvider } from './agent-name.ts';
+import { checkAgentName, ourProvider } from './agent-name.ts';
 
 export interface AgentPlaces {
   /** `OCF_ROOT`: where agents find their shared functions. */
@@ -117,6 +117,7 @@ export function locateAgent(
   places: AgentPlaces,
   firstExisting: FirstExisting,
 ): LocatedAgent | undefined {
+  if (!checkAgentName(agent).ok) return undefined; // it could lead out of the agents' directories
   const found = (kind: LocatedAgent['kind'], paths: readonly string[]): LocatedAgent | undefined => {
     const path = firstExisting(paths);
     return path === undefined ? undefined : { kind, path };

@@ -1,6 +1,6 @@
 /** What is wrong with resources, or was ordered and must not be forgotten. */
 import type { FailureRow, ResourceRow, StatusReport, Trouble } from '@systole/api';
-import { cleanUp, endResourceMaintenance, manage, takeBack } from '../drafts/cures.ts';
+import { cleanUp, commandOf, endResourceMaintenance, manage, takeBack } from '../drafts/cures.ts';
 import type { TroubleFacts } from './facts.ts';
 import { baseOf, listed, told } from './names.ts';
 import { orderedBy } from './ordered-by.ts';
@@ -15,10 +15,12 @@ export function resourceTroubles(report: StatusReport, facts: TroubleFacts): rea
   return [
     ...report.resources.flatMap((resource) => {
       const { id, parts = [], inside = '' } = resource;
+      const withheld = report.withheldFencing?.filter((row) => row.resource === id || parts.includes(row.resource));
       const own = [
         ...[...new Set([id, baseOf(id), ...parts])].flatMap((name) => failures.get(name) ?? []),
         ...(failures.get(inside) ?? []).filter(({ node }) => node === id),
       ];
+      if (withheld !== undefined && withheld.length > 0) return withheld.map((row) => withheldTrouble(row, own));
       // Instances that cannot be told apart share their failures, which name their nodes.
       const found = troublesOfOne(resource, own, instances.get(baseOf(id)) ?? []).filter(({ text }) => !seen.has(text));
       for (const { text } of found) seen.add(text);
@@ -28,6 +30,25 @@ export function resourceTroubles(report: StatusReport, facts: TroubleFacts): rea
     ...unpromotedTroubles(report),
     ...unmanagedNotes(report, facts),
   ];
+}
+
+function withheldTrouble(
+  { resource, node, reason }: NonNullable<StatusReport['withheldFencing']>[number],
+  failures: readonly FailureRow[],
+): Trouble {
+  const name = baseOf(resource);
+  const failure = failures.filter((one) => one.node === node).toSorted((a, b) => b.last - a.last)[0];
+  const failed = failure?.reason === undefined ? '' : `${failure.operation} failed: ${failure.reason}; `;
+  return {
+    code: 'resource.blocked',
+    level: 'error',
+    text: `${name} is blocked on ${node} and may still be running there; ${node} was not fenced`,
+    cause: `${failed}fencing would not help: ${reason}`,
+    ...sinceOf(failure),
+    advice: `fix its configuration or stop it by hand on ${node}, then clean up; to fence the node anyway: ${commandOf({ act: 'fence', node, action: 'reboot' })}`,
+    about: { resource: name, node },
+    cures: [cleanUp(name, node)],
+  };
 }
 
 /** `instances`: all rows of the same resource, this one too. */

@@ -42,3 +42,6 @@ export const notesArrivals = 9;
 
 /** From this one on, replicated messages are applied with the options that the policy engine reads (`replicated-options.ts`). */
 export const sharesOptionReader = 10;
+
+/** From this one on members record the failures that get nodes fenced (`status/fencing-failures.ts`). */
+export const recordsFencingFailures = 10;

@@ -10,9 +10,11 @@ import {
   keepsMigrationsOpen,
   knowsBundles,
   notesArrivals,
+  recordsFencingFailures,
   tellsMigrations,
   tellsWatchdogs,
 } from '../context/feature-set.ts';
+import { withFencingFailure, withJoinedFailures } from '../status/fencing-failures.ts';
 import { mayRun } from '../status/may-run.ts';
 import { notesOn } from '../status/second-copies.ts';
 import {
@@ -95,6 +97,7 @@ export function applyMessage(
     closesByStart: features >= tellsMigrations,
     notesArrivals: features >= notesArrivals,
     features,
+    recordsFailures: features >= recordsFencingFailures,
     position,
   };
   const result = effectOf(cib, from, message, how);
@@ -110,6 +113,7 @@ interface How {
   readonly closesByStart: boolean;
   readonly notesArrivals: boolean;
   readonly features: number;
+  readonly recordsFailures: boolean;
   readonly position: Position;
 }
 
@@ -125,7 +129,8 @@ function effectOf(cib: Cib, from: string, message: ControllerMessage, how: How):
     }
     case 'join': {
       const { watchdogMs: _unknown, ...told } = message;
-      const after = joined(cib, { name: from, ...(how.knowsWatchdogs ? message : told) });
+      const member = joined(cib, { name: from, ...(how.knowsWatchdogs ? message : told) });
+      const after = how.recordsFailures ? withJoinedFailures(cib, member, from) : member;
       const known = keepsOpen ? withJoinedHistory(cib, after, from) : after;
       if (!how.notesArrivals) return status(cib, known);
       const { cib: unknown, arrivals } = withoutNotedArrivals(cib, known, from);
@@ -136,7 +141,9 @@ function effectOf(cib: Cib, from: string, message: ControllerMessage, how: How):
       return status(cib, how.knowsBundles ? withMachine(after, message.action) : after);
     }
     case 'result': {
-      const after = withResult(cib, { node: from, ...message }, how.features);
+      const result = { node: from, ...message };
+      const entered = withResult(cib, result, how.features);
+      const after = how.recordsFailures ? withFencingFailure(entered, result) : entered;
       const tells = keepsOpen && tellsState(message.record);
       const heard = tells ? withArrivalKnown(after, from, message.resource) : after;
       const isStarted = how.closesByStart && message.record.operation === 'start' && message.hasSucceeded;

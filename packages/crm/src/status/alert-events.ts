@@ -1,5 +1,5 @@
 /** Reads in a delivered message, and in what it changed, what alerts may tell of. */
-import type { Cib } from '@systole/cib';
+import { type Cib, fencingFailuresAttribute } from '@systole/cib';
 import type { AlertEvent } from '../context/alert-event.ts';
 import type { DepartedMember } from '../context/contract.ts';
 import type { ControllerMessage, Position } from '../context/messages.ts';
@@ -56,7 +56,9 @@ function changedAttributes(
   const [earlier, now] = [nodeState(before, node), nodeState(after, node)];
   if (earlier?.transientAttributes === now?.transientAttributes) return [];
   const [old, values] = [transientAttributes(earlier), transientAttributes(now)];
-  const changed = [...new Set([...old.keys(), ...values.keys()])].filter((name) => old.get(name) !== values.get(name));
+  const changed = [...new Set([...old.keys(), ...values.keys()])].filter(
+    (name) => name !== fencingFailuresAttribute && old.get(name) !== values.get(name),
+  );
   // 0 is the message's own event.
   return changed.map((name, index) => ({
     kind: 'attribute',

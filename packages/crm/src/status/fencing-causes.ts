@@ -2,7 +2,7 @@
  * Why a node is fenced, in words. After the fencing the node's history is gone, and the reason with it; so the DC notes the
  * reason in attributes of the other members.
  */
-import type { Cib, NodeState, OperationRecord } from '@systole/cib';
+import { type Cib, fencingFailures, type NodeState, type OperationRecord, whyNotFenced } from '@systole/cib';
 import { outcomeInWords } from '@systole/kernel';
 import { nodeState, transientAttributes } from './node-state.ts';
 import { lastFailureId } from './operations.ts';
@@ -18,17 +18,17 @@ export function fencingCause(cib: Cib, node: string, at: number, reason = 'its s
   if (state === undefined) return 'it was not seen since the cluster started, and may run resources';
   if (state.inCluster !== 'true')
     return notedCause(cib, node, at) ?? 'it was lost without shutting down, and its resources may still run';
-  const failure = newestFailure(state);
+  const failure = newestFailure(state, (resource) => whyNotFenced(fencingFailures(cib), resource, node) === undefined);
   return failure === undefined
     ? reason
     : `the ${failure.operation} of ${failure.resource} failed: ${outcomeInWords(failure.record)}`;
 }
 
 /** A stop that failed says more than what failed before it. */
-function newestFailure({ history }: NodeState) {
+function newestFailure({ history }: NodeState, mayBeCause: (resource: string) => boolean) {
   const failures = history.flatMap(({ id: resource, operations }) => {
     const record = operations.find(({ id }) => id === lastFailureId(resource));
-    return record === undefined ? [] : [{ resource, operation: record.operation, record }];
+    return record === undefined || !mayBeCause(resource) ? [] : [{ resource, operation: record.operation, record }];
   });
   const stops = failures.filter(({ operation }) => operation === 'stop');
   const newest = (a: { readonly record: OperationRecord }, b: { readonly record: OperationRecord }): number =>

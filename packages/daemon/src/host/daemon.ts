@@ -24,6 +24,7 @@ import type { RecordStore } from './storage/record-store.ts';
 import type { MessagingClient } from './messaging/messaging-client.ts';
 import type { NetworkFile } from './messaging/network-changes.ts';
 import type { RemoteDialer } from './remote/remote-dialer.ts';
+import { policyProblemAttribute, policyProblemOf } from '../status/policy-problems.ts';
 import { Policy } from './policy/policy.ts';
 import type { NotKept, PolicySetup } from './policy/policy-protocol.ts';
 import type { KernelLocks } from './locks/kernel-locks.ts';
@@ -102,7 +103,10 @@ export class Daemon {
     this.#parts = parts;
     this.#alarm = new Alarm(() => this.#schedule());
     this.#policy = new Policy({
-      answered: ({ scheduleId, outcome }) => this.give({ type: 'scheduled', scheduleId, outcome }),
+      answered: ({ scheduleId, outcome }) => {
+        this.give({ type: 'scheduled', scheduleId, outcome });
+        this.#publishPolicyProblem(outcome.type === 'failed' ? outcome.message.split('\n')[0] : undefined);
+      },
       notKept: (notKept) => this.#inputNotKept(notKept),
       setup: parts.policy,
     });
@@ -372,6 +376,14 @@ export class Daemon {
   }
 
   /** History will not be able to show what was decided from; the transition goes on. */
+  #publishPolicyProblem(problem: string | undefined): void {
+    const { cib, self } = this.node;
+    if (problem === policyProblemOf(cib, self)) return;
+    // If this fails, the next decision tries again.
+    const values = { [policyProblemAttribute]: problem ?? null };
+    void this.request({ type: 'setAttributes', node: self, values, isPrivate: true });
+  }
+
   #inputNotKept({ transitionId, problem }: NotKept): void {
     this.counters.savesFailed += 1;
     const fields = { event: 'input.lost', transition: transitionId };

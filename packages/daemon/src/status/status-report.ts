@@ -8,16 +8,18 @@ import { changesRefused, diskProblemOf } from './disk-problems.ts';
 import { fencingRow, fencingRows } from './fencing-rows.ts';
 import { outdatedCopies } from './outdated-copies.ts';
 import { peerFacts, quorumReport } from './messaging-facts.ts';
+import { policyMessages } from './policy-problems.ts';
 import { failureRows, statusRows } from './status-rows.ts';
 import type { StatusSources } from './status-sources.ts';
 import { watchdogProblemOf } from './watchdog-problems.ts';
+import { withheldFencing } from './withheld-fencing.ts';
 
 const fencingRowsMax = 20;
 
 /** What the policy engine reads in a CIB: most of the work of a status. */
 export interface CibReading extends Pick<
   StatusReport,
-  'nodes' | 'resources' | 'failures' | 'messages' | 'ranTwice' | 'moving' | 'modes' | 'cibVersion'
+  'nodes' | 'resources' | 'failures' | 'messages' | 'ranTwice' | 'moving' | 'modes' | 'cibVersion' | 'withheldFencing'
 > {
   readonly cib: Cib;
 }
@@ -46,7 +48,8 @@ export function readCib(
     ...(moving.length === 0 ? {} : { moving }),
     modes: [...(isMaintenance ? ['maintenance' as const] : []), ...(stopsAll ? ['stop-all' as const] : [])],
     failures: failureRows(clusterState, cib),
-    messages: [...clusterState.messages, ...stoppedDevices(clusterState)],
+    messages: [...clusterState.messages, ...stoppedDevices(clusterState), ...policyMessages(cib, dc)],
+    ...withheldFencing(clusterState),
   };
 }
 
@@ -65,7 +68,18 @@ function stoppedDevices({ options, instances }: ClusterState): StatusReport['mes
 /** Without its troubles, which are told by all of it. */
 export function statusReport(
   { cluster, node, now, wall, timeZone, selfFencing, site, isQuorum }: StatusSources,
-  { cib, cibVersion, nodes, resources, ranTwice, moving, modes, failures, messages }: CibReading,
+  {
+    cib,
+    cibVersion,
+    nodes,
+    resources,
+    ranTwice,
+    moving,
+    modes,
+    failures,
+    messages,
+    withheldFencing: withheld,
+  }: CibReading,
 ): StatusReport {
   const { state, dc, quorum, quorumReason, loss, isSettled, waiting } = node.controller.state;
   const messaging = node.messagingStatus(now());
@@ -94,6 +108,7 @@ export function statusReport(
     nodes: nodes.map((row) => ({ ...row, ...facts.get(row.name) })),
     resources,
     ...(ranTwice === undefined ? {} : { ranTwice }),
+    ...(withheld === undefined ? {} : { withheldFencing: withheld }),
     ...(refused === undefined ? {} : { changesRefused: refused }),
     ...(lost === undefined ? {} : { gaveWay: lost }),
     ...(moving === undefined ? {} : { moving }),

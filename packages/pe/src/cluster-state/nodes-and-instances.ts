@@ -171,6 +171,8 @@ interface InstanceCommon {
   readonly mustStopIfFailed: boolean;
   /** A failure of it was ignored (`on-fail=ignore`). */
   readonly hasIgnoredFailure: boolean;
+  /** Nodes where it is blocked instead of the node being fenced, because its failure comes from the configuration. */
+  readonly withheldFencing?: readonly { readonly node: Node; readonly reason: string }[];
   /** `target-role` says Stopped, or Unpromoted for a promotable one. */
   readonly isDisabled: boolean;
 

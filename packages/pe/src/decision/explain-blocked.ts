@@ -12,7 +12,10 @@ export function whatBlocks(
   const { clusterState } = decision;
   const { options } = clusterState;
   const held: string[] = [];
-  if (place?.isBlocked ?? instance.isBlocked) {
+  if (instance.withheldFencing !== undefined) {
+    for (const { node, reason } of instance.withheldFencing)
+      held.push(`${instance.id} is blocked on ${node.name}, which is not fenced because ${reason}`);
+  } else if (place?.isBlocked ?? instance.isBlocked) {
     held.push(
       `${instance.id} is blocked: a failure that the configuration says not to act on, or one that needs fencing. Clean it up after the cause is gone`,
     );

@@ -3,7 +3,7 @@
  *
  * Semantics: Pacemaker's unpack_lrm_resource() and process_rsc_state().
  */
-import { type OperationRecord, type ResourceHistory, INFINITY } from '@systole/cib';
+import { fencingFailures, INFINITY, type OperationRecord, type ResourceHistory, whyNotFenced } from '@systole/cib';
 import { isProbe } from '../config/operations.ts';
 import { secondsOf, wholeNumber, withoutNumber } from '../config/values.ts';
 import { addReadScore } from '../read-configuration/allowed-nodes.ts';
@@ -193,7 +193,7 @@ function applyState(reader: Reader, context: EntryContext): void {
   const isActive = isActiveRole(instance.role);
   if (instance.role !== 'Unknown') noteProbed(instance, node);
   if (isActive) fenceIfLost(reader, instance, node);
-  const failedWith = context.onFail;
+  const failedWith = limitFencing(reader, context);
   const onFail = node.isUnclean ? 'ignore' : failedWith;
   applyFailure(reader, instance, node, onFail, isActive);
   if (instance.isFailed && instance.isConnection) {
@@ -208,6 +208,15 @@ function applyState(reader: Reader, context: EntryContext): void {
     noteInactive(reader, instance, node);
     return;
   }
+}
+
+/** Blocks the resource instead of fencing its node where that would spread a configuration error. */
+function limitFencing(reader: Reader, { instance, node, onFail }: EntryContext): EntryContext['onFail'] {
+  if (onFail !== 'fence' || node.isUnclean) return onFail;
+  const reason = whyNotFenced(fencingFailures(reader.cib), instance.historyId ?? instance.id, node.name);
+  if (reason === undefined) return onFail;
+  instance.withheldFencing = [...(instance.withheldFencing ?? []), { node, reason }];
+  return 'block';
 }
 
 function noteInactive(reader: Reader, instance: DraftPrimitive, node: DraftNode): void {

@@ -5,6 +5,8 @@
  * On a node that is not the DC the engine would meet its first question in the middle of a failover, with code that has
  * never run: some 80 ms where 10 would do. So it runs on the configuration beforehand, and its answers are dropped (`warm`).
  *
+ * Each decision has a deadline. A thread that exceeds it is replaced, and the decision counts as failed.
+ *
  * The thread has every input already, so it also keeps those that led to a transition (`policy-inputs.ts`).
  */
 import type { Cib } from '@systole/cib';
@@ -28,12 +30,20 @@ import {
  */
 export const policyHeap = { maxYoungGenerationSizeMb: 192 } as const;
 
+/** Far more than the largest supported cluster needs. */
+const decisionDeadlineMs = 30_000;
+/** The deadline doubles, up to this factor, each time the same configuration misses it: the node may only be very slow. */
+const deadlineFactorMax = 4;
+/** The deadline is counted in steps, so that a pause of the whole daemon uses up only one. */
+const deadlineSteps = 30;
+
 interface PolicyParts {
   readonly answered: (answer: PolicyAnswer) => void;
   readonly notKept: (notKept: NotKept) => void;
   readonly setup: PolicySetup;
   /** What the thread runs. */
   readonly program?: URL;
+  readonly deadlineMs?: number;
 }
 
 export class Policy {
@@ -44,6 +54,9 @@ export class Policy {
   #sent: Cib | undefined;
   #asked: Question | undefined;
   #waiting: Question | undefined;
+  #deadline: NodeJS.Timeout | undefined;
+  /** The configuration that last missed its deadline, and the factor for its next attempt. */
+  #slow: { readonly configuration: Cib['configuration']; readonly factor: number } | undefined;
 
   constructor(parts: PolicyParts) {
     this.#parts = parts;
@@ -60,6 +73,7 @@ export class Policy {
     const { cib, ...rest } = question;
     this.#worker.postMessage({ ...rest, delta: deltaOf(this.#sent, cib) } satisfies SentQuestion);
     this.#sent = cib;
+    this.#watchDeadline(cib);
   }
 
   /** Lets the engine get used to this CIB, if it has nothing better to do. */
@@ -74,6 +88,7 @@ export class Policy {
   }
 
   async close(): Promise<void> {
+    clearInterval(this.#deadline);
     this.#worker?.removeAllListeners();
     await this.#worker?.terminate();
   }
@@ -88,16 +103,33 @@ export class Policy {
     // A crash of the engine costs one answer, not the node. The next question starts it again, and nothing before: one
     // that cannot even start (its file was missing in a built daemon) would be started for ever, at the cost of a core.
     worker.on('error', (error) => {
-      this.#worker = undefined;
-      this.#sent = undefined;
-      const scheduleId = this.#asked?.scheduleId;
-      if (scheduleId !== undefined)
-        this.#take({ type: 'answer', scheduleId, outcome: { type: 'failed', message: String(error) } });
+      if (worker === this.#worker) this.#lose(String(error));
     });
     return worker;
   }
 
+  #watchDeadline({ configuration }: Cib): void {
+    const factor = this.#slow?.configuration === configuration ? this.#slow.factor : 1;
+    const deadlineMs = factor * (this.#parts.deadlineMs ?? decisionDeadlineMs);
+    let steps = 0;
+    this.#deadline = setInterval(() => {
+      if (++steps < deadlineSteps) return;
+      this.#slow = { configuration, factor: Math.min(2 * factor, deadlineFactorMax) };
+      void this.#worker?.removeAllListeners('message').terminate();
+      this.#lose(`no decision within ${deadlineMs / 1000} s, so its thread was replaced`);
+    }, deadlineMs / deadlineSteps).unref();
+  }
+
+  /** The thread is gone, and with it the answer. */
+  #lose(message: string): void {
+    this.#worker = undefined;
+    this.#sent = undefined;
+    const scheduleId = this.#asked?.scheduleId;
+    if (scheduleId !== undefined) this.#take({ type: 'answer', scheduleId, outcome: { type: 'failed', message } });
+  }
+
   #take(answer: PolicyAnswer): void {
+    clearInterval(this.#deadline);
     this.#asked = undefined;
     const next = this.#waiting;
     this.#waiting = undefined;

@@ -118,6 +118,14 @@ export class CallerAccess {
         ...(report.ranTwice === undefined
           ? {}
           : { ranTwice: report.ranTwice.filter(({ resource }) => isKnown(resource)) }),
+        // The reason may name another resource.
+        ...(report.withheldFencing === undefined
+          ? {}
+          : {
+              withheldFencing: report.withheldFencing
+                .filter(({ resource }) => isKnown(resource))
+                .map((row) => ({ ...row, reason: 'the failure comes from the configuration' })),
+            }),
         transition: withoutRunning(report.transition),
         messages: [{ level: 'warning', text }],
         isPartial: true,

@@ -2,8 +2,8 @@
  * A message to people, from all that has happened since the last one: what, why, and what to do. What went well is told in a
  * line for each node, so that a failover of many resources is read at a glance.
  */
-import type { Cib } from '@systole/cib';
-import { notedCause } from '@systole/crm';
+import { type Cib, fencingFailures, whyNotFenced } from '@systole/cib';
+import { leadsToFencing, notedCause } from '@systole/crm';
 import { outcomeInWords, printable } from '@systole/kernel';
 import { eventInWords } from './event-words.ts';
 import type { TellableEvent } from './tellable-event.ts';
@@ -167,6 +167,14 @@ function lineOf(event: TellableEvent, { cib, hasQuorum }: MessageContext): Line 
       const { resource, record, hasSucceeded } = event;
       if (hasSucceeded)
         return { level: 'info', text: `${resource} ${done[record.operation] ?? record.operation} ${node}` };
+      const withheld = whyNotFenced(fencingFailures(cib), resource, node);
+      if (withheld !== undefined && leadsToFencing(record)) {
+        return {
+          level: 'error',
+          text: `${resource} is blocked on ${node}: its ${record.operation} failed: ${outcomeInWords(record)}; ${node} is not fenced, because ${withheld}`,
+          advice: `fix its configuration or stop it by hand, then: systole resource cleanup ${resource} ${node}`,
+        };
+      }
       const isFatal = record.operation === 'stop';
       return {
         level: isFatal ? 'error' : 'warning',

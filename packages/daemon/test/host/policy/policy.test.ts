@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type Cib, emptyCib, importCib } from '@systole/cib';
 import { epoch } from '@systole/kernel';
 import { schedule, transitionDigest } from '@systole/pe';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { Policy } from '../../../src/host/policy/policy.ts';
 import { inputBounds, listInputs, readInput } from '../../../src/host/policy/policy-inputs.ts';
 import type { NotKept, PolicyAnswer } from '../../../src/host/policy/policy-protocol.ts';
@@ -187,5 +187,38 @@ test('an input that cannot be kept is told, and the engine goes on', async () =>
   } finally {
     await policy.close();
     rmSync(parent, { recursive: true });
+  }
+});
+
+test('a thread that misses the deadline is replaced, and the new one answers the next question', async () => {
+  const code = `
+    import { parentPort } from 'node:worker_threads';
+    parentPort.on('message', ({ scheduleId, delta }) => {
+      while (scheduleId === 1);
+      parentPort.postMessage({ type: 'answer', scheduleId, outcome: { type: 'failed', message: delta.type } });
+    });
+  `;
+  const answers: PolicyAnswer[] = [];
+  const policy = new Policy({
+    answered: (answer) => answers.push(answer),
+    notKept: () => undefined,
+    setup: { node: 'n1', release: '1.2.3', timeZone: 'UTC', folder: '/nowhere', bounds: inputBounds },
+    program: new URL(`data:text/javascript,${encodeURIComponent(code)}`),
+    deadlineMs: 3000,
+  });
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+  try {
+    policy.ask({ type: 'ask', scheduleId: 1, cib: emptyCib, at });
+    policy.ask({ type: 'ask', scheduleId: 2, cib: emptyCib, at });
+    vi.advanceTimersByTime(3000);
+    vi.useRealTimers();
+    await expect.poll(() => answers.length, { timeout: 25_000 }).toBe(2);
+    expect(answers.map(({ outcome }) => outcome)).toEqual([
+      { type: 'failed', message: 'no decision within 3 s, so its thread was replaced' },
+      { type: 'failed', message: 'whole' },
+    ]);
+  } finally {
+    vi.useRealTimers();
+    await policy.close();
   }
 });

@@ -1,0 +1,123 @@
+/**
+ * Records the failures that get nodes fenced, for the rule in `cib`, `fencing-limit.ts`. Every member does this when the result is
+ * delivered, so the record exists before any DC can plan the fencing, and it outlives the DC and the fenced node.
+ */
+import {
+  type Cib,
+  type ConfigurationCause,
+  definitionOf,
+  failureContextName,
+  type FencingFailure,
+  fencingFailures,
+  fencingFailuresAttribute,
+  formatFencingFailures,
+  membersOf,
+  type OperationRecord,
+  type Resource,
+  startCallsName,
+} from '@systole/cib';
+import { nodeState, targetIncarnation, withAttributes } from './node-state.ts';
+import { lastFailureId, type ResultOnNode, tellsState } from './operations.ts';
+
+/** Two failures on each member of the largest cluster. The oldest are dropped. */
+const failuresMax = 64;
+
+/** Invalid parameter, not implemented, insufficient privileges, not installed, not configured. */
+const configurationExitCodes: ReadonlySet<number> = new Set([2, 3, 4, 5, 6]);
+
+/** `cib` already has the result in its history. */
+export function withFencingFailure(cib: Cib, { node, resource, record, hasSucceeded }: ResultOnNode): Cib {
+  if (!hasSucceeded) {
+    if (!leadsToFencing(record)) return cib;
+    return withFailures(cib, added(fencingFailures(cib), failureOf(cib, node, resource, record)));
+  }
+  // An instance that was started and stopped shows that the definition works.
+  if (record.operation !== 'stop' || record.other?.[startCallsName] === undefined) return cib;
+  const failures = fencingFailures(cib);
+  const isOwn = (one: FencingFailure): boolean => definitionOf(one.resource) === definitionOf(resource);
+  const own = failures.filter(isOwn);
+  if (own.length === 0 || own.some((one) => one.operation !== 'stop' || isUnresolved(cib, one))) return cib;
+  return withFailures(
+    cib,
+    failures.filter((one) => !isOwn(one)),
+  );
+}
+
+/** Gives a node that joins the cluster's record, and adds the failures that it brings along. `before`: without the node. */
+export function withJoinedFailures(before: Cib, after: Cib, node: string): Cib {
+  const known = fencingFailures(before);
+  const brought = (nodeState(after, node)?.history ?? []).flatMap(({ id, operations }) => {
+    const record = openFailure(id, operations);
+    return record === undefined ? [] : [failureOf(after, node, id, record)];
+  });
+  const isNew = ({ resource, at }: FencingFailure): boolean =>
+    !known.some((one) => one.node === node && one.resource === resource && one.at === at);
+  const failures = brought.filter(isNew).reduce(added, known.length > 0 ? known : fencingFailures(after));
+  return failures.length === 0 ? after : withFailures(after, failures);
+}
+
+export const leadsToFencing = (record: OperationRecord): boolean =>
+  tellsState(record) && (record.operation === 'stop' || record.other?.[failureContextName] !== undefined);
+
+/** The last failure of the resource, if it leads to fencing and no other operation has followed. */
+function openFailure(resource: string, operations: readonly OperationRecord[]): OperationRecord | undefined {
+  const failure = operations.find(({ id }) => id === lastFailureId(resource));
+  if (failure === undefined || !leadsToFencing(failure)) return undefined;
+  return operations.some(({ callId, intervalMs }) => intervalMs === 0 && callId > failure.callId) ? undefined : failure;
+}
+
+/** The node has been neither fenced nor cleaned up since. */
+const isUnresolved = (cib: Cib, { node, resource }: FencingFailure): boolean =>
+  openFailure(resource, nodeState(cib, node)?.history.find(({ id }) => id === resource)?.operations ?? []) !==
+  undefined;
+
+const added = (failures: readonly FencingFailure[], failure: FencingFailure): readonly FencingFailure[] => {
+  const isSame = ({ resource, node, incarnation }: FencingFailure): boolean =>
+    resource === failure.resource && node === failure.node && incarnation === failure.incarnation;
+  return [...failures.filter((one) => !isSame(one)), failure].slice(-failuresMax);
+};
+
+function withFailures(cib: Cib, failures: readonly FencingFailure[]): Cib {
+  const values = { [fencingFailuresAttribute]: failures.length === 0 ? null : formatFencingFailures(failures) };
+  return cib.status.nodes
+    .filter(({ inCluster, isRemote }) => inCluster === 'true' && isRemote !== true)
+    .reduce((after, { id, name = id }) => withAttributes(after, name, values), cib);
+}
+
+function failureOf(cib: Cib, node: string, resource: string, record: OperationRecord): FencingFailure {
+  const cause = causeOf(cib, resource, record);
+  const failure = {
+    resource,
+    operation: record.operation,
+    node,
+    incarnation: targetIncarnation(cib, node),
+    at: record.lastChange ?? 0,
+  };
+  return cause === undefined ? failure : { ...failure, cause };
+}
+
+function causeOf({ configuration }: Cib, resource: string, record: OperationRecord): ConfigurationCause | undefined {
+  const context = record.other?.[failureContextName];
+  if (configurationExitCodes.has(record.exitCode)) return context === 'not-started' ? 'rejected' : 'exit-code';
+  const lineage = lineageOf(configuration.resources, resource);
+  if (lineage.length === 0) return 'deleted';
+  if (lineage.some(isDisabled)) return 'disabled';
+  if (context === 'changed') return 'changed';
+  return context === 'not-started' || context === 'start-failed' ? 'not-started' : undefined;
+}
+
+/** The configured resource behind a name in the history, and what contains it. A bundle stands for the resources that it implies. */
+function lineageOf(resources: readonly Resource[], name: string): readonly Resource[] {
+  const id = name.replace(/:\d+$/, '');
+  for (const resource of resources) {
+    const inner = lineageOf(membersOf(resource), name);
+    const isImplied = resource.kind === 'bundle' && id.startsWith(`${resource.id}-`);
+    if (inner.length > 0 || resource.id === id || isImplied) return [resource, ...inner];
+  }
+  return [];
+}
+
+const isDisabled = ({ meta }: Resource): boolean =>
+  meta.some(({ pairs }) =>
+    pairs.some(({ name, value }) => name === 'target-role' && value?.toLowerCase() === 'stopped'),
+  );

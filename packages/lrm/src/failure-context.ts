@@ -1,0 +1,28 @@
+/** What only the executor knows about a failure that can get its node fenced. The rule that uses it is in `cib`, `fencing-limit.ts`. */
+import type { FailureContext } from '@systole/cib';
+import { isSameAgent } from '@systole/ra';
+import type { Execute, StartedWith } from './contract.ts';
+import { defaultTimeoutMs, isProbe, metaOf } from './request.ts';
+import type { Current } from './resource.ts';
+import { hasSameParameters, isStart } from './started-with.ts';
+
+/** Undefined for an operation whose failure does not lead to fencing. */
+export function failureContext({ request }: Current, startedWith: StartedWith | undefined): FailureContext | undefined {
+  if (request.operation !== 'stop' && metaOf(request, 'on_fail')?.toLowerCase() !== 'fence') return undefined;
+  if (isStart(request)) return 'start-failed';
+  if (startedWith === undefined) return 'not-started';
+  const { request: origin, calls, isTakenOver } = startedWith;
+  if (isProbe(origin) && isTakenOver !== true) return 'not-started';
+  if (isStart(origin) && calls === undefined) return 'start-failed';
+  const isChanged =
+    !isSameAgent(origin.agent, request.agent) ||
+    !hasSameParameters(origin, request) ||
+    (request.operation === 'stop' && hasOtherTimeout(request, origin));
+  return isChanged ? 'changed' : 'unchanged';
+}
+
+/** Only a stop's own timeout is known from the start. A lowered default shows in a timeout below that of the start. */
+const hasOtherTimeout = ({ timeoutMs }: Execute, origin: Execute): boolean =>
+  origin.stopTimeoutMs === undefined
+    ? timeoutMs < Math.min(origin.timeoutMs, defaultTimeoutMs)
+    : timeoutMs !== origin.stopTimeoutMs;
