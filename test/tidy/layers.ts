@@ -23,7 +23,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
  * line do not know each other. `.` is `src` itself; a package that is not here has no other folder.
  */
 export const folders: Readonly<Record<string, readonly string[]>> = {
-  answers: ['questions', 'decision history troubles', 'drafts lint', 'language', 'text'],
+  answers: ['questions', 'admission decision history troubles', 'drafts lint', 'language', 'text'],
   cib: ['acl schema', 'xml', 'changes', 'configuration', 'options', 'rules', 'model'],
   cli: [
     '.',

@@ -14,7 +14,15 @@ import type {
   MetricsRequest,
   PassesEnded,
 } from './console-settings.ts';
-import type { AttributesRequest, CleanUpRequest, DeviceRequest, FenceRequest, NetworkRequest } from './requests.ts';
+import type {
+  AttributesRequest,
+  CleanUpRequest,
+  DeviceRequest,
+  FenceRequest,
+  NetworkRequest,
+  Override,
+} from './requests.ts';
+import type { Finding } from './console.ts';
 import type { ConfigurationRow } from './history.ts';
 import { type ErrorBody, routes } from './routes.ts';
 import type {
@@ -56,7 +64,19 @@ export interface Transport {
 export interface Versioned {
   readonly version: CibVersion;
   readonly text: string;
+  /** What admission control found in the change without refusing it. */
+  readonly warnings?: readonly Finding[];
 }
+
+interface ChangeOptions {
+  readonly ifEpoch?: number;
+  readonly command?: string;
+  readonly override?: Override | undefined;
+}
+
+/** In the query rather than the body, because a daemon of an earlier release refuses unknown fields. */
+const overridden = (path: string, override: Override | undefined): string =>
+  override === undefined ? path : `${path}?override=${override}`;
 
 /** All methods throw SystoleError with the daemon's code and message where it refuses. */
 export class Client {
@@ -75,15 +95,12 @@ export class Client {
   }
 
   /** Answers when the change is on the disks of a quorum. */
-  change(change: Change, options: { readonly ifEpoch?: number; readonly command?: string } = {}): Promise<Versioned> {
-    return this.#post(routes.change, { change, ...options });
+  change(change: Change, { override, ...options }: ChangeOptions = {}): Promise<Versioned> {
+    return this.#post(overridden(routes.change, override), { change, ...options });
   }
 
-  replace(
-    configuration: Configuration,
-    options: { readonly ifEpoch?: number; readonly command?: string } = {},
-  ): Promise<Versioned> {
-    return this.#post(routes.replace, { configuration, ...options });
+  replace(configuration: Configuration, { override, ...options }: ChangeOptions = {}): Promise<Versioned> {
+    return this.#post(overridden(routes.replace, override), { configuration, ...options });
   }
 
   async configurations(): Promise<readonly ConfigurationRow[]> {
@@ -97,8 +114,8 @@ export class Client {
       .configuration;
   }
 
-  undo(epoch: number): Promise<Versioned> {
-    return this.#post(routes.undo, { epoch });
+  undo(epoch: number, override?: Override): Promise<Versioned> {
+    return this.#post(overridden(routes.undo, override), { epoch });
   }
 
   setAttributes(request: AttributesRequest): Promise<unknown> {

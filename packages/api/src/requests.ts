@@ -7,6 +7,12 @@ import { consoleSchemas } from './console-requests.ts';
 import { consoleSettingsSchemas } from './console-settings.ts';
 import { takeoverSchema } from './takeover.ts';
 
+/**
+ * Relaxes admission control; sent as the query parameter `override`. `force` admits what is probably a mistake. `import` also
+ * admits invalid names and values, for a configuration that was in use elsewhere. Neither lifts a limit or a safety guard.
+ */
+export type Override = 'force' | 'import';
+
 /** Applies a change that was made from a known state; edits that meet something else are refused as conflicts. */
 export interface ChangeRequest {
   readonly change: Change;

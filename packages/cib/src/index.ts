@@ -17,6 +17,7 @@ export {
   isEqual,
   touchesConfiguration,
 } from './changes/change.ts';
+export { changedElements } from './changes/changed-elements.ts';
 export { cibDigest, md5 } from './changes/digest.ts';
 export { digestOf, digestOfPairs, digestWithout, operationDigest } from './changes/parameter-digest.ts';
 export { changesMissingIn, earlierConfigurationsMax, Replica, type ReplicaState } from './changes/replica.ts';
@@ -69,6 +70,7 @@ export { isFenceHost, readHostList, readHostMap } from './configuration/fence-ho
 export { namedResources } from './configuration/named-resources.ts';
 export { allPrimitives, membersOf } from './configuration/primitives.ts';
 export type { AttributeSet, DateExpression, Expression, Pair, Role, Rule } from './model/attributes.ts';
+export { valueLengthMax } from './model/attributes.ts';
 export { parseBoolean } from './model/boolean.ts';
 export { type Cib, type CibHeader, withQuorum } from './model/cib.ts';
 export type {
@@ -153,7 +155,7 @@ export { byPrecedence, mergeSets, valuesOf } from './rules/merge-sets.ts';
 export { references } from './rules/references.ts';
 export { editCib, editSelected, type SelectedEdit, type XmlEdit, type XmlEditProblem } from './xml/edit.ts';
 export { exportCib, exportConfiguration, schemaWritten } from './xml/export.ts';
-export { importCib, type Imported } from './xml/import.ts';
+export { importCib, type Imported, lossesOf } from './xml/import.ts';
 export { parseRole } from './xml/reading.ts';
 export { selectPaths, selectXml } from './xml/select.ts';
 export type { Element } from './xml/element.ts';

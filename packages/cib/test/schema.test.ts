@@ -107,7 +107,13 @@ test('a cluster gets no 33rd member, whereas one that has more, or remote nodes,
   const result = checkChangedCib(nodes(32), nodes(33));
   expect(result).toEqual({
     ok: false,
-    error: [{ path: 'configuration.nodes[n33]', message: 'a cluster has at most 32 nodes, and this makes 33' }],
+    error: [
+      {
+        path: 'configuration.nodes[n33]',
+        message: 'a cluster has at most 32 nodes, and this makes 33',
+        advice: 'add further machines as remote nodes',
+      },
+    ],
   });
   expect(checkChangedCib(nodes(32), nodes(32, [node('r1', { type: 'remote' })])).ok).toBe(true);
   expect(checkChangedCib(nodes(34), nodes(33)).ok).toBe(true);

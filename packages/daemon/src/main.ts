@@ -15,6 +15,8 @@ import { parseArgs } from 'node:util';
 import { localTimeZone, SystoleError } from '@systole/kernel';
 import { emptyCib } from '@systole/cib';
 import { cryptoSeal } from '@systole/messaging';
+import { formatAgentName } from '@systole/ra';
+import { agentsIn } from '@systole/ra/installed';
 import type { Registry } from 'prom-client';
 import { type DaemonConfiguration, readConfiguration } from './configuration/configuration.ts';
 import { serve } from './http/server.ts';
@@ -241,6 +243,8 @@ async function run(configuration: DaemonConfiguration, path: string): Promise<nu
       firstExisting: (paths) => paths.find((path) => existsSync(path)),
       messaging,
       ownAddress,
+      isBesidePacemaker: () => takeover.isBeside,
+      agentNames: () => agentsIn(places).map(formatAgentName),
     },
     saved: {
       ...(cib === undefined ? {} : { cib }),
@@ -306,7 +310,6 @@ async function run(configuration: DaemonConfiguration, path: string): Promise<nu
   await keepRank(); // the daemon's own threads run by now
   const isQuorum = quorumOn(node, setup.value, systemClock.now);
   const exitCode = await serveAndRun(configuration, {
-    takeover,
     daemon,
     consolePeers,
     answers: new Answers(places),
@@ -336,7 +339,6 @@ async function serveAndRun(
     isQuorum,
     metrics,
     log,
-    takeover,
     dialer,
     consolePeers,
     answers,
@@ -352,7 +354,6 @@ async function serveAndRun(
     readonly isQuorum: Backend['isQuorum'];
     readonly metrics: Registry;
     readonly log: Logger;
-    readonly takeover: Takeover;
     readonly dialer: RemoteDialer;
   },
 ): Promise<number> {
@@ -414,7 +415,6 @@ async function serveAndRun(
     ownAddress: (link) => networkFile.ownAddress(link) ?? messaging.address,
     isOverCorosync: configuration.isOverCorosync,
     isQuorum,
-    isBesidePacemaker: () => takeover.isBeside,
     remoteKey: (remote) => ({ cluster: configuration.wireName, lines: dialer.keyFileOf(remote) }),
     metrics: () => metrics.metrics(),
     clusterMetrics: () => clusterMetrics(),

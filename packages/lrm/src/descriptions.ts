@@ -5,6 +5,7 @@
 import type { AgentName } from '@systole/cib';
 import type { ProcessEnded, StartProcess } from '@systole/kernel';
 import {
+  type AgentCommand,
   type AgentDescription,
   type AgentPlaces,
   describeCommand,
@@ -27,12 +28,21 @@ type Entry =
   | { readonly type: 'known'; readonly description: AgentDescription }
   | { readonly type: 'none'; readonly reason: string };
 
+interface Scope {
+  /** Of the process ids, which must be unique on a node. */
+  readonly prefix: string;
+  /** The agent classes whose descriptions are read. */
+  readonly classes: readonly string[];
+}
+
 export class Descriptions {
+  readonly #scope: Scope;
   readonly #entries = new Map<string, Entry>();
   readonly #places: AgentPlaces;
   readonly #firstExisting: FirstExisting;
 
-  constructor(places: AgentPlaces, firstExisting: FirstExisting) {
+  constructor(places: AgentPlaces, firstExisting: FirstExisting, scope: Scope = { prefix, classes: ['ocf'] }) {
+    this.#scope = scope;
     this.#places = places;
     this.#firstExisting = firstExisting;
   }
@@ -40,14 +50,12 @@ export class Descriptions {
   /** The process that reads an agent's description, if it has not been read and is not being read. */
   wanted(agent: AgentName): StartProcess | undefined {
     const name = formatAgentName(agent);
-    if (agent.class !== 'ocf' || this.#entries.has(name)) return undefined;
-    const located = locateAgent(agent, this.#places, this.#firstExisting);
-    const command = located === undefined ? undefined : describeCommand(agent, located, this.#places);
+    const command = this.#commandFor(agent);
     if (command === undefined) return undefined;
     this.#entries.set(name, { type: 'asked' });
     return {
       type: 'startProcess',
-      id: `${prefix}${name}`,
+      id: `${this.#scope.prefix}${name}`,
       ...command,
       timeoutMs: describeTimeoutMs,
       killAfterMs: 0,
@@ -55,10 +63,21 @@ export class Descriptions {
     };
   }
 
+  /** Whether `wanted` would return a process. */
+  isWanted(agent: AgentName): boolean {
+    return this.#commandFor(agent) !== undefined;
+  }
+
+  #commandFor(agent: AgentName): AgentCommand | undefined {
+    if (!this.#scope.classes.includes(agent.class) || this.#entries.has(formatAgentName(agent))) return undefined;
+    const located = locateAgent(agent, this.#places, this.#firstExisting);
+    return located === undefined ? undefined : describeCommand(agent, located, this.#places);
+  }
+
   /** Takes the answer in; tells the agent's name if the process was one of ours. */
   ended(input: ProcessEnded): string | undefined {
-    if (!readsDescription(input.id)) return undefined;
-    const name = input.id.slice(prefix.length);
+    if (!input.id.startsWith(this.#scope.prefix)) return undefined;
+    const name = input.id.slice(this.#scope.prefix.length);
     if (!this.#entries.has(name)) return name;
     const parsed =
       input.outcome.type === 'exited' && input.outcome.code === 0

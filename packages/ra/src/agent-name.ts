@@ -1,7 +1,7 @@
 /** Names of agents as people write them: `ocf:heartbeat:IPaddr2`, `lsb:nginx`, `stonith:external/ipmi`. */
 import { fail, ok, type Result } from '@systole/kernel';
 
-const agentClasses = ['ocf', 'lsb', 'systemd', 'service', 'stonith'] as const;
+export const agentClasses = ['ocf', 'lsb', 'systemd', 'service', 'stonith'] as const;
 export type AgentClass = (typeof agentClasses)[number];
 
 /** The same shape as in the CIB's model, whose class may be any word; `isAgentClass` tells ours from others. */

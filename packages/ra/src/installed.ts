@@ -1,4 +1,4 @@
-/** Looks at the agents of this machine, for the shell and for the process that answers pages. It blocks: not for a daemon's threads. */
+/** Looks at the agents of this machine, by listing their directories and running them. Running one blocks: not for a daemon's threads. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

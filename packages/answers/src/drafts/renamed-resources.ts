@@ -4,12 +4,12 @@
  * the address of another, which gets a new one by the same change.
  */
 import { allPrimitives, type Cib, type Primitive } from '@systole/cib';
+import type { Finding } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
+import { readClusterState } from '@systole/pe';
 
 /** Where the primitives of a resource run: of a bundle, its containers as well. */
-async function placesOf(cib: Cib, id: string): Promise<readonly string[]> {
-  const { readClusterState } = await import('@systole/pe');
-  const { instances } = readClusterState(cib, Date.now());
+function placesOf({ instances }: ReturnType<typeof readClusterState>, id: string): readonly string[] {
   const isOf = (instance: (typeof instances)[number]): boolean => {
     for (let at: typeof instance | undefined = instance; at !== undefined; at = at.parent)
       if (at.configId === id && (at === instance || at.kind === 'bundle')) return true;
@@ -24,30 +24,42 @@ async function placesOf(cib: Cib, id: string): Promise<readonly string[]> {
   ];
 }
 
-const refused = (from: string, to: string, places: readonly string[]): SystoleError =>
-  new SystoleError(
-    'refused',
-    `${from} runs on ${places.join(', ')}: as ${to} it would be started a second time while it does. Stop it first: systole --wait resource stop ${from}`,
-  );
+const secondCopy = (from: string, to: string, places: readonly string[]): Finding => ({
+  level: 'error',
+  id: from,
+  text: `${from} runs on ${places.join(', ')}: as ${to} it would be started a second time while it does`,
+  advice: `Stop it first: systole --wait resource stop ${from}`,
+});
 
 /** @throws SystoleError `refused` if `from` runs. Members of a group or clone keep their names when that gets another. */
-export async function refuseRename(cib: Cib, from: string, to: string): Promise<void> {
-  const places = await placesOf(cib, from);
-  if (places.length > 0) throw refused(from, to, places);
+export function refuseRename(cib: Cib, from: string, to: string): void {
+  const places = placesOf(readClusterState(cib, Date.now()), from);
+  const { text, advice } = secondCopy(from, to, places);
+  if (places.length > 0) throw new SystoleError('refused', `${text}. ${advice}`);
 }
 
-/** @throws SystoleError `refused` if something that runs would be there anew under another name. */
-export async function refuseSecondNames(before: Cib, after: Cib): Promise<void> {
-  const [old, now] = [identities(before), identities(after)];
-  for (const [id, identity] of old) {
-    if (identity === undefined || now.get(id) === identity) continue;
-    const twin = [...now].find(([other, its]) => other !== id && its === identity && old.get(other) !== identity);
-    if (twin !== undefined) await refuseRename(before, id, twin[0]);
-  }
+/** Running resources that the change would start again under another name. */
+export function secondNames(before: Cib, after: Cib, now: number): readonly Finding[] {
+  const [old, current] = [identities(before, after), identities(after, before)];
+  const gained = new Map([...current].filter(([id, its]) => old.get(id) !== its).map(([id, its]) => [its, id]));
+  const renamed = [...old].flatMap(([id, identity]) => {
+    const twin = identity === undefined || current.get(id) === identity ? undefined : gained.get(identity);
+    return twin === undefined ? [] : [{ id, twin }];
+  });
+  if (renamed.length === 0) return [];
+  const state = readClusterState(before, now);
+  return renamed.flatMap(({ id, twin }) => {
+    const places = placesOf(state, id);
+    return places.length === 0 ? [] : secondCopy(id, twin, places);
+  });
 }
 
-const identities = ({ configuration }: Cib): ReadonlyMap<string, string | undefined> =>
-  new Map(allPrimitives(configuration.resources).map((one) => [one.id, identityOf(one)]));
+/** Of the primitives of `cib`, without those in resources that it shares with `other`. */
+function identities(cib: Cib, other: Cib): ReadonlyMap<string, string | undefined> {
+  const shared = new Set(other.configuration.resources);
+  const resources = cib.configuration.resources.filter((resource) => !shared.has(resource));
+  return new Map(allPrimitives(resources).map((one) => [one.id, identityOf(one)]));
+}
 
 /**
  * What makes two resources the same thing on a machine: the agent and its parameters. An OCF agent without any tells its

@@ -19,11 +19,14 @@ import { addUnit } from './units.ts';
 /** How a text is read: what is typed gets defaults and units, what is loaded stays as it is. */
 export type Mode = 'typed' | 'loaded';
 
-/** An id: a letter or underscore, then letters, digits, `.`, `_`, `-`. `id=ID` is the same as `ID`. */
+/** A letter or underscore, then letters, digits, `.`, `_` and `-`. */
+export const idPattern = /^[\p{L}_][\p{L}\p{N}._-]*$/u;
+
+/** `id=ID` is the same as `ID`. */
 export function parseId(cursor: Cursor, what: string): string {
   const { word } = cursor;
   const id = cursor.next(`the id of the ${what}`).text.replace(/^id=/i, '');
-  if (!/^[\p{L}_][\p{L}\p{N}._-]*$/u.test(id)) {
+  if (!idPattern.test(id)) {
     throw cursor.problem(
       `"${id}" cannot be an id; ids have letters, digits, ".", "_" and "-", and begin with a letter`,
       word,

@@ -1,4 +1,5 @@
 /** Writes values so that they read back as they are. */
+import { isReservedWord } from './comments.ts';
 
 /** Characters that need no quotes, anywhere in a word. */
 const safe = /^[\p{L}\p{N}_.,:;/@%+=~^!?*$#&<>|-]+$/u;
@@ -13,4 +14,6 @@ const inQuotes = (text: string): string => `"${text.replace(/["\\]/g, (character
 
 /** `name=value` */
 export const pairText = (name: string, value: string): string =>
-  safe.test(name) ? `${name}=${quote(value)}` : inQuotes(`${name}=${value}`);
+  safe.test(name) && (!name.startsWith('#') || isReservedWord(name))
+    ? `${name}=${quote(value)}`
+    : inQuotes(`${name}=${value}`);

@@ -3,12 +3,14 @@
  *
  * A statement ends with its line unless a backslash stands at the end; a quoted string may span lines. Quotes work as
  * in a shell: nothing is special in single quotes, a backslash protects `"` and `\` in double quotes, and any character
- * outside of both. A line that begins with `#` is a comment. After `xml` the rest of the statement is one word, as it
+ * outside of both. An unquoted `#` at the start of a word begins a comment (see `comments.ts`); a backslash at the end
+ * of the comment still continues the statement. After `xml` the rest of the statement is one word, as it
  * stands, unless it is quoted.
  *
  * Text comes from web pages as well: their blanks are blanks, and characters without width are not there. Their quotes
  * are refused where a quoted text would begin, since they would become part of the value.
  */
+import { startsComment } from './comments.ts';
 import { LanguageProblem, type Place } from './problem.ts';
 
 export interface Word {
@@ -142,6 +144,13 @@ class Reader {
     return next >= this.#text.length || this.#text[next] === '\n';
   }
 
+  /** `\ # comment` */
+  #isCommentedContinuation(): boolean {
+    const pattern = /\\[ \t]+#\s/y;
+    pattern.lastIndex = this.#at;
+    return pattern.test(this.#text);
+  }
+
   /** Nothing stands between a word's last character and the next line's first: the word goes on there. */
   #continuesWord(): boolean {
     if (this.#text[this.#at + 1] !== '\n') return false;
@@ -176,11 +185,34 @@ class Reader {
         return words;
       }
       if (isBlank(character) || isWidthless(character)) this.#at += 1;
-      else if (this.#isContinuation()) this.#skipContinuation();
+      else if (this.#isContinuation() || this.#isCommentedContinuation()) this.#skipContinuation();
+      else if (this.#isComment(words)) this.#skipComment(words);
       else if (words.length === 1 && words[0]?.text.toLowerCase() === 'xml' && character === '<')
         words.push(this.#readRaw());
       else words.push(this.#readWord());
     }
+  }
+
+  #isComment(words: readonly Word[]): boolean {
+    if (this.#text[this.#at] !== '#') return false;
+    const end = this.#text.indexOf('\n', this.#at);
+    const rest = this.#text.slice(this.#at, end === -1 ? undefined : end);
+    return startsComment({ rest, before: words.map(({ text }) => text), startsLine: this.#startsLine() });
+  }
+
+  #startsLine(): boolean {
+    return this.#text.slice(this.#lineStart, this.#at).trim() === '';
+  }
+
+  /** A line that is only a comment needs no backslash if the next line is indented as a continuation. */
+  #skipComment(words: readonly Word[]): void {
+    const isWholeLine = this.#startsLine();
+    const comment = this.#restOfLine();
+    if (this.#at >= this.#text.length) return;
+    const next = /[ \t]*(?=\S)/y;
+    next.lastIndex = this.#at + 1;
+    const isIndented = (next.exec(this.#text)?.[0].length ?? 0) >= (words[0]?.column ?? 1);
+    if (/\\\s*$/.test(comment) || (isWholeLine && isIndented)) this.#newLine();
   }
 
   #readWord(): Word {

@@ -1,20 +1,12 @@
 /** Traps in constraints: what has run out, contradicts, can never hold, or goes in a circle. */
 import { type Configuration, type Constraint, INFINITY, namedResources, parseDateTime } from '@systole/cib';
 import type { Finding } from './finding.ts';
+import { nodeNames } from './references.ts';
 
 export function constraints(configuration: Configuration, now: number, timeZone: string): readonly Finding[] {
-  const names = new Set(configuration.nodes.map((node) => node.name));
   const found: Finding[] = [];
   for (const constraint of configuration.constraints) {
     if (constraint.kind !== 'location') continue;
-    if (constraint.node !== undefined && names.size > 0 && !names.has(constraint.node)) {
-      found.push({
-        level: 'warning',
-        id: constraint.id,
-        text: `${constraint.id} names the node "${constraint.node}", which does not exist`,
-        advice: 'correct the name; a node that has yet to join is fine',
-      });
-    }
     if (isExpired(constraint, now, timeZone))
       found.push({
         level: 'warning',
@@ -89,8 +81,8 @@ function contradictions(list: readonly Constraint[]): readonly Finding[] {
 
 /** Resources that are kept off every node. */
 function nowhere(configuration: Configuration): readonly Finding[] {
-  const nodes = configuration.nodes.map((node) => node.name);
-  if (nodes.length === 0) return [];
+  if (configuration.nodes.length === 0) return [];
+  const nodes = nodeNames(configuration);
   const banned = new Map<string, Set<string>>();
   for (const constraint of configuration.constraints) {
     if (

@@ -16,7 +16,7 @@ export const findingInWords = ({ level, text, advice }: Told): string =>
   `${level}: ${text}${advice === undefined ? '' : `\n  → ${advice}`}`;
 
 /** What was not found before. */
-export function addedFindings(before: readonly Finding[], after: readonly Finding[]): readonly Finding[] {
+export function addedFindings<T extends Finding>(before: readonly Finding[], after: readonly T[]): readonly T[] {
   const known = new Set(before.map(({ text }) => text));
   return after.filter(({ text }) => !known.has(text));
 }

@@ -9,10 +9,9 @@ import { type Item, fromConfiguration, isOptions } from '../language/items.ts';
 import { connections } from './connections.ts';
 import { constraints } from './constraints.ts';
 import { addedFindings, type Finding, isYes, values } from './finding.ts';
-import { dates } from './dates.ts';
-import { names } from './names.ts';
 import { probes } from './probes.ts';
 import { fencing, migrations, monitors, promotable, quorum } from './resources.ts';
+import { configurationViolations } from './rules.ts';
 import { type QuorumFacts, split } from './split.ts';
 import { sharedLocks } from './storage.ts';
 import { tickets } from './tickets.ts';
@@ -27,7 +26,11 @@ const worstFirst = (findings: readonly Finding[]): readonly Finding[] =>
   findings.toSorted((a, b) => Number(a.level === 'warning') - Number(b.level === 'warning'));
 
 export const lint = (configuration: Configuration, now: number, facts: LintFacts = {}): readonly Finding[] =>
-  worstFirst([...traps(configuration, now, facts), ...leftovers(configuration, fromConfiguration(configuration))]);
+  worstFirst([
+    ...configurationViolations(configuration),
+    ...traps(configuration, now, facts),
+    ...leftovers(configuration, fromConfiguration(configuration)),
+  ]);
 
 function traps(configuration: Configuration, now: number, facts: LintFacts): readonly Finding[] {
   const items = fromConfiguration(configuration);
@@ -49,13 +52,9 @@ function traps(configuration: Configuration, now: number, facts: LintFacts): rea
     ...connections(configuration),
     ...probes(configuration),
     ...tickets(configuration, items),
-    ...words(items),
     ...permissions(configuration),
   ];
 }
-
-/** Wrong names, values and dates: they can be told from the text alone. */
-export const words = (items: readonly Item[]): readonly Finding[] => [...names(items), ...dates(items)];
 
 function permissions({ acls }: Configuration): readonly Finding[] {
   return acls.roles.flatMap(({ id, permissions: list }) =>
@@ -115,7 +114,7 @@ function leftovers(configuration: Configuration, items: readonly Item[]): readon
   return found;
 }
 
-/** What a change brings: findings that were not there before. */
+/** The traps that a change introduces. Broken rules are reported by `admitChange`. */
 export function newFindings(
   before: Configuration,
   after: Configuration,

@@ -1,54 +1,85 @@
-/** Misspelt options and meta attributes, which the cluster ignores, and values that mean nothing to it. */
-import { insteadOfOption } from '@systole/cib';
-import { type Item, isOptions } from '../language/items.ts';
+/** Rules for option names and values, and for the names and attributes of operations. */
+import {
+  type AttributeSet,
+  clusterOptions,
+  type Configuration,
+  findOption,
+  insteadOfOption,
+  type Operation,
+  operationAttributes,
+  optionProblems,
+} from '@systole/cib';
+import { parseDuration } from '@systole/kernel';
+import { fromConfiguration, isOptions, type Item, wordOf } from '../language/items.ts';
 import { nearest } from '../language/suggest.ts';
 import { mapSets } from '../language/walk.ts';
-import { type Finding } from './finding.ts';
-import { alertShapes, allMeta, mismatch, optionShapes, type Shape } from './known-names.ts';
+import { excerpt, invalid, suspicious, type Violation, warning } from './violation.ts';
 
-/** A set that has a name twice: the cluster takes the first. */
-function twins(item: Item): readonly Finding[] {
-  const found: Finding[] = [];
-  mapSets(item, (set) => {
-    const named = set.pairs.flatMap(({ name }) => (name === undefined ? [] : [name]));
-    for (const name of new Set(named.filter((each, index) => named.indexOf(each) < index)))
-      found.push({
-        level: 'warning',
-        id: item.id,
-        text: `${item.id}: ${name} is given twice, and the first value counts`,
-        advice: 'remove the other',
-      });
-    return set;
+export function nameViolations(configuration: Configuration): readonly Violation[] {
+  const items = fromConfiguration(configuration);
+  return [
+    ...optionProblems(configuration).map(({ level, id, owner, text, advice }) =>
+      (level === 'error' ? invalid : warning)(id ?? owner, text.length > 300 ? excerpt(text) : text, advice),
+    ),
+    ...configuration.options.flatMap(removedOptions),
+    ...duplicates(items),
+    ...items.flatMap(operationViolations),
+    ...configuration.operationDefaults.flatMap(defaultTimeout),
+  ];
+}
+
+const removedOptions = ({ pairs }: AttributeSet): readonly Violation[] =>
+  pairs.flatMap(({ name = '', value = '' }) => {
+    const instead = findOption(clusterOptions, name) === undefined ? insteadOfOption(name) : undefined;
+    return instead === undefined
+      ? []
+      : warning('property', `property: ${name}=${value} has no effect any more`, instead);
   });
+
+/** A name that has two values in one set, or in two sets that neither a rule nor a score tells apart. */
+function duplicates(items: readonly Item[]): readonly Violation[] {
+  const found: Violation[] = [];
+  const seen = new Map<string, string | undefined>();
+  for (const item of items) {
+    const id = isOptions(item) ? wordOf(item) : item.id;
+    mapSets(item, (set, kind, owner) => {
+      const inSet = new Set<string>();
+      for (const { name, value } of set.pairs) {
+        if (name === undefined) continue;
+        const key = `${kind} ${isOptions(item) ? '' : owner} ${name}`;
+        const isUnconditional = set.rule === undefined && set.score === undefined;
+        if (inSet.has(name))
+          found.push(
+            warning(item.id, `${item.id}: ${name} is given twice, and the first value counts`, 'remove the other'),
+          );
+        else if (isUnconditional && seen.has(key) && seen.get(key) !== value)
+          found.push(
+            warning(
+              item.id,
+              `${id}: ${name} has different values in two sets, and only one applies`,
+              'remove one of them',
+            ),
+          );
+        inSet.add(name);
+        if (isUnconditional) seen.set(key, value);
+      }
+      return set;
+    });
+  }
   return found;
 }
 
-export const names = (items: readonly Item[]): readonly Finding[] => [...items.flatMap(twins), ...doubtful(items)];
-
-/** Agents and operators keep values of their own among the options: only what is like a known name is doubted. */
-function doubtful(items: readonly Item[]): readonly Finding[] {
-  return items.flatMap((item): readonly Finding[] => {
-    if (isOptions(item)) {
-      if (item.kind === 'operationDefaults') return [];
-      const shapes = item.kind === 'options' ? optionShapes : allMeta;
-      const how = item.kind === 'options' ? 'property' : 'rsc_defaults';
-      return item.value.pairs.flatMap(({ name, value }) => doubt({ name, value, shapes, owner: how }));
-    }
-    if (item.kind === 'alert') {
-      const { meta, recipients } = item.value;
-      return [...meta, ...recipients.flatMap((recipient) => recipient.meta)].flatMap(({ pairs }) =>
-        pairs.flatMap(({ name, value }) => doubt({ name, value, shapes: alertShapes, owner: `alert ${item.id}` })),
-      );
-    }
-    if (item.kind !== 'primitive' && item.kind !== 'group' && item.kind !== 'clone' && item.kind !== 'template')
-      return [];
-    const operations =
-      'operations' in item.value ? item.value.operations.list.flatMap(({ name }) => doubtOperation(name, item.id)) : [];
-    const meta = item.value.meta.flatMap(({ pairs }) =>
-      pairs.flatMap(({ name, value }) => doubt({ name, value, shapes: allMeta, owner: item.id })),
-    );
-    return [...meta, ...operations];
-  });
+function operationViolations(item: Item): readonly Violation[] {
+  if (item.kind !== 'primitive' && item.kind !== 'template') return [];
+  return item.value.operations.list.flatMap((operation) =>
+    operation.idRef === undefined
+      ? [
+          ...unknownOperation(item.id, operation),
+          ...misspeltAttributes(item.id, operation),
+          ...shortTimeout(item.id, operation),
+        ]
+      : [],
+  );
 }
 
 const operationNames = [
@@ -67,52 +98,54 @@ const operationNames = [
 ];
 
 /** Agents may have actions of their own; the cluster never runs them. */
-function doubtOperation(name: string, owner: string): readonly Finding[] {
+function unknownOperation(id: string, { name }: Operation): readonly Violation[] {
   if (operationNames.includes(name)) return [];
   const near = operationNames.find((each) => each.startsWith(name)) ?? nearest(name, operationNames);
-  return [
-    {
-      level: 'warning',
-      text: `${owner}: the cluster runs no operation ${name}`,
-      advice: near === undefined ? 'remove it' : `did you mean ${near}?`,
-    },
-  ];
+  const advice = near === undefined ? 'remove it' : `did you mean ${near}?`;
+  return [warning(id, `${id}: the cluster runs no operation ${excerpt(name)}`, advice)];
 }
 
-interface Pair {
-  readonly name?: string | undefined;
-  readonly value?: string | undefined;
-  readonly shapes: Readonly<Record<string, Shape>>;
-  readonly owner: string;
+const attributeNames = [...Object.keys(operationAttributes), 'description'];
+
+/** The operation attribute that `name` is a misspelling of, if any. */
+export const intendedAttribute = (name: string): string | undefined =>
+  findOption(operationAttributes, name) === undefined ? nearest(name, attributeNames) : undefined;
+
+/** The shell stores whatever it does not know as a parameter of the operation, so that is where typos end up. */
+function misspeltAttributes(id: string, operation: Operation): readonly Violation[] {
+  return operation.parameters
+    .flatMap(({ pairs }) => pairs)
+    .flatMap(({ name = '' }) => {
+      const near = intendedAttribute(name);
+      if (near === undefined || near === name) return [];
+      return suspicious(
+        id,
+        `${id} op ${operation.name}: ${name} is not an operation attribute`,
+        `did you mean ${near}?`,
+      );
+    });
 }
 
-function doubt({ name = '', value, shapes, owner }: Pair): readonly Finding[] {
-  const instead = owner === 'property' ? insteadOfOption(name) : undefined;
-  if (instead !== undefined)
-    return [{ level: 'warning', text: `${owner}: ${name}=${value ?? ''} has no effect any more`, advice: instead }];
-  const shape = shapes[name];
-  if (shape === undefined) {
-    const near = nearest(name, Object.keys(shapes));
-    return near === undefined
-      ? []
-      : [{ level: 'warning', text: `${owner}: the cluster does not know ${name}`, advice: `did you mean ${near}?` }];
-  }
-  if (value === undefined && name !== '')
-    return [
-      {
-        level: 'warning',
-        text: `${owner}: ${name} has no value, so that its default counts`,
-        advice: `write ${name}=VALUE, or remove it`,
-      },
-    ];
-  const wrong = value === undefined || value === '' ? undefined : mismatch(value, shape);
-  if (wrong === undefined) return [];
-  const near = typeof shape === 'string' ? undefined : nearest(value ?? '', shape);
-  return [
-    {
-      level: 'warning',
-      text: `${owner}: ${name}=${value ?? ''} ${wrong}; it will not be taken as it was meant`,
-      advice: near === undefined ? `correct ${name}` : `did you mean ${near}?`,
-    },
-  ];
+/** Agents are shell scripts. On a busy node, none is certain to finish in less time than this. */
+const timeoutMsMin = 1000;
+
+function isTooShort(timeout: string | undefined): boolean {
+  const parsed = timeout === undefined ? undefined : parseDuration(timeout);
+  return parsed?.ok === true && parsed.value > 0 && parsed.value < timeoutMsMin;
 }
+
+const checkUnit = 'check the unit (ms is milliseconds, s is seconds, min is minutes) and use at least 1s';
+const stopFails = 'is so short that stopping will time out, and a node is fenced when a stop fails';
+
+function shortTimeout(id: string, { name, timeout }: Operation): readonly Violation[] {
+  if (!isTooShort(timeout)) return [];
+  const subject = `${id} op ${name}: timeout=${timeout ?? ''}`;
+  return name === 'stop'
+    ? [suspicious(id, `${subject} ${stopFails}`, checkUnit)]
+    : [warning(id, `${subject} is so short that the operation is likely to time out`, checkUnit)];
+}
+
+const defaultTimeout = ({ pairs }: AttributeSet): readonly Violation[] =>
+  pairs
+    .filter(({ name, value }) => name === 'timeout' && isTooShort(value))
+    .map(({ value = '' }) => suspicious('op_defaults', `op_defaults: timeout=${value} ${stopFails}`, checkUnit));

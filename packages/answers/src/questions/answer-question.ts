@@ -49,25 +49,20 @@ export type QuestionOutcome<T = unknown> =
       readonly details?: Readonly<Record<string, unknown>>;
     };
 
-export async function answerQuestion<Asked extends Question>(
+export function answerQuestion<Asked extends Question>(
   question: Asked,
   cib: Cib,
   present: Present,
   agents: AgentCatalog,
-): Promise<QuestionOutcome<AnswerTo<Asked>>> {
+): QuestionOutcome<AnswerTo<Asked>> {
   try {
-    return { ok: true, value: (await answer(question, cib, present, agents)) as AnswerTo<Asked> };
+    return { ok: true, value: answer(question, cib, present, agents) as AnswerTo<Asked> };
   } catch (error) {
     return refusal(error);
   }
 }
 
-async function answer(
-  question: Question,
-  cib: Cib,
-  present: Present,
-  agents: AgentCatalog,
-): Promise<Answers[Question['type']]> {
+function answer(question: Question, cib: Cib, present: Present, agents: AgentCatalog): Answers[Question['type']] {
   switch (question.type) {
     case 'why': {
       const found = why(cib, question, present);
@@ -76,7 +71,7 @@ async function answer(
     }
     case 'plan': {
       const { draft, asksAgents, ...more } = question;
-      return await planDraft(draft, { cib, present, ...more, ...(asksAgents ? { agents } : {}) });
+      return planDraft(draft, { cib, present, ...more, ...(asksAgents ? { agents } : {}) });
     }
     case 'agents':
       return question.name === undefined ? { names: agents.names() } : agentForm(agents, question.name);

@@ -14,19 +14,20 @@ import {
 import { SystoleError } from '@systole/kernel';
 import { type Change as PlannedChange, explain, inject, readClusterState, schedule, summarize } from '@systole/pe';
 import { type AgentDescription, formatAgentName } from '@systole/ra';
+import { admitChange } from '../admission/admit-change.ts';
+import { refusalOf } from '../admission/refusal.ts';
 import { diffItems } from '../decision/diff.ts';
 import { changeText, isDisturbing, plannedChanges, type Present } from '../decision/plan.ts';
 import { commandOf, effectOf } from '../drafts/cures.ts';
 import { finishOf } from '../drafts/finish.ts';
 import { editByLines, type LineFacts } from '../drafts/line.ts';
 import { beyondOperating } from '../drafts/operating.ts';
-import { refuseSecondNames } from '../drafts/renamed-resources.ts';
 import { fromConfiguration, type Item, keyOf, toConfiguration } from '../language/items.ts';
 import { mapSets } from '../language/walk.ts';
 import { hidden, secretsIn, withoutSecrets } from '../language/redaction.ts';
 import { addedFindings } from '../lint/finding.ts';
 import { type LintFacts, newFindings } from '../lint/lint.ts';
-import { lintParameters } from '../lint/parameters.ts';
+import type { AgentLookup } from '../lint/parameters.ts';
 import { lintTimeouts } from '../lint/timeouts.ts';
 import { baseOf } from '../troubles/names.ts';
 import type { AgentCatalog } from './agent-forms.ts';
@@ -49,17 +50,27 @@ export interface DraftPlan {
   readonly sameness: string;
   /** Absent: the configuration stays. */
   readonly change?: Change;
+  /** Why admission control would refuse the change. */
+  readonly refusal?: string;
   /** The first thing that is more than operating what is configured. */
   readonly beyondOperating?: string;
 }
 
 /** @throws SystoleError, LanguageProblem or LanguageProblems where the draft is wrong. */
-export async function planDraft(draft: Draft, input: PlanInput): Promise<DraftPlan> {
+export function planDraft(draft: Draft, input: PlanInput): DraftPlan {
   const { cib, present, facts, agents, reader } = input;
   const known = lineFacts(cib, present);
   const after = afterDraft(draft, input, known);
   const { configuration } = after;
-  if (configuration !== cib.configuration) await refuseSecondNames(cib, after);
+  const admission = admitChange(
+    cib,
+    { ...cib, configuration },
+    { now: present.now, ...(agents === undefined ? {} : { agents: lookUpIn(agents) }) },
+  );
+  const refusal = refusalOf(admission);
+  // The policy engine is never asked about an invalid configuration. Missing parameters are shown in the form instead.
+  if (refusal !== undefined && admission.errors.some(({ parameter }) => parameter === undefined))
+    throw new SystoleError(refusal.code, refusal.message, { details: refusal.details });
   const secrets = [...secretsIn(cib.configuration), ...secretsIn(configuration)];
   const readable = (whole: Configuration): Configuration =>
     reader === undefined
@@ -83,7 +94,9 @@ export async function planDraft(draft: Draft, input: PlanInput): Promise<DraftPl
       asks: name === undefined ? 'yes' : 'name',
       ...(name === undefined ? {} : { name }),
       findings: [
-        ...(agents === undefined || beyond === undefined ? [] : agentFindings(seen, seenAfter, agents)),
+        ...admission.errors,
+        ...admission.warnings,
+        ...(agents === undefined || beyond === undefined ? [] : timeoutFindings(seen, seenAfter, agents)),
         ...newFindings(cib.configuration, configuration, present.now, { ...facts, timeZone: present.timeZone }),
       ].map((finding) => ({ ...finding, text: withoutSecrets(finding.text, secrets) })),
       steps,
@@ -98,12 +111,23 @@ export async function planDraft(draft: Draft, input: PlanInput): Promise<DraftPl
       steps.filter(({ disturbs, isAnyway }) => disturbs && !isAnyway).map(({ text }) => text),
     ]),
     ...(change === undefined || change.edits.length === 0 ? {} : { change }),
+    ...(admission.errors[0] === undefined ? {} : { refusal: admission.errors[0].text }),
     ...(beyond === undefined ? {} : { beyondOperating: beyond }),
   };
 }
 
-/** What the agents of changed resources say against the change. */
-function agentFindings(before: Configuration, after: Configuration, agents: AgentCatalog): readonly Finding[] {
+const lookUpIn =
+  (agents: AgentCatalog): AgentLookup =>
+  (agent) => {
+    const name = formatAgentName(agent);
+    if (agent.class !== 'ocf' && agent.class !== 'stonith') return { type: 'failed', reason: 'it takes no parameters' };
+    if (!agents.names().includes(name)) return { type: 'absent', installed: agents.names };
+    const found = agents.describe(name);
+    return found.ok ? { type: 'described', description: found.value } : { type: 'failed', reason: found.error };
+  };
+
+/** Timeouts of changed resources that are shorter than their agents advise. */
+function timeoutFindings(before: Configuration, after: Configuration, agents: AgentCatalog): readonly Finding[] {
   const same = new Set(allPrimitives(before.resources).map((primitive) => JSON.stringify(primitive)));
   const changed = allPrimitives(after.resources).filter((primitive) => !same.has(JSON.stringify(primitive)));
   const names = new Set(changed.flatMap(({ agent }) => (agent?.class === 'ocf' ? [formatAgentName(agent)] : [])));
@@ -112,15 +136,7 @@ function agentFindings(before: Configuration, after: Configuration, agents: Agen
     const found = described.get(formatAgentName(agent));
     return found?.ok === true ? found.value : undefined;
   };
-  const lint = (one: Configuration): readonly Finding[] => [
-    ...lintParameters(one, describe),
-    ...lintTimeouts(one, describe),
-  ];
-  const advice = 'it is needed on each node that may run the resource';
-  const absent = [...described.values()].flatMap((one): Finding[] =>
-    one.ok ? [] : [{ level: 'warning', text: one.error, advice }],
-  );
-  return [...absent, ...addedFindings(lint(before), lint(after))];
+  return addedFindings(lintTimeouts(before, describe), lintTimeouts(after, describe));
 }
 
 const isDated = (difference: string): boolean => /\d{4}-\d\d-\d\dT/.test(difference);

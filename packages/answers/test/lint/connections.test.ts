@@ -62,8 +62,6 @@ test.for([
   [remote('r1') + remote('r2', 'r1'), 'r1 and r2 are both at r1 port 5417'],
   [`node web-1\n${bundle(2)}`, 'makes a node web-1, and a member has that name'],
   [bundle(1000) + remote('r1'), 'at most 1000'],
-  ['property ticket-lease=5s', 'ticket-lease=5s is no time from'],
-  ['property ticket-acquire-after=soon', 'ticket-acquire-after=soon is no time from'],
 ])('a change is refused for what it brings, and not for what was there: %s', ([text = '', told = '']) => {
   const cib = { ...emptyCib, configuration: configured(text) };
   expect(checkChangedCib(emptyCib, cib)).toMatchObject({

@@ -24,22 +24,18 @@ describe('verify', () => {
 
   test.each([
     ['no fencing', 'property fencing-enabled=false', 'fencing is off'],
-    ['an option that is nearly one', 'property stonith-enbled=true', 'the cluster does not know stonith-enbled'],
-    ['an option that means nothing', 'property no-quorum-policy=frieze', 'no-quorum-policy=frieze is none of stop'],
+    ['an option that is nearly one', 'property stonith-enbled=true', 'stonith-enbled is unknown'],
+    ['an option that means nothing', 'property no-quorum-policy=frieze', 'no-quorum-policy=frieze is not'],
     [
       'a meta attribute that is nearly one',
       'primitive x Dummy meta target-roll=Started op monitor interval=10s',
-      'x: the cluster does not know target-roll',
+      'x: target-roll is unknown',
     ],
-    [
-      'a time limit of an alert that is none',
-      'alert mon /bin/a meta timeout=soon',
-      'alert mon: timeout=soon is not a time',
-    ],
+    ['a time limit of an alert that is none', 'alert mon /bin/a meta timeout=soon', 'alert mon: timeout=soon is not'],
     [
       'a meta attribute of a recipient that is nearly one',
       'alert mon /bin/a to { me meta enabeld=no }',
-      'alert mon: the cluster does not know enabeld',
+      'alert mon: enabeld is unknown',
     ],
     ['a plugin that is not here', 'primitive s stonith:external/ipmi', 'external/ipmi is a plugin of cluster-glue'],
     [

@@ -85,3 +85,6 @@ export interface OperationExpression {
 
 /** What an instance is, or is wanted to be. */
 export type Role = 'Stopped' | 'Started' | 'Promoted' | 'Unpromoted';
+
+/** Maximum number of characters in a value or description. Scripts have been seen in parameters. */
+export const valueLengthMax = 65_536;

@@ -1,6 +1,8 @@
 /** Checks a CIB that comes from outside: first its form, then whether its ids are unique and its references hold. */
 import { clusterMembersMax, fail, ok, type Result } from '@systole/kernel';
 import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv';
+import { changedElements } from '../changes/changed-elements.ts';
+import { emptyCib } from '../configuration/empty.ts';
 import type { Cib } from '../model/cib.ts';
 import type { Configuration } from '../model/configuration.ts';
 import { newProblemsOutside } from './outside.ts';
@@ -8,6 +10,8 @@ import { checkReferences, type Problem } from './references.ts';
 import { named } from './values.ts';
 import { cib as cibSchema } from './cib.ts';
 import { configuration as configurationSchema } from './configuration.ts';
+
+export type { Problem };
 
 /** So many problems are told at once; the rest show when these are mended. */
 const problemsMax = 20;
@@ -23,26 +27,49 @@ export const checkCib = (value: unknown): Result<Cib, readonly Problem[]> => {
  * that is not this change's doing, and no reason against it.
  */
 export function checkChangedCib(before: Cib, after: Cib): Result<Cib, readonly Problem[]> {
-  const members = membersOf(after);
-  if (members.length > clusterMembersMax && members.length > membersOf(before).length) {
-    const path = `configuration.nodes[${members.at(-1)?.id ?? ''}]`;
-    return fail([
-      { path, message: `a cluster has at most ${clusterMembersMax} nodes, and this makes ${members.length}` },
-    ]);
-  }
-  const malformed = checkCib(after).ok ? [] : newProblems(before, after);
-  const problems = malformed.length > 0 ? malformed : newProblemsOutside(before.configuration, after.configuration);
+  const malformed = newFormProblems(before, after);
+  // References can be followed only in what has the right form.
+  const problems =
+    malformed.length > 0 || before.configuration === after.configuration ? malformed : newProblems(before, after);
   return problems.length === 0 ? ok(after) : fail(problems.slice(0, problemsMax));
 }
 
+/** Validates only the elements that differ, so that the cost does not grow with the size of the CIB. */
+function newFormProblems(before: Cib, after: Cib): readonly Problem[] {
+  const part = (from: Cib, to: Cib): Cib => ({
+    ...to,
+    configuration: changedElements(from.configuration, to.configuration),
+    status: from.status === to.status ? emptyCib.status : to.status,
+  });
+  const changed = part(before, after);
+  if (validatorOf('cib')(changed)) return [];
+  const problems = added(formProblems(part(after, before)), formProblems(changed));
+  // A union reports a mismatch for each alternative. The deepest path is in the one that was meant.
+  return problems.filter(
+    ({ path }) => !problems.some((other) => other.path.length > path.length && isNear(other.path, path)),
+  );
+}
+
+/** Whether `path` is in the object that holds, or is, what `other` names. */
+const isNear = (path: string, other: string): boolean =>
+  path.startsWith(other.replace(/\.(?:kind|type)$/, '')) && !/\.(?:kind|type)$/.test(path);
+
+function added(before: readonly Problem[], after: readonly Problem[]): readonly Problem[] {
+  const known = new Set(before.map(({ path, message }) => `${path}: ${message}`));
+  return after.filter(({ path, message }) => !known.has(`${path}: ${message}`));
+}
+
 function newProblems(before: Cib, after: Cib): readonly Problem[] {
-  const added = (problemsOf: (cib: Cib) => readonly Problem[]): readonly Problem[] => {
-    const known = new Set(problemsOf(before).map(({ path, message }) => `${path}: ${message}`));
-    return problemsOf(after).filter(({ path, message }) => !known.has(`${path}: ${message}`));
-  };
-  // References can be followed only in what has the right form.
-  const malformed = added(formProblems);
-  return malformed.length > 0 ? malformed : added((cib) => referenceProblems(cib.configuration, 'configuration.'));
+  const members = membersOf(after);
+  if (members.length > clusterMembersMax && members.length > membersOf(before).length) {
+    const path = `configuration.nodes[${members.at(-1)?.id ?? ''}]`;
+    const message = `a cluster has at most ${clusterMembersMax} nodes, and this makes ${members.length}`;
+    return [{ path, message, advice: 'add further machines as remote nodes' }];
+  }
+  const broken = referenceProblems(after.configuration, 'configuration.');
+  const newlyBroken =
+    broken.length === 0 ? [] : added(referenceProblems(before.configuration, 'configuration.'), broken);
+  return newlyBroken.length > 0 ? newlyBroken : newProblemsOutside(before.configuration, after.configuration);
 }
 
 const membersOf = ({ configuration }: Cib): Configuration['nodes'] =>
@@ -65,7 +92,7 @@ function withReferences<T>(value: T, configuration: Configuration, prefix: strin
 }
 
 const referenceProblems = (configuration: Configuration, prefix: string): readonly Problem[] =>
-  checkReferences(configuration).map(({ path, message }) => ({ path: prefix + path, message }));
+  checkReferences(configuration).map((problem) => ({ ...problem, path: prefix + problem.path }));
 
 // Compiling takes some tens of milliseconds, so it waits until a first document comes.
 const validators = new Map<string, ValidateFunction>();

@@ -1,12 +1,12 @@
-/** What no change may bring about for nodes that are no members, and for tickets. What is stored already is not held to it. */
-import { formatDuration, parseDuration } from '@systole/kernel';
+/** What no change may bring about for nodes that are no members. What is stored already is not held to it. */
 import { connectedNodesMax, nodesOutside, configuredRemotes } from '../configuration/connections.ts';
-import { ticketTimeBounds } from '../configuration/ticket-times.ts';
 import type { Configuration } from '../model/configuration.ts';
 import type { Problem } from './references.ts';
 
 export function newProblemsOutside(before: Configuration, after: Configuration): readonly Problem[] {
+  if (before.resources === after.resources && before.nodes === after.nodes) return [];
   const count = nodesOutside(after).length;
+  if (count === 0) return [];
   if (count > connectedNodesMax && count > nodesOutside(before).length) {
     const message = `a cluster has at most ${connectedNodesMax} remote nodes, guest nodes and replicas with a primitive inside`;
     return [{ path: 'configuration.resources', message }];
@@ -18,7 +18,6 @@ export function newProblemsOutside(before: Configuration, after: Configuration):
 const problemsOf = (configuration: Configuration): readonly Problem[] => [
   ...namesOfMembers(configuration),
   ...sharedAddresses(configuration),
-  ...ticketTimes(configuration),
 ];
 
 function namesOfMembers(configuration: Configuration): readonly Problem[] {
@@ -43,16 +42,3 @@ function sharedAddresses(configuration: Configuration): readonly Problem[] {
     }));
   });
 }
-
-const ticketTimes = ({ options }: Configuration): readonly Problem[] =>
-  Object.entries(ticketTimeBounds).flatMap(([option, { leastMs, mostMs }]) =>
-    options
-      .flatMap(({ pairs }) => pairs)
-      .flatMap(({ name, value = '' }) => {
-        if (name !== option || value === '') return [];
-        const time = parseDuration(value);
-        if (time.ok && time.value >= leastMs && time.value <= mostMs) return [];
-        const message = `${option}=${value} is no time from ${formatDuration(leastMs)} to ${formatDuration(mostMs)}`;
-        return [{ path: 'configuration.options', message }];
-      }),
-  );

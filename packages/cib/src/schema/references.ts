@@ -8,6 +8,8 @@ import { namedResources } from '../configuration/named-resources.ts';
 export interface Problem {
   readonly path: string;
   readonly message: string;
+  /** How to fix it. */
+  readonly advice?: string;
 }
 
 export function checkReferences(configuration: Configuration): readonly Problem[] {

@@ -1,12 +1,12 @@
 /** What the schemas of all sections are made of. Bounds are generous: they stop accidents and attacks, not operators. */
 import { type Static, type TObject, type TProperties, type TSchema, Type } from 'typebox';
+import { valueLengthMax } from '../model/attributes.ts';
 import { INFINITY } from '../model/score.ts';
 
 /** Ids, names and words; a thousand characters is more than any file name may have. */
 export const word = Type.String({ minLength: 1, maxLength: 1024 });
 
-/** Values and descriptions: scripts have been seen in parameters. */
-export const text = Type.String({ maxLength: 65_536 });
+export const text = Type.String({ maxLength: valueLengthMax });
 
 export const flag = Type.Boolean();
 export const count = Type.Integer({ minimum: -1, maximum: Number.MAX_SAFE_INTEGER });

@@ -6,7 +6,7 @@ import { fail, type Result } from '@systole/kernel';
 import { applyChange, diff } from '../changes/change.ts';
 import type { Cib } from '../model/cib.ts';
 import { treeOf } from './export.ts';
-import { importCib } from './import.ts';
+import { importCib, lossesOf } from './import.ts';
 import type { Element } from './element.ts';
 import { makeElement, parseTree } from './tree.ts';
 import { writeXml } from './writer.ts';
@@ -27,15 +27,18 @@ export interface XmlEdit {
 }
 
 export interface XmlEditProblem {
-  readonly code: 'unreadable' | 'exists' | 'missing';
+  readonly code: 'unreadable' | 'invalid' | 'exists' | 'missing';
   readonly message: string;
 }
 
+/** Receives what an edit contains that has no effect. */
+type Warn = (text: string) => void;
+
 /** The CIB after an edit of its configuration; the same one if nothing changes. */
-export function editCib(cib: Cib, edit: XmlEdit): Result<Cib, XmlEditProblem> {
+export function editCib(cib: Cib, edit: XmlEdit, warn?: Warn): Result<Cib, XmlEditProblem> {
   const wanted = parseTree(edit.xml);
   if (!wanted.ok) return unreadable(wanted.error.message);
-  return editTree(cib, (configuration) => change(configuration, wanted.value, edit));
+  return editTree(cib, warn, (configuration) => change(configuration, wanted.value, edit));
 }
 
 /** What is done to the first element that a path selects; `deleteAll`: to each. */
@@ -44,10 +47,10 @@ export type SelectedEdit =
   | { readonly action: 'create' | 'modify' | 'replace'; readonly xml: string };
 
 /** The same at a place of the configuration. */
-export function editSelected(cib: Cib, path: XPath, edit: SelectedEdit): Result<Cib, XmlEditProblem> {
+export function editSelected(cib: Cib, path: XPath, edit: SelectedEdit, warn?: Warn): Result<Cib, XmlEditProblem> {
   const wanted = 'xml' in edit ? parseTree(edit.xml) : undefined;
   if (wanted?.ok === false) return unreadable(wanted.error.message);
-  return editTree(cib, (configuration, root) => {
+  return editTree(cib, warn, (configuration, root) => {
     const selected = [...selectNodes(root, path)].slice(0, edit.action === 'deleteAll' ? undefined : 1);
     if (selected.length === 0) return { code: 'missing', message: 'nothing in the CIB fits that path' };
     for (const element of selected) {
@@ -65,6 +68,7 @@ export function editSelected(cib: Cib, path: XPath, edit: SelectedEdit): Result<
 
 function editTree(
   cib: Cib,
+  warn: Warn | undefined,
   edit: (configuration: Element, root: Element) => XmlEditProblem | undefined,
 ): Result<Cib, XmlEditProblem> {
   const written = writeXml(treeOf(cib));
@@ -77,6 +81,9 @@ function editTree(
   const [before, after] = [importCib(written), importCib(writeXml(tree.value))];
   if (!before.ok) return unreadable(before.error.message);
   if (!after.ok) return unreadable(after.error.message);
+  const { refusal, warnings } = lossesOf(after.value, before.value);
+  if (refusal !== undefined) return fail({ code: 'invalid', message: refusal });
+  for (const text of warnings) warn?.(text);
   const applied = applyChange(cib, diff(before.value.cib, after.value.cib));
   return applied.ok ? applied : unreadable('the change does not fit what is there');
 }

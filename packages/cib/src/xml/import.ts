@@ -10,7 +10,7 @@ import type { Cib, CibHeader } from '../model/cib.ts';
 import type { CibVersion } from '../model/version.ts';
 import { readConfiguration } from './read-configuration.ts';
 import { readStatus } from './read-status.ts';
-import { maybe, type Note, otherAttributes, Reading, Unreadable } from './reading.ts';
+import { maybe, type Mistake, type Note, otherAttributes, Reading, Unreadable } from './reading.ts';
 import type { Element } from './element.ts';
 import { parseTree, type XmlProblem } from './tree.ts';
 import { upgrade } from './upgrade.ts';
@@ -21,6 +21,8 @@ export type ImportProblem = XmlProblem;
 export interface Imported {
   readonly cib: Cib;
   readonly notes: readonly Note[];
+  /** The notes that an edit of a CIB is refused for. */
+  readonly mistakes: readonly Mistake[];
 }
 
 /** Reads a whole `<cib>`, or a `<configuration>` alone. Never throws for bad input. */
@@ -30,7 +32,7 @@ export function importCib(text: string): Result<Imported, ImportProblem> {
   const reading = new Reading();
   try {
     upgrade(reading, tree.value);
-    return ok({ cib: readCib(reading, tree.value), notes: reading.notes });
+    return ok({ cib: readCib(reading, tree.value), notes: reading.notes, mistakes: reading.mistakes });
   } catch (error) {
     if (error instanceof Unreadable) return fail({ message: error.message, line: error.line });
     throw error;
@@ -87,3 +89,23 @@ function readHeader(reading: Reading, root: Element): CibHeader {
     ...otherAttributes(root, headerNames),
   };
 }
+
+/** What an edited document loses in its import that the original did not. */
+export interface Losses {
+  /** The reason to refuse the edit, if there is one. */
+  readonly refusal?: string;
+  readonly warnings: readonly string[];
+}
+
+export function lossesOf(edited: Imported, original?: Imported): Losses {
+  const noteTexts = (notes: readonly Note[] = []): readonly string[] =>
+    notes.filter(({ kind }) => kind === 'ignored').map(({ element, message }) => `${element}: ${message}`);
+  const known = new Set([...noteTexts(original?.notes), ...(original?.mistakes ?? []).map(({ text }) => text)]);
+  const mistakes = edited.mistakes.filter(({ text }) => !known.has(text));
+  const warnings = noteTexts(edited.notes).filter((text) => !known.has(text));
+  if (mistakes.length === 0) return { warnings };
+  const lines = mistakes.slice(0, mistakesShown).map(({ text, advice }) => `${text}\n  → ${advice}`);
+  return { refusal: [...lines, 'Nothing was changed.'].join('\n'), warnings };
+}
+
+const mistakesShown = 20;

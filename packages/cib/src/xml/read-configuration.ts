@@ -166,7 +166,12 @@ function readFencingLevel(reading: Reading, element: Element): FencingLevel | un
   reading.known(element, levelNames);
   const index = reading.integer(element, 'index');
   if (index === undefined || index < 1 || index > 9) {
-    reading.note('ignored', element, 'a level has an index from 1 to 9; this one was never used and is left out');
+    reading.invalid(
+      element,
+      'a level has an index from 1 to 9',
+      'correct index',
+      '; this one was never used and is left out',
+    );
     return undefined;
   }
   const devices = reading

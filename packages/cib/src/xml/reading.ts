@@ -3,6 +3,7 @@
  * giving up with a place. Nothing is dropped without a note; nothing that has no meaning stops an import, except
  * where leaving it out would change what the cluster does (a resource without an id, a constraint without one).
  */
+import { nearest } from '@systole/kernel';
 import type { Role } from '../model/attributes.ts';
 import { parseBoolean } from '../model/boolean.ts';
 import { parseScore, type Score } from '../model/score.ts';
@@ -43,8 +44,22 @@ export const parseRole = (text: string): Role | undefined => roles[text.trim().t
 const integerForm = /^\s*[+-]?\d{1,15}\s*$/;
 const parseInteger = (text: string): number | undefined => (integerForm.test(text) ? Number(text) : undefined);
 
+/** Something that was left out of an import, and that Pacemaker's schema would have refused. */
+export interface Mistake {
+  readonly text: string;
+  readonly advice: string;
+}
+
 export class Reading {
   readonly notes: Note[] = [];
+  /** Each has a note as well. An import tolerates them; an edit of a CIB does not. */
+  readonly mistakes: Mistake[] = [];
+
+  /** Notes a value that is left out because it is invalid. */
+  invalid(element: Element, message: string, advice: string, outcome = ''): void {
+    this.note('ignored', element, message + outcome);
+    this.mistakes.push({ text: `${describe(element)}: ${message}`, advice });
+  }
 
   note(kind: Note['kind'], element: Element, message: string): void {
     this.notes.push({ kind, line: element.line, element: describe(element), message });
@@ -53,14 +68,19 @@ export class Reading {
   /** Notes attributes and text of an element that this importer has no place for. */
   known(element: Element, names: ReadonlySet<string>): void {
     for (const name in element.attributes) {
-      if (!names.has(name))
-        this.note('ignored', element, `attribute ${name}="${element.attributes[name]}" is not known here`);
+      if (names.has(name)) continue;
+      const message = `attribute ${name}="${element.attributes[name]}" is not known here`;
+      // Later schemas of Pacemaker have more attributes, so only a near miss is certain to be a mistake.
+      const near = nearest(name, names);
+      if (near === undefined) this.note('ignored', element, message);
+      else this.invalid(element, message, `did you mean ${near}?`);
     }
     if (element.text !== '') this.note('ignored', element, `text has no meaning here: "${element.text.slice(0, 40)}"`);
   }
 
   unknownChild(parent: Element, child: Element): void {
-    this.note('ignored', child, `<${child.name}> has no meaning inside <${parent.name}>`);
+    const message = `<${child.name}> has no meaning inside <${parent.name}>`;
+    this.invalid(child, message, 'check its spelling and where it belongs');
   }
 
   /** @throws Unreadable if the attribute is missing or empty. */
@@ -99,7 +119,8 @@ export class Reading {
     const text = element.attributes[name];
     if (text === undefined) return undefined;
     const value = parse(text);
-    if (value === undefined) this.note('ignored', element, `${name}="${text}" is not ${wanted}; left out`);
+    if (value === undefined)
+      this.invalid(element, `${name}="${text}" is not ${wanted}`, `correct ${name}`, '; left out');
     return value;
   }
 }

@@ -1,16 +1,8 @@
 /** Commits, drops, compares, simulates and verifies what was edited. */
-import {
-  allPrimitives,
-  isRemoteAgent,
-  type Cib,
-  type Configuration,
-  emptyCib,
-  type Primitive,
-  withClusterFacts,
-} from '@systole/cib';
+import { type Cib, type Configuration, emptyCib, withClusterFacts } from '@systole/cib';
 import { changedItems } from '@systole/answers/language/select';
 import type { Session } from '@systole/answers/language/session';
-import { type Finding, findingInWords } from '@systole/answers/lint/finding';
+import { findingInWords } from '@systole/answers/lint/finding';
 import { commit } from '../shell/change.ts';
 import type { Context } from '../shell/context.ts';
 import { clusterTimeZone, present } from '../shell/time-zone.ts';
@@ -30,7 +22,7 @@ export async function commitEdits(context: Context, args: readonly string[]): Pr
     !(await agreed(context, open.session, open.cib))
   )
     return;
-  await commitSession(context, `configure commit: ${summaryOf(open.session)}`);
+  await commitSession(context, `configure commit: ${summaryOf(open.session)}`, isForced);
 }
 
 /** So many names are told in the history. */
@@ -59,13 +51,13 @@ async function agreed(context: Context, session: Session, cib: Cib): Promise<boo
   return answer === 'yes';
 }
 
-export async function commitSession(context: Context, command: string): Promise<void> {
+export async function commitSession(context: Context, command: string, isForced = false): Promise<void> {
   const open = context.session;
   if (open === undefined) return;
   const configuration = open.session.draft.finish();
   const after: Cib = { ...open.cib, configuration };
   await tellNewFindings(context, open.cib.configuration, configuration);
-  const committed = await commit(context, command, open.cib, after);
+  const committed = await commit(context, command, open.cib, after, undefined, isForced ? 'force' : undefined);
   if (context.options.isDryRun) return;
   if (committed !== undefined && isCollecting(context)) {
     const { copy } = context;
@@ -120,26 +112,8 @@ async function tellNewFindings(context: Context, before: Configuration, after: C
     import('../shell/quorum-facts.ts'),
   ]);
   const facts = { ...(await liveQuorumFacts(context)), timeZone: clusterTimeZone() };
-  const found = [...newFindings(before, after, Date.now(), facts), ...(await missingAgents(before, after))];
+  const found = newFindings(before, after, Date.now(), facts);
   // What is committed all the same is no error here; verify calls it one.
   for (const finding of found.slice(0, FINDINGS_TOLD)) context.remark(findingInWords({ ...finding, level: 'warning' }));
   if (found.length > FINDINGS_TOLD) context.remark(`and ${found.length - FINDINGS_TOLD} more: systole verify`);
 }
-
-/** Agents of new resources that are not on this machine; on the nodes that run them they may be. */
-async function missingAgents(before: Configuration, after: Configuration): Promise<readonly Finding[]> {
-  const known = new Set(primitivesIn(before).map(({ id }) => id));
-  const fresh = primitivesIn(after).filter(({ id }) => !known.has(id));
-  if (fresh.length === 0) return [];
-  const { absenceOf } = await import('../shell/installed-agents.ts');
-  return fresh.flatMap(({ id, agent }): readonly Finding[] => {
-    const text = agent === undefined ? undefined : absenceOf(agent);
-    return text === undefined
-      ? []
-      : [{ level: 'warning', id, text: `${id}: ${text}`, advice: 'install it on every node that may run it' }];
-  });
-}
-
-/** What runs inside a bundle has its agent in the image, and a connection needs none. */
-const primitivesIn = ({ resources }: Configuration): readonly Primitive[] =>
-  allPrimitives(resources.filter(({ kind }) => kind !== 'bundle')).filter(({ agent }) => !isRemoteAgent(agent ?? {}));

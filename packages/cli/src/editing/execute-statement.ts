@@ -27,5 +27,5 @@ export async function executeStatement(context: Context, statement: Statement): 
 async function checkRename(context: Context, [from, to]: readonly string[]): Promise<void> {
   if (from === undefined || to === undefined || context.session === undefined) return;
   const { refuseRename } = await import('@systole/answers/drafts/renamed-resources');
-  await refuseRename(context.session.cib, from, to);
+  refuseRename(context.session.cib, from, to);
 }

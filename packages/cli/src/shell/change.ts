@@ -1,4 +1,5 @@
 /** Changes of the live configuration: made on a draft, shown, simulated if asked, committed as one. */
+import type { Override } from '@systole/api';
 import { type Cib, diff, withQuorum } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/answers/language/draft';
@@ -6,7 +7,7 @@ import { namesWithin, untagged } from '@systole/answers/drafts/find';
 import type { Context } from './context.ts';
 import { present, setTimeZone } from './time-zone.ts';
 import { secretsIn, withoutSecrets } from '@systole/answers/language/redaction';
-import { refuseSecondNames } from '@systole/answers/drafts/renamed-resources';
+import { admitLocally, overrideOf, printWarnings } from './admission.ts';
 import { findOut } from './unknown-outcome.ts';
 import { waitIfAsked } from './wait.ts';
 import { type Subject, subjectsOf, type WantedState } from './wanted-state.ts';
@@ -71,6 +72,7 @@ export async function commit(
   before: Cib,
   after: Cib,
   wanted?: WantedState,
+  override: Override | undefined = overrideOf(context),
 ): Promise<Committed | undefined> {
   const change = diff(before, after);
   if (change.edits.length === 0) {
@@ -81,13 +83,20 @@ export async function commit(
   if (context.options.isDryRun) {
     const { renderPlan } = await import('@systole/answers/decision/plan');
     context.out(renderPlan(before, after, present()));
+    printWarnings(context, await admitLocally(before, after, override));
     return undefined;
   }
-  await refuseSecondNames(before, after);
+  // A copy may be incomplete for a while; the daemon decides when it is committed.
+  if (context.copy !== undefined) printWarnings(context, await admitLocally(before, after, 'import'));
   const told = withoutSecrets(command, secretsIn(after.configuration)).slice(0, COMMAND_CHARACTERS);
   let text: string;
   try {
-    ({ text } = await context.client.change(change, { command: told }));
+    const answer = await context.client.change(change, {
+      command: told,
+      ...(context.copy === undefined ? { override } : {}),
+    });
+    printWarnings(context, answer.warnings);
+    text = answer.text;
   } catch (error) {
     if (!(error instanceof SystoleError) || error.code !== 'timedOut') throw error;
     text = await findOut(context, { command: told, since: before.version.epoch, cause: error });

@@ -16,6 +16,7 @@ import {
 } from '@systole/ra';
 import { agentsIn, describeLocated } from '@systole/ra/installed';
 import { didYouMean } from '@systole/answers/language/suggest';
+import { type AgentMetadata, metadataTimeoutMs } from '@systole/answers/lint/parameters';
 import { agentFolders } from './agent-folders.ts';
 
 /** Our own agents are beside the shell's package, of which this file is deeper in the sources than in a build. */
@@ -97,3 +98,16 @@ export function findAgent(text: string): Found {
 export const describeAgent = (agent: AgentName): AgentDescription => describeFound(findAgent(formatAgentName(agent)));
 
 export const describeFound = ({ agent, located }: Found): AgentDescription => describeLocated(agent, located, places());
+
+/** What admission control needs to know about an agent of this machine. */
+export function agentMetadata(agent: AgentName): AgentMetadata {
+  const located = locateAgent(agent, places(), (paths) => paths.find((path) => existsSync(path)));
+  if (located === undefined) return { type: 'absent', installed: () => installedAgents().map(formatAgentName) };
+  if (agent.class !== 'ocf' && agent.class !== 'stonith') return { type: 'failed', reason: 'it takes no parameters' };
+  try {
+    return { type: 'described', description: describeLocated(agent, located, places(), metadataTimeoutMs) };
+  } catch (error) {
+    if (error instanceof SystoleError) return { type: 'failed', reason: error.message };
+    throw error;
+  }
+}

@@ -1,9 +1,8 @@
 /** What runs gets no second name: the cluster would start it beside itself. */
 import { type Cib, emptyCib } from '@systole/cib';
 import { expect, test } from 'vitest';
-import { restore } from '../../src/commands/history/configurations.ts';
-import type { Context } from '../../src/shell/context.ts';
-import { refuseRename, refuseSecondNames } from '@systole/answers/drafts/renamed-resources';
+import { admitChange } from '@systole/answers/admission/admit-change';
+import { refuseRename } from '@systole/answers/drafts/renamed-resources';
 import { configured } from '../support.ts';
 
 const ran = (id: string) => ({
@@ -47,45 +46,37 @@ const cibOf = (script: string, running: readonly string[] = []): Cib => ({
 
 const address = (id: string, ip = '10.0.0.1'): string => `primitive ${id} IPaddr2 params ip=${ip}`;
 
-test('a rename of what runs is refused, of what does not run it is not', async () => {
-  await expect(refuseRename(cibOf(address('vip'), ['vip']), 'vip', 'ip')).rejects.toThrow('vip runs on n1');
-  await expect(refuseRename(cibOf(address('vip')), 'vip', 'ip')).resolves.toBeUndefined();
+function refuseSecondNames(before: Cib, after: Cib): void {
+  const [error] = admitChange(
+    before,
+    { ...before, configuration: after.configuration },
+    { now: 0, override: 'import' },
+  ).errors;
+  if (error !== undefined) throw new Error(error.text);
+}
+
+test('a rename of what runs is refused, of what does not run it is not', () => {
+  expect(() => refuseRename(cibOf(address('vip'), ['vip']), 'vip', 'ip')).toThrow('vip runs on n1');
+  expect(() => refuseRename(cibOf(address('vip')), 'vip', 'ip')).not.toThrow();
 });
 
-test('a group may get another name while its members run', async () => {
+test('a group may get another name while its members run', () => {
   const cib = cibOf(`${address('vip')}\ngroup g vip`, ['vip']);
-  await expect(refuseRename(cib, 'g', 'h')).resolves.toBeUndefined();
+  expect(() => refuseRename(cib, 'g', 'h')).not.toThrow();
 });
 
-test('so is an edit, a file or a copy that comes to the same', async () => {
+test('so is an edit, a file or a copy that comes to the same', () => {
   const before = cibOf(address('vip'), ['vip']);
-  await expect(refuseSecondNames(before, cibOf(address('ip')))).rejects.toThrow(
-    'as ip it would be started a second time',
-  );
-  await expect(refuseSecondNames(before, cibOf(address('ip', '10.0.0.2')))).resolves.toBeUndefined();
-  await expect(refuseSecondNames(before, cibOf(''))).resolves.toBeUndefined();
+  expect(() => refuseSecondNames(before, cibOf(address('ip')))).toThrow('as ip it would be started a second time');
+  expect(() => refuseSecondNames(before, cibOf(address('ip', '10.0.0.2')))).not.toThrow();
+  expect(() => refuseSecondNames(before, cibOf(''))).not.toThrow();
 });
 
-test('so is giving the address of one to another, by the change that takes it from the first', async () => {
+test('so is giving the address of one to another, by the change that takes it from the first', () => {
   const pair = (first: string, second: string): string => `${address('vip', first)}\n${address('ip', second)}`;
   const before = cibOf(pair('10.0.0.1', '10.0.0.2'), ['vip']);
   const swapped = cibOf(pair('10.0.0.2', '10.0.0.1'));
-  await expect(refuseSecondNames(before, swapped)).rejects.toThrow('vip runs on n1: as ip it would be started');
-  await expect(refuseSecondNames(cibOf(pair('10.0.0.1', '10.0.0.2')), swapped)).resolves.toBeUndefined();
-  await expect(refuseSecondNames(before, cibOf(pair('10.0.0.3', '10.0.0.2')))).resolves.toBeUndefined();
-});
-
-test('so is the return to an earlier configuration that has it under another name', async () => {
-  const cib = cibOf(address('vip'), ['vip']);
-  const undone: number[] = [];
-  const client = {
-    cib: () => Promise.resolve(cib),
-    configurationAt: (epoch: number) =>
-      Promise.resolve((epoch === 1 ? cibOf(address('ip')) : cibOf(address('vip', '10.0.0.9'))).configuration),
-    undo: (epoch: number) => Promise.resolve({ text: `0.9.${undone.push(epoch)}` }),
-  };
-  const context = { client, options: {}, answer: () => {} } as unknown as Context;
-  await expect(restore(context, ['1'])).rejects.toThrow('vip runs on n1');
-  await restore(context, ['2']);
-  expect(undone).toEqual([2]);
+  expect(() => refuseSecondNames(before, swapped)).toThrow('vip runs on n1: as ip it would be started');
+  expect(() => refuseSecondNames(cibOf(pair('10.0.0.1', '10.0.0.2')), swapped)).not.toThrow();
+  expect(() => refuseSecondNames(before, cibOf(pair('10.0.0.3', '10.0.0.2')))).not.toThrow();
 });

@@ -17,6 +17,7 @@ import {
   exportCib,
   importCib,
   emptyConfiguration,
+  lossesOf,
   md5,
   parseXPath,
   type SelectedEdit,
@@ -71,6 +72,7 @@ const linesOf = (xml: string): readonly string[] => xml.trimEnd().split('\n');
 
 const editCodes: Readonly<Record<XmlEditProblem['code'], number>> = {
   unreadable: exitCodes.unreadable,
+  invalid: exitCodes.invalidConfiguration,
   exists: exitCodes.exists,
   missing: exitCodes.noSuch,
 };
@@ -121,9 +123,19 @@ export async function cibadmin(call: AgentCall, live: CommandContext): Promise<C
   if (xml === undefined) return refuse(exitCodes.usage, 'which element? use --xml-text, --xml-file or --xml-pipe');
   if (action === undefined) return patch(given.value, xml, isFile);
   const edit: XmlEdit = { action, xml, section: text('scope'), mayCreate: options.has('mayCreate') };
-  return carryOut(live, isFile ? cib : undefined, `cibadmin --${action}`, (before) =>
-    path === undefined || action === 'delete' ? edited(before, edit) : editedAt(before, path, { action, xml }),
+  const warnings = new Set<string>();
+  const how: Editing = { isForced: options.has('force'), warn: (text) => void warnings.add(`warning: ${text}`) };
+  const output = await carryOut(live, isFile ? cib : undefined, `cibadmin --${action}`, (before) =>
+    path === undefined || action === 'delete'
+      ? edited(before, edit, how)
+      : editedAt(before, path, { action, xml }, how),
   );
+  return { ...output, errors: [...warnings, ...output.errors] };
+}
+
+interface Editing {
+  readonly isForced: boolean;
+  readonly warn: (text: string) => void;
 }
 
 const refuse = (code: number, message: string): CommandOutput => failure(code, `cibadmin: ${message}`);
@@ -137,38 +149,40 @@ function carryOut(
 ): CommandOutput | Promise<CommandOutput> {
   if (copy === undefined) return changeCib(live, command, edit);
   const after = edit(copy);
-  return 'code' in after ? after : success(...linesOf(exportCib(after)));
+  if ('code' in after) return after;
+  // A file never reaches admission control, but it must stay readable.
+  const checked = checkChangedCib(copy, after);
+  if (checked.ok) return success(...linesOf(exportCib(after)));
+  return refuse(
+    exitCodes.invalidConfiguration,
+    checked.error.map(({ path, message }) => `${path}: ${message}`).join('; '),
+  );
 }
 
-function edited(before: Cib, edit: XmlEdit): Cib | CommandOutput {
+function edited(before: Cib, edit: XmlEdit, { isForced, warn }: Editing): Cib | CommandOutput {
   if (edit.action === 'modify' && versionBump.test(edit.xml)) return before;
   const whole = edit.action === 'replace' && wholeCib.test(edit.xml) ? importCib(edit.xml) : undefined;
   if (whole?.ok === true) {
     const { cib } = whole.value;
-    return isOlder(cib, before)
-      ? refuse(exitCodes.old, 'the configuration has changed since that copy was made')
-      : validated(before, { ...before, configuration: cib.configuration });
+    if (isOlder(cib, before)) return refuse(exitCodes.old, 'the configuration has changed since that copy was made');
+    const { refusal, warnings } = lossesOf(whole.value);
+    if (refusal !== undefined && !isForced) return refuse(exitCodes.invalidConfiguration, refusal);
+    for (const text of warnings) warn(text);
+    return { ...before, configuration: cib.configuration };
   }
-  const after = editCib(before, edit);
-  return after.ok ? validated(before, after.value) : refuse(editCodes[after.error.code], after.error.message);
+  const after = editCib(before, edit, warn);
+  return after.ok ? after.value : refuse(editCodes[after.error.code], after.error.message);
 }
 
-function editedAt(before: Cib, path: string, edit: SelectedEdit): Cib | CommandOutput {
+function editedAt(before: Cib, path: string, edit: SelectedEdit, how?: Editing): Cib | CommandOutput {
   const parsed = parseXPath(path);
   if (!parsed.ok) return refuse(exitCodes.usage, parsed.error);
-  const after = editSelected(before, parsed.value, edit);
-  return after.ok ? validated(before, after.value) : refuse(editCodes[after.error.code], after.error.message);
+  const after = editSelected(before, parsed.value, edit, how?.warn);
+  return after.ok ? after.value : refuse(editCodes[after.error.code], after.error.message);
 }
 
 /** Puppet raises the version after each commit, which is what `--bump` does. */
 const versionBump = /^\s*<cib\s+(admin_epoch|epoch)=["']\1\+\+["']\s*\/>\s*$/;
-
-function validated(before: Cib, after: Cib): Cib | CommandOutput {
-  const checked = checkChangedCib(before, after);
-  return checked.ok
-    ? after
-    : refuse(exitCodes.unreadable, checked.error.map(({ path, message }) => `${path}: ${message}`).join('; '));
-}
 
 /** Tools that change a copy of everything send everything back. */
 const wholeCib = /^\s*(?:<\?xml[^>]*>\s*)?<cib[\s>]/;
@@ -244,6 +258,9 @@ export function crmDiff(call: AgentCall): CommandOutput {
   const { options } = read.value;
   const [before, after] = ['original', 'new'].map((name) => importCib(String(options.get(name) ?? '')));
   if (before?.ok !== true || after?.ok !== true) return failure(exitCodes.unreadable, 'crm_diff: two CIBs are needed');
+  // The patch would otherwise lack the invalid value, and mean something else.
+  const { refusal } = lossesOf(after.value, before.value);
+  if (refusal !== undefined) return failure(exitCodes.invalidConfiguration, `crm_diff: ${refusal}`);
   const change = diff(before.value.cib, after.value.cib);
   const written = encodeURIComponent(JSON.stringify(change));
   // By the status callers see whether there is anything to send: with 0 they send nothing.

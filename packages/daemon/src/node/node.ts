@@ -36,6 +36,7 @@ import { Alerts } from './alerts/alerts.ts';
 import type { AlertResult } from './alerts/context.ts';
 import type { NodeConfiguration, NodeStart, MessagingPort, SavedLocks } from './context/node-start.ts';
 import { cibFormat, type NodeEffect, type NodeInput, type ProcessOwner } from './context/contract.ts';
+import { ChangeGate } from './routing/change-gate.ts';
 import { CrmRouter } from './routing/crm-router.ts';
 import { LockManager } from './locks/lock-manager.ts';
 import { type LockspaceReport, LocksRouter } from './routing/locks-router.ts';
@@ -82,6 +83,7 @@ export class ClusterNode {
   readonly #crmRouter: CrmRouter;
   readonly #fencerRouter: FencerRouter;
   readonly #locks: LocksRouter;
+  readonly #gate: ChangeGate;
   readonly #requests: RequestRouter;
   readonly #settings: MessagingSettings;
   readonly #persistence: Persistence;
@@ -98,7 +100,7 @@ export class ClusterNode {
   readonly #context: NodeContext = {
     now: () => this.#lastStep,
     enqueue: (work) => void this.#work.push(work),
-    emit: (effect) => void this.#effects.push(effect),
+    emit: (effect) => void this.#effects.push(effect.type === 'answer' ? this.#gate.withWarnings(effect) : effect),
     submit: (submission, view) => this.#messagingRouter.submit(submission, view),
     startTimer: (id, delayMs, expired) => this.#timers.start(id, later(this.#lastStep, delayMs), expired),
     stopTimer: (id) => this.#timers.stop(id),
@@ -248,7 +250,11 @@ export class ClusterNode {
       },
       this.#context,
     );
-    this.#requests = new RequestRouter({ ...shared, members }, this.#context);
+    this.#gate = new ChangeGate(
+      { ports, places, messageBytesMax: messaging.messageBytesMax, cib: () => this.#crm.cib },
+      this.#context,
+    );
+    this.#requests = new RequestRouter({ ...shared, members, gate: this.#gate }, this.#context);
     this.#messagingRouter = new MessagingRouter(
       {
         ...shared,
@@ -546,7 +552,8 @@ export class ClusterNode {
   #processEnded(input: ProcessEnded): void {
     const owner = this.#processes.get(input.id);
     this.#processes.delete(input.id);
-    if (owner !== undefined) this.#work.push({ for: owner, input });
+    if (owner === 'admission') this.#gate.processEnded(input);
+    else if (owner !== undefined) this.#work.push({ for: owner, input });
   }
 
   // ---- the end ----------------------------------------------------------------------------------------------------

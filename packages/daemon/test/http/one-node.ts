@@ -70,7 +70,13 @@ export class OneNode {
         places: standardPlaces({ ra: '/nowhere', stonith: '/nowhere' }),
         probesAtOnce: 4,
       },
-      ports: { random: seededRandom(1), seal: identitySeal, wallClock, firstExisting: ([first]) => first },
+      ports: {
+        random: seededRandom(1),
+        seal: identitySeal,
+        wallClock,
+        firstExisting: ([first]) => first,
+        isBesidePacemaker: () => this.isBesidePacemaker,
+      },
       saved: { resources: [], survivors: [], hasRebooted: true },
       now: this.#instant(),
     });
@@ -91,7 +97,7 @@ export class OneNode {
         return status;
       },
       answers: {
-        ask: (question, cib, present) => answerQuestion(question, cib, present, agents),
+        ask: (question, cib, present) => Promise.resolve(answerQuestion(question, cib, present, agents)),
         askStory: async (question, told, now) => {
           const value = answerStory(question, await new ToldStory(told).upTo(now));
           return { ok: true, value: value as StoryAnswerTo<typeof question> };
@@ -122,7 +128,6 @@ export class OneNode {
       },
       ownAddress: () => '10.0.0.1',
       isQuorum: (nodes) => nodes.length > 0,
-      isBesidePacemaker: () => this.isBesidePacemaker,
       remoteKey: (node) => ({ cluster: 'test', lines: [`1:${node}`] }),
       recordMessaging: () => Promise.resolve('/state/recordings/one'),
       metrics: () => Promise.resolve('systole_quorate 1\n'),

@@ -67,10 +67,10 @@ describe('two of three nodes that have lost their disks', () => {
     expect(nodes.ask('n2', { type: 'quorumForce' }).ok).toBe(true);
     nodes.run(2000);
     expect(change('n1', 'anew').ok).toBe(true);
-    expect(change('n2', 'and more').ok).toBe(true);
+    expect(change('n2', 'and-more').ok).toBe(true);
     nodes.start('n3');
     nodes.run(3000);
-    for (const name of names) expect(tagsOn(name)).toEqual(['anew', 'and more']);
+    for (const name of names) expect(tagsOn(name)).toEqual(['anew', 'and-more']);
   });
 });
 
@@ -79,7 +79,7 @@ test('one node of three that has lost its disk, and one that was away, wait for 
   if (cib === undefined || membership === undefined) throw new Error('n2 has saved nothing');
   for (const name of ['n1', 'n3']) nodes.start(name);
   nodes.run(3000);
-  expect(change('n1', 'without n2').ok).toBe(true);
+  expect(change('n1', 'without-n2').ok).toBe(true);
   for (const name of ['n1', 'n3']) nodes.crash(name);
 
   nodes.startWithout('n1', cib);
@@ -88,7 +88,7 @@ test('one node of three that has lost its disk, and one that was away, wait for 
   expect(change('n2', 'new')).toMatchObject({ ok: false, message: expect.stringContaining('switch on n3') as string });
   nodes.start('n3');
   nodes.run(3000);
-  for (const name of names) expect(tagsOn(name)).toEqual(['first', 'last', 'without n2']);
+  for (const name of names) expect(tagsOn(name)).toEqual(['first', 'last', 'without-n2']);
 });
 
 test('a node whose whole disk is an older one again is known for it by what the others remember', () => {
@@ -98,7 +98,7 @@ test('a node whose whole disk is an older one again is known for it by what the 
   nodes.crash('n2');
   nodes.start('n3');
   nodes.run(3000);
-  expect(change('n1', 'without n2').ok).toBe(true);
+  expect(change('n1', 'without-n2').ok).toBe(true);
   for (const name of ['n1', 'n3']) nodes.crash(name);
 
   nodes.machine('n1').disk = old;
@@ -108,7 +108,7 @@ test('a node whose whole disk is an older one again is known for it by what the 
   expect(change('n2', 'new')).toMatchObject({ ok: false, message: expect.stringContaining('switch on n3') as string });
   nodes.start('n3');
   nodes.run(3000);
-  for (const name of names) expect(tagsOn(name)).toEqual(['first', 'last', 'without n2']);
+  for (const name of names) expect(tagsOn(name)).toEqual(['first', 'last', 'without-n2']);
 
   nodes.crash('n3'); // n1 has all of it again: two are enough
   nodes.run(3000);

@@ -28,6 +28,10 @@ export class VirtualNodes {
   readonly machines: readonly Machine[];
   readonly views: string[] = [];
   readonly reports: string[] = [];
+  /** What the agent at a path prints as its metadata; undefined: it hangs. */
+  metadataOf: (path: string) => string | undefined = () => '<resource-agent name="any"/>';
+  /** `message_max` of the nodes that start from now on. */
+  messageBytesMax = 1_048_576;
   #now = 1000;
   #inbox: { readonly to: Machine; readonly run: number; readonly input: NodeInput }[] = [];
   readonly #answers = new Map<string, Answer>();
@@ -72,7 +76,7 @@ export class VirtualNodes {
           links: [{ id: 0, mode: 'multicast', priority: 0, mtu: 1500, family: 4 }],
           linkMode: 'passive',
           timing: timingProfiles.lan,
-          messageBytesMax: 1_048_576,
+          messageBytesMax: this.messageBytesMax,
           protocol: this.speaks.get(name) ?? protocolRange,
         },
         ...(keys?.rotation === undefined ? {} : { rotation: keys.rotation }),
@@ -120,7 +124,7 @@ export class VirtualNodes {
   ask(name: string, request: NodeRequest): Answer {
     const requestId = `r${(this.#requests += 1)}`;
     this.#give(this.machine(name), { type: 'request', requestId, request });
-    for (let waited = 0; !this.#answers.has(requestId) && waited < 5000; waited += 5) this.run(5);
+    for (let waited = 0; !this.#answers.has(requestId) && waited < 6000; waited += 5) this.run(5);
     const answer = this.#answers.get(requestId);
     if (answer === undefined) throw new Error(`no answer to ${request.type}`);
     return answer;
@@ -147,6 +151,13 @@ export class VirtualNodes {
   /** Answers come back with the next round, as from a disk or another thread. */
   #later(to: Machine, input: NodeInput): void {
     this.#inbox.push({ to, run: to.run, input });
+  }
+
+  #describe(machine: Machine, { id, argv }: Extract<NodeEffect, { type: 'startProcess' }>): void {
+    const stdout = this.metadataOf(argv[0] ?? '');
+    if (stdout === undefined) return;
+    const outcome = { type: 'exited', code: 0 } as const;
+    this.#later(machine, { type: 'processEnded', id, outcome, stdout, stderr: '', startedAt: epoch(0), durationMs: 5 });
   }
 
   #carryOut(machine: Machine, effect: NodeEffect): void {
@@ -177,6 +188,9 @@ export class VirtualNodes {
         this.#later(machine, { type: 'scheduled', scheduleId: effect.scheduleId, outcome });
         break;
       }
+      case 'startProcess':
+        if (effect.owner === 'admission') this.#describe(machine, effect);
+        break;
       case 'answer':
         this.#answers.set(effect.requestId, effect.answer);
         break;

@@ -155,12 +155,15 @@ export class Operator {
     this.#change(chosen[0], { ...cib, configuration: { ...cib.configuration, tags } }, cib, marker);
   }
 
-  #change(machine: number, wanted: Cib, cib: Cib, marker: string | undefined): void {
+  #change(machine: number, wanted: Cib, cib: Cib, marker: string | undefined, isUnchecked?: true): void {
     const change = diff(cib, wanted);
     if (change.edits.length === 0) return;
     const { daemons, see } = this.#parts;
-    daemons.ask(machine, { type: 'change', change, user: 'root' }, (answer) => {
+    daemons.ask(machine, { type: 'change', change, user: 'root', ...(isUnchecked && { isUnchecked }) }, (answer) => {
       if (answer.ok) see({ type: 'acknowledged', machine, marker, change });
+      // A member of an earlier release would admit the rename of a running resource, and the cluster must survive it.
+      else if (answer.code === 'refused' && answer.details?.['findings'] !== undefined)
+        this.#change(machine, wanted, cib, marker, true);
       else if (answer.code !== 'timedOut' && marker !== undefined)
         see({ type: 'changeRefused', marker, reason: answer.message });
     });

@@ -17,6 +17,7 @@ export interface ProgramParts {
 
 export function programsWith(parts: ProgramParts): Programs {
   return (machine, effect) => {
+    if (effect.id.startsWith('admission/')) return admissionMetadata(effect);
     if (isMessage(effect)) return messenger(machine, effect, parts);
     if (effect.argv[0]?.includes('/fence') === true) return fenceAgent(machine, effect, parts);
     return effect.argv[1] === 'meta-data' ? description(machine, parts) : agent(machine, effect, parts);
@@ -52,6 +53,11 @@ const messenger = (machine: Machine, { id }: StartProcess, { seed }: ProgramPart
     later(between(20, 900, seed, 'message', machine.id, id), () =>
       exit(share(seed, 'refused', machine.id, id) < 0.1 ? 1 : 0, '', ''),
     ),
+});
+
+const admissionMetadata = ({ argv }: StartProcess): Program => ({
+  ...harmless,
+  run: ({ later, exit }) => later(0, () => exit(0, argv[1] === 'meta-data' ? agentDescription : fenceDescription, '')),
 });
 
 const description = (machine: Machine, { seed }: ProgramParts): Program => ({

@@ -76,7 +76,7 @@ export async function adoptServices(
     status: { ...cib.status, tickets: mergedTickets(cib, adoption) },
   };
   if (!context.options.isDryRun) await setAttributes(context, adoption, live);
-  await commit(context, command, live, after);
+  await commit(context, command, live, after, undefined, 'import');
   if (context.options.isDryRun) return undefined;
   await waitUntilIdle(context, context.options.waitMs ?? PROBES_MS);
   return compared(before, await liveCib(context));

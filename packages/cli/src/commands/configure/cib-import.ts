@@ -65,7 +65,7 @@ async function takeOver(context: Context, file: string, cib: Cib): Promise<void>
   const after = await configurationAfter(context, cib);
   if (after === undefined) return;
   if (cib.status.nodes.length > 0) await (await import('./cib-adopt.ts')).warnOfLoss(context, file, cib, after);
-  await commit(context, `cib import ${file}`, after.live, after.cib);
+  await commit(context, `cib import ${file}`, after.live, after.cib, undefined, 'import');
 }
 
 /** Undefined if a person has thought better of it. */

@@ -4,12 +4,11 @@ import { type Cib, emptyCib, exportCib } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { decodeText } from '@systole/answers/language/decode';
 import { LanguageProblem } from '@systole/answers/language/problem';
-import { fromConfiguration } from '@systole/answers/language/items';
 import { Session, withoutPrompt } from '@systole/answers/language/session';
 import { readText } from '@systole/answers/language/words';
 import { isQuitting } from '../../interpreter/script.ts';
-import { addedFindings, findingInWords } from '@systole/answers/lint/finding';
-import { words } from '@systole/answers/lint/lint';
+import { findingInWords } from '@systole/answers/lint/finding';
+import { addedViolations } from '@systole/answers/lint/rules';
 import { readCibXml } from '../../shell/cib-xml.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
@@ -60,8 +59,8 @@ export function toXml(context: Context, args: readonly string[]): void {
   if (own.length > 0) session.execute(asStatement(own));
   const configuration = session.draft.finish();
   tellRemarks(context, session);
-  for (const finding of addedFindings(words(session.baseItems), words(fromConfiguration(configuration))))
-    context.remark(findingInWords(finding));
+  for (const finding of addedViolations(base.configuration, configuration))
+    context.remark(findingInWords({ ...finding, level: 'warning' }));
   context.out(exportCib({ ...base, configuration }));
 }
 

@@ -9,7 +9,7 @@ import { diffItems } from '@systole/answers/decision/diff';
 import { table } from '../../render/table.ts';
 import { formatTime } from '@systole/answers/text/time';
 import type { Context } from '../../shell/context.ts';
-import { refuseSecondNames } from '@systole/answers/drafts/renamed-resources';
+import { printWarnings } from '../../shell/admission.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { waitIfAsked } from '../../shell/wait.ts';
 
@@ -53,11 +53,11 @@ export async function compare(context: Context, args: readonly string[]): Promis
   context.answer(edits, text === '' ? 'no difference' : text);
 }
 
-/** An earlier configuration may call something else what runs now. */
+/** An earlier configuration may break a rule that it predates; `--force` restores it like an imported one. */
 async function goBack(context: Context, epoch: number): ReturnType<Context['client']['undo']> {
-  const [cib, configuration] = await Promise.all([context.client.cib(), context.client.configurationAt(epoch)]);
-  await refuseSecondNames(cib, { ...cib, configuration });
-  return await context.client.undo(epoch);
+  const answer = await context.client.undo(epoch, context.options.isForced ? 'import' : undefined);
+  printWarnings(context, answer.warnings);
+  return answer;
 }
 
 export async function restore(context: Context, args: readonly string[]): Promise<void> {

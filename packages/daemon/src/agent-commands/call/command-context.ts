@@ -97,6 +97,9 @@ export function resultXml({ program, argv }: AgentCall, ...children: readonly Xm
 /** An answer of the node as an exit code: 0, or the code that fits and the reason. */
 export function outputOf(answer: Answer, ...out: readonly string[]): CommandOutput {
   if (answer.ok) return success(...out);
+  // Refused by admission control; Pacemaker uses this code for an update that fails validation.
+  if (answer.code === 'invalid' && answer.details?.['findings'] !== undefined)
+    return failure(exitCodes.invalidConfiguration, answer.message);
   const code =
     answer.code === 'notFound'
       ? exitCodes.noSuch

@@ -29,7 +29,7 @@ async function answer(message: QuestionMessage): Promise<QuestionOutcome> {
   const { question, present, cib } = message;
   knownCib = cib ?? knownCib;
   if (knownCib === undefined) throw new Error('there is no CIB');
-  return await answerQuestion(question, knownCib, present, agents);
+  return answerQuestion(question, knownCib, present, agents);
 }
 
 process.on('message', (received) => {

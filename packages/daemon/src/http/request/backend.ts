@@ -46,8 +46,6 @@ export interface Backend extends StatusSources {
     text: string,
     fields: Readonly<Record<string, unknown>>,
   ) => void;
-  /** Pacemaker still has the services of this machine: none may be started or stopped from here. */
-  readonly isBesidePacemaker: () => boolean;
   /** What belongs into the key file of a remote node. */
   readonly remoteKey: (node: string) => RemoteKey;
   readonly metrics: () => Promise<string>;

@@ -153,7 +153,8 @@ export class DraftActions {
     const why =
       beyondCeiling(draft, planned, may) ??
       (report.quorate ? undefined : 'without quorum nothing can be changed from here') ??
-      byRoles;
+      byRoles ??
+      planned.refusal;
     const { steps, findings } = planned.plan;
     this.#number += 1;
     const plan: Plan = {

@@ -3,6 +3,8 @@ import { routes } from '@systole/api';
 import { nodesOutside, withClusterFacts, withQuorum } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import { readClusterState, schedule, summarize } from '@systole/pe';
+import { withAdmission } from '../../agent-commands/admission.ts';
+import type { CommandContext } from '../../agent-commands/call/command-context.ts';
 import { encodeOutput, readCall, runAgentCommand } from '../../agent-commands/run.ts';
 import { mayWriteFromOutside } from '../../agent-commands/writes-from-outside.ts';
 import type { NodeRequest } from '../../node/index.ts';
@@ -39,7 +41,7 @@ async function answered(
   if (!call.ok) return call;
   const isQuorate = node.controller.state.quorum === 'held';
   const options = { now: wall(), timeZone };
-  const output = await runAgentCommand(call.value, {
+  const contextWith = (request: CommandContext['request']): CommandContext => ({
     ...place,
     get cib() {
       return access.cib();
@@ -54,8 +56,13 @@ async function answered(
     membership: () => membershipOf(backend),
     untilIdle: (timeoutMs) => untilIdle(backend, timeoutMs, signal),
     changes: () => summarize(schedule(withClusterFacts(withQuorum(access.cib(), isQuorate)), options)),
-    request: (request) => access.request(request),
+    request,
   });
+  const output = await withAdmission(
+    call.value,
+    (request) => access.request(request),
+    (request) => runAgentCommand(call.value, contextWith(request)),
+  );
   return { ok: true, value: encodeOutput(output) };
 }
 

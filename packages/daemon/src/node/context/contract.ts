@@ -6,7 +6,7 @@
  * preceding `saveMembership` is on disk: what this node promises its peers must survive a crash. Other saves hold nothing back;
  * their `saved` does.
  */
-import type { ConsoleNotice, NetworkChange, TakeoverOrder } from '@systole/api';
+import type { ConsoleNotice, NetworkChange, Override, TakeoverOrder } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import type { Answer, ClientRequest, KeepInput, LastCommit, Report, ScheduleOutcome } from '@systole/crm';
 import type { Epoch, KillProcess, ProcessEnded, StartProcess } from '@systole/kernel';
@@ -64,9 +64,16 @@ export type NodeInput =
   /** Leave in order. A second one leaves at once. */
   | { readonly type: 'shutDown'; readonly reason: string };
 
+export type ChangeRequest = Extract<ClientRequest, { type: 'change' }> & {
+  readonly override?: Override;
+  /** Skips admission control, as a member of an earlier release does. Only the simulator sets it; no route can. */
+  readonly isUnchecked?: true;
+};
+
 /** What a client may ask beside reading. */
 export type NodeRequest =
-  | ClientRequest
+  | Exclude<ClientRequest, { type: 'change' }>
+  | ChangeRequest
   /** A fence device: does it work, what can it fence, has the target power? */
   | {
       readonly type: 'askDevice';
@@ -108,9 +115,9 @@ export type FileStep = 'check' | 'apply' | 'undo';
 
 /**
  * Which part of the node has started a process: agents are the local resource manager's, fence agents the fencer's, and alert
- * agents those of the alerts.
+ * agents those of the alerts. Admission control runs agents only to read their metadata.
  */
-export type ProcessOwner = 'lrm' | 'stonith' | 'alerts';
+export type ProcessOwner = 'lrm' | 'stonith' | 'alerts' | 'admission';
 
 export type NodeEffect =
   | Extract<EngineEffect, { type: 'transmit' | 'rejoinGroup' }>

@@ -54,6 +54,10 @@ export interface NodePorts {
   readonly ownAddress?: () => string;
   /** For the simulator: how long a submission takes to reach local messaging, as if that ran in its own thread. */
   readonly submitDelayMs?: () => number;
+  /** A takeover is in progress, and Pacemaker still manages the services of this machine. Absent: never. */
+  readonly isBesidePacemaker?: () => boolean;
+  /** The names of the installed agents, to suggest one for a misspelt name. */
+  readonly agentNames?: () => readonly string[];
   /** In place of the configured rules of quorum; for tests. */
   readonly quorumPolicy?: QuorumPolicy;
   /** Sees every effect of every part before it is routed; for the simulator's laws. Must not act. */

@@ -1,6 +1,7 @@
 /** What clients ask of a node beside reading: each request goes to the part that can answer it, or is answered here. */
 import { unreachable } from '@systole/kernel';
 import type { NodeInput, NodeRequest } from '../context/contract.ts';
+import type { ChangeGate } from './change-gate.ts';
 import type { FencerRouter } from './fencer-router.ts';
 import { ClusterQueries, clusterQueryTimeoutMs, type QueryStep } from './cluster-query.ts';
 import type { MessagingPort } from '../context/node-start.ts';
@@ -11,6 +12,7 @@ import type { QuorumGracePeriod } from './quorum-grace-period.ts';
 interface RequestRouterParts {
   readonly self: string;
   readonly engine: MessagingPort;
+  readonly gate: ChangeGate;
   readonly fencerRouter: FencerRouter;
   readonly quorumGrace: QuorumGracePeriod;
   /** Of the last view: their ids, and their names. */
@@ -74,7 +76,11 @@ export class RequestRouter {
         break;
       }
       case 'change':
+        this.#parts.gate.change(requestId, request);
+        break;
       case 'setAttributes':
+        this.#parts.gate.setAttributes(requestId, request);
+        break;
       case 'cleanUp':
       case 'markFailed':
       case 'fence':

@@ -1,0 +1,35 @@
+/** The shell's side of admission control. The daemon decides; only dry runs and copies of the CIB are checked here. */
+import type { AdmissionFacts } from '@systole/answers/admission/admit-change';
+import { findingInWords } from '@systole/answers/lint/finding';
+import type { Finding, Override } from '@systole/api';
+import type { Cib } from '@systole/cib';
+import { SystoleError } from '@systole/kernel';
+import type { Context } from './context.ts';
+
+export const overrideOf = ({ options }: Context): Override | undefined => (options.isForced ? 'force' : undefined);
+
+export function printWarnings(context: Context, warnings: readonly Finding[] = []): void {
+  for (const warning of warnings) context.remark(findingInWords(warning));
+}
+
+/** Returns the warnings. @throws SystoleError with the refusal that a daemon would answer. */
+export async function admitLocally(
+  before: Cib,
+  after: Cib,
+  override: Override | undefined,
+): Promise<readonly Finding[]> {
+  const [{ admitChange }, { limited, refusalOf }, { agentMetadata }] = await Promise.all([
+    import('@systole/answers/admission/admit-change'),
+    import('@systole/answers/admission/refusal'),
+    import('./installed-agents.ts'),
+  ]);
+  const facts: AdmissionFacts = {
+    now: Date.now(),
+    agents: agentMetadata,
+    ...(override === undefined ? {} : { override }),
+  };
+  const admission = admitChange(before, after, facts);
+  const refusal = refusalOf(admission);
+  if (refusal !== undefined) throw new SystoleError(refusal.code, refusal.message, { details: refusal.details });
+  return limited(admission.warnings);
+}
