@@ -69,6 +69,16 @@ export {
 export { isFenceHost, readHostList, readHostMap } from './configuration/fence-hosts.ts';
 export { namedResources } from './configuration/named-resources.ts';
 export { allPrimitives, membersOf } from './configuration/primitives.ts';
+export {
+  hidden,
+  isSecretName,
+  maskSecrets,
+  maskValue,
+  secretNamePattern,
+  secretParameters,
+  secretsIn,
+  withoutValues,
+} from './configuration/secrets.ts';
 export type { AttributeSet, DateExpression, Expression, Pair, Role, Rule } from './model/attributes.ts';
 export { valueLengthMax } from './model/attributes.ts';
 export { parseBoolean } from './model/boolean.ts';

@@ -53,7 +53,8 @@ export class Port {
 
   /** From the next connection on. */
   useCertificate({ certificate, key }: { readonly certificate: string; readonly key: string }): void {
-    this.#secure.setSecureContext({ cert: certificate, key });
+    // Whatever is not given again is reset to Node's default.
+    this.#secure.setSecureContext({ cert: certificate, key, minVersion: this.#options.minVersion });
   }
 
   /** Undefined: nowhere. What is open already stays open where the address is the same. */

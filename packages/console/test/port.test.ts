@@ -36,9 +36,9 @@ describe.skipIf(areMissing)(`a port${note}`, () => {
     said = [];
   });
 
-  async function open(at: number): Promise<void> {
+  async function open(at: number, minVersion: 'TLSv1.2' | 'TLSv1.3' = 'TLSv1.2'): Promise<void> {
     const app = new Hono().get('/', (context) => context.text('here'));
-    port = new Port({ name: 'trial', app, minVersion: 'TLSv1.2', say: (text) => said.push(text) }, pair);
+    port = new Port({ name: 'trial', app, minVersion, say: (text) => said.push(text) }, pair);
     number = at;
     port.listen({ host, port: at });
     await expect.poll(() => said.length).toBe(1);
@@ -55,6 +55,18 @@ describe.skipIf(areMissing)(`a port${note}`, () => {
       asked.on('error', reject);
       asked.end();
     });
+
+  test('keeps its minimum TLS version when the certificate is replaced', async () => {
+    await open(await freePort(), 'TLSv1.3');
+    port.useCertificate(pair);
+    const outcome = await new Promise((resolve) => {
+      const options = { host, port: number, ca: pair.authority, agent: false, maxVersion: 'TLSv1.2' } as const;
+      request(options, () => resolve('accepted'))
+        .on('error', () => resolve('refused'))
+        .end();
+    });
+    expect([outcome, (await ask()).text]).toEqual(['refused', 'here']);
+  });
 
   test('speaks HTTP/1.1 and 2 over TLS, and sends plain HTTP there', async () => {
     await open(await freePort());

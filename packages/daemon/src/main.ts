@@ -433,7 +433,7 @@ async function serveAndRun(
       now: () => daemon.wall(),
       revocations: () => consolePeers.revocations,
       random: () => randomBytes(16).toString('base64url'),
-      byPassword: (user, password) => passwords.guest({ user, password }),
+      byPassword: (user, password, from) => passwords.guest({ user, password, from }),
     }),
   };
   const status = new SharedStatus(backend, daemon.events);
@@ -451,7 +451,8 @@ async function serveAndRun(
     file: networkFile,
     serve: async (socket) => {
       const facts = {
-        groupsOf: (user: string) => identity.groupsOf(user),
+        groupsOf: (user: string, isFresh: boolean) => identity.groupsOf(user, isFresh),
+        group: socketGroup,
         release: packageVersion(),
         takesPasswords: () => passwords.areTaken,
         may: () => consoleHost.may,

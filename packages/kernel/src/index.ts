@@ -15,5 +15,6 @@ export * from './ports.ts';
 export * from './printable.ts';
 export * from './random.ts';
 export * from './result.ts';
+export * from './shell-quote.ts';
 export * from './step-context.ts';
 export * from './time-zone.ts';

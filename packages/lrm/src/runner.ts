@@ -3,7 +3,7 @@
  * and run, or the fencer asked where it is a fence device, and what comes back is understood. What the result means for
  * the resource is decided in `lrm.ts`.
  */
-import { isRemoteAgent, replicaMeta } from '@systole/cib';
+import { isRemoteAgent, replicaMeta, secretParameters, withoutValues } from '@systole/cib';
 import type { AgentResult, ProcessEnded } from '@systole/kernel';
 import {
   agentCommand,
@@ -286,12 +286,25 @@ export class Runner {
       return;
     }
     const { run } = current;
-    const result = operationResult(located.kind, run.operation, ended, timeoutOf(run));
+    const result = this.#withoutSecrets(
+      operationResult(located.kind, run.operation, ended, timeoutOf(run)),
+      run,
+      parameters,
+    );
     if (this.#mustAwaitDescription(run, result)) {
       state.current = { ...current, phase: { type: 'awaitingDescription', result, ended, parameters } };
       return;
     }
     this.#ended(state, current, afterRun(result, ended));
+  }
+
+  /** An exit reason goes into the status, the log and alerts, and agents quote their parameters in it. */
+  #withoutSecrets(result: AgentResult, run: Execute, parameters: Readonly<Record<string, string>>): AgentResult {
+    if (result.exitReason === undefined) return result;
+    const marked = (this.#descriptions.of(run.agent)?.parameters ?? []).filter(({ isPrivate }) => isPrivate);
+    const names = new Set([...secretsIn(run), ...marked.map(({ name }) => name)]);
+    const secrets = secretParameters(parameters, (name) => names.has(name));
+    return { ...result, exitReason: withoutValues(result.exitReason, secrets) };
   }
 
   /** The digests of a resource that has come to run need its agent's description, which is usually known by then. */

@@ -98,3 +98,10 @@ describe('the record of a failed stop', () => {
     expect(contextOf(host)).toBe(context);
   });
 });
+
+test('an exit reason does not repeat secret or private parameters', () => {
+  const host = new VirtualHost();
+  host.give(execute('stop', { parameters: { passwd: 'two words', pin: 'Zebra', slow: 'visible' } }));
+  host.finish('web', 1, { stderr: 'ocf-exit-reason:login with two words and Zebra failed for visible\n' });
+  expect(last(host)?.record.exitReason).toBe('login with ****** and ****** failed for visible');
+});

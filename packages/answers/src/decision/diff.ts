@@ -1,20 +1,30 @@
 /** The difference of two configurations, by statement. */
+import { hidden, maskSecrets } from '@systole/cib';
 import { type Item, keyOf } from '../language/items.ts';
 import { printItems } from '../language/print.ts';
 
-/** Lines with `-` for what goes and `+` for what comes; statements that stay are left out. Empty if nothing differs. */
+/**
+ * Lines with `-` for what goes and `+` for what comes; statements that stay are left out. Empty if nothing differs.
+ * Secrets are masked; a line in which only a secret changes is still marked.
+ */
 export function diffItems(before: readonly Item[], after: readonly Item[]): string {
   const old = new Map(before.map((item) => [keyOf(item.kind, item.id), item]));
   const now = new Map(after.map((item) => [keyOf(item.kind, item.id), item]));
   const lines: string[] = [];
+  const numbers = new Map<string, number>();
+  const placeholder = (secret: string): string => {
+    if (!numbers.has(secret)) numbers.set(secret, numbers.size);
+    return `MASKED_SECRET_${numbers.get(secret)}_`;
+  };
+  const print = (item: Item, all: readonly Item[]): string => printItems([maskSecrets(item, placeholder)], all);
   for (const [key, item] of old) {
     const next = now.get(key);
-    if (next === undefined) lines.push(...prefixed('-', printItems([item], before)));
+    if (next === undefined) lines.push(...prefixed('-', print(item, before)));
     else if (JSON.stringify(next.value) !== JSON.stringify(item.value))
-      lines.push(...changed(printItems([item], before), printItems([next], after)));
+      lines.push(...changed(print(item, before), print(next, after)));
   }
-  for (const [key, item] of now) if (!old.has(key)) lines.push(...prefixed('+', printItems([item], after)));
-  return lines.length === 0 ? '' : `${lines.join('\n')}\n`;
+  for (const [key, item] of now) if (!old.has(key)) lines.push(...prefixed('+', print(item, after)));
+  return lines.length === 0 ? '' : `${lines.join('\n').replaceAll(/MASKED_SECRET_\d+_/g, hidden)}\n`;
 }
 
 const prefixed = (sign: string, text: string): readonly string[] =>

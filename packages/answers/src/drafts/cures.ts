@@ -1,4 +1,5 @@
 /** What cures a trouble: a label for a button, a draft, and the same for a shell. */
+import { sh } from '@systole/kernel';
 import type { Cure, Draft } from '@systole/api';
 
 /** What does in a shell what a draft does. */
@@ -8,15 +9,15 @@ export function commandOf(draft: Draft): string {
   if ('whatIf' in draft) return whatIfCommand(draft.whatIf);
   switch (draft.act) {
     case 'cleanUp':
-      return `systole resource cleanup ${draft.resource}${draft.node === undefined ? '' : ` ${draft.node}`}`;
+      return sh`systole resource cleanup ${draft.resource}` + (draft.node === undefined ? '' : sh` ${draft.node}`);
     case 'testDevice':
-      return `systole stonith test ${draft.device}`;
+      return sh`systole stonith test ${draft.device}`;
     case 'fence':
-      return `systole node fence ${draft.node} ${draft.action}`;
+      return sh`systole node fence ${draft.node} ${draft.action}`;
     case 'confirmDown':
-      return `systole node clearstate ${draft.node}`;
+      return sh`systole node clearstate ${draft.node}`;
     case 'forgetFencing':
-      return `systole stonith cleanup ${draft.node}`;
+      return sh`systole stonith cleanup ${draft.node}`;
   }
 }
 
@@ -44,15 +45,16 @@ function whatIfCommand({
   nodesUp = [],
 }: Extract<Draft, { whatIf: object }>['whatIf']): string {
   const flags = [
-    ...nodesFailed.map((node) => ` --node-fail ${node}`),
-    ...nodesDown.map((node) => ` --node-down ${node}`),
-    ...nodesUp.map((node) => ` --node-up ${node}`),
+    ...nodesFailed.map((node) => sh` --node-fail ${node}`),
+    ...nodesDown.map((node) => sh` --node-down ${node}`),
+    ...nodesUp.map((node) => sh` --node-up ${node}`),
   ];
   return `systole simulate${flags.join('')}`;
 }
 
 const cure = (label: string, draft: Draft): Cure => ({ label, draft, command: commandOf(draft) });
 
+/** The configuration language reads quotes as a shell does, so one quoted line serves both. */
 const cureByLine = (label: string, line: string): Cure => cure(label, { lines: [line] });
 
 export const cleanUp = (resource: string, node?: string): Cure =>
@@ -67,13 +69,13 @@ export const fenceAgain = (node: string): Cure => cure('Fence again', { act: 'fe
 export const switchOn = (node: string): Cure => cure('Switch it on', { act: 'fence', node, action: 'on' });
 export const certainlyOff = (node: string): Cure => cure(`${node} is certainly off…`, { act: 'confirmDown', node });
 export const forgetFencing = (node: string): Cure => cure('Forget it', { act: 'forgetFencing', node });
-export const endStandby = (node: string): Cure => cureByLine(`Bring ${node} back`, `node online ${node}`);
-export const endNodeMaintenance = (node: string): Cure => cureByLine('End maintenance', `node ready ${node}`);
+export const endStandby = (node: string): Cure => cureByLine(`Bring ${node} back`, sh`node online ${node}`);
+export const endNodeMaintenance = (node: string): Cure => cureByLine('End maintenance', sh`node ready ${node}`);
 export const endMaintenance = cureByLine('End maintenance', 'maintenance off');
 export const startAll = cureByLine('Start all', 'configure property stop-all-resources=false');
-export const start = (resource: string): Cure => cureByLine(`Start ${resource}`, `resource start ${resource}`);
-export const manage = (resource: string): Cure => cureByLine(`Manage ${resource}`, `resource manage ${resource}`);
+export const start = (resource: string): Cure => cureByLine(`Start ${resource}`, sh`resource start ${resource}`);
+export const manage = (resource: string): Cure => cureByLine(`Manage ${resource}`, sh`resource manage ${resource}`);
 export const endResourceMaintenance = (resource: string): Cure =>
-  cureByLine('End maintenance', `resource maintenance ${resource} off`);
+  cureByLine('End maintenance', sh`resource maintenance ${resource} off`);
 export const takeBack = (what: 'ban' | 'preference', resource: string): Cure =>
-  cureByLine(`Take the ${what} back`, `resource clear ${resource}`);
+  cureByLine(`Take the ${what} back`, sh`resource clear ${resource}`);

@@ -1,5 +1,6 @@
 /** What the status says of fencing: under way, failed, or done and why. */
 import type { FencingRow, NodeRow, StatusReport, Trouble } from '@systole/api';
+import { sh } from '@systole/kernel';
 import { formatSpan, formatTime } from '../text/time.ts';
 import { certainlyOff, fenceAgain, forgetFencing, testDevice } from '../drafts/cures.ts';
 import type { TroubleFacts } from './facts.ts';
@@ -68,7 +69,7 @@ export function absenceTroubles(node: NodeRow, report: StatusReport, facts: Trou
   if (state === 'offline' && release !== undefined) return [otherRelease(name, release)];
   if (state !== 'offline' || keptOutMs === undefined) return [];
   const text = `node ${name} runs, but was lost too often lately: it is kept out for another ${formatSpan(keptOutMs)}`;
-  const advice = `mend what makes it come and go; then: systole node readmit ${name}`;
+  const advice = `mend what makes it come and go; then: ${sh`systole node readmit ${name}`}`;
   return [{ code: 'node.keptOut', level: 'warning', text, advice, about, cures: [] }];
 }
 

@@ -1,5 +1,6 @@
 /** What is wrong with nodes, or was ordered and must not be forgotten. */
 import type { NodeRow, StatusReport, Trouble } from '@systole/api';
+import { sh } from '@systole/kernel';
 import { cleanUp, endNodeMaintenance, endStandby, switchOn } from '../drafts/cures.ts';
 import type { TroubleFacts } from './facts.ts';
 import { absenceTroubles } from './fencing-troubles.ts';
@@ -38,7 +39,7 @@ export function nodeTroubles(node: NodeRow, report: StatusReport, facts: Trouble
   if (node.standby === true) return [standby(node, report, facts)];
   if (health === undefined) return [];
   const text = `node ${name} says that its health is ${health}`;
-  const advice = `what it says: systole node show ${name}`;
+  const advice = `what it says: ${sh`systole node show ${name}`}`;
   return [{ code: 'node.health', level: 'warning', text, advice, about, cures: [] }];
 }
 
@@ -111,7 +112,7 @@ function standby({ name }: NodeRow, { resources, transition }: StatusReport, fac
     ...rest,
     level: 'warning',
     text: `${text}, but ${listed(left)} ${left.length === 1 ? 'runs' : 'run'} there`,
-    advice: `why: systole explain ${first}`,
+    advice: `why: ${sh`systole explain ${first}`}`,
   };
 }
 
@@ -119,7 +120,7 @@ function standby({ name }: NodeRow, { resources, transition }: StatusReport, fac
 export function nameTroubles({ name, claimedFrom }: NodeRow): readonly Trouble[] {
   if (claimedFrom === undefined) return [];
   const text = `another machine, ${claimedFrom}, calls itself ${name}, and has to wait`;
-  const advice = `give it a name of its own, or switch it off; to let it take the place of ${name}: systole node readmit ${name}`;
+  const advice = `give it a name of its own, or switch it off; to let it take the place of ${name}: ${sh`systole node readmit ${name}`}`;
   return [{ code: 'node.claimed', level: 'warning', text, advice, about: { node: name }, cures: [] }];
 }
 

@@ -1,4 +1,5 @@
 /** Copies of a DRBD device whose data are behind: until they have caught up, a failover finds nobody to promote. */
+import { sh } from '@systole/kernel';
 import type { StatusReport, Trouble } from '@systole/api';
 
 export const outdatedTroubles = ({ outdatedCopies = [] }: StatusReport): readonly Trouble[] =>
@@ -6,7 +7,7 @@ export const outdatedTroubles = ({ outdatedCopies = [] }: StatusReport): readonl
     code: 'copies.outdated',
     level: 'warning',
     text: `DRBD lets ${resource} be promoted only on ${current.join(' and ')}: the data of the others are behind`,
-    advice: `it ends with their resync: drbdadm status; if it stays after that: systole configure delete ${constraint}`,
+    advice: `it ends with their resync: drbdadm status; if it stays after that: ${sh`systole configure delete ${constraint}`}`,
     about: { resource },
     cures: [],
   }));

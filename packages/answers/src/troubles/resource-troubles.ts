@@ -1,5 +1,6 @@
 /** What is wrong with resources, or was ordered and must not be forgotten. */
 import type { FailureRow, ResourceRow, StatusReport, Trouble } from '@systole/api';
+import { sh } from '@systole/kernel';
 import { cleanUp, commandOf, endResourceMaintenance, manage, takeBack } from '../drafts/cures.ts';
 import type { TroubleFacts } from './facts.ts';
 import { baseOf, listed, told } from './names.ts';
@@ -65,7 +66,7 @@ function troublesOfOne(
   const isSeveral = nodes.length > 1 && !flags.includes('migrating') && role !== 'Stopped';
   if (isSeveral && !isDevice && !isCopy(resource, instances)) {
     const text = `${id} is active on several nodes: ${nodes.join(', ')}`;
-    const advice = `systole explain ${id}`;
+    const advice = sh`systole explain ${id}`;
     return [{ code: 'resource.several', level: 'error', text, advice, about: { resource: name }, cures: [] }];
   }
   // Instances of a clone may have failed on several nodes, each for its own reason.
@@ -86,7 +87,7 @@ function troublesOfOne(
   };
   if (flags.includes('blocked')) {
     const text = `${id} is blocked${at}, since the cluster cannot go on with it without risk`;
-    return [{ ...rest, code: 'resource.blocked', text, advice: `mend it first; why: systole explain ${id}` }];
+    return [{ ...rest, code: 'resource.blocked', text, advice: `mend it first; why: ${sh`systole explain ${id}`}` }];
   }
   if (resource.failed)
     return [{ ...rest, code: 'resource.failed', text: `${id} has failed${at}`, advice: whereToLook(resource, node) }];
@@ -101,8 +102,8 @@ function whereToLook({ id, agent = '' }: ResourceRow, node: string | undefined):
   const there = node === undefined ? '' : ` on ${node}`;
   const unit = /^(?:systemd|service|lsb):(.+)$/.exec(agent)?.[1];
   return unit === undefined
-    ? `first mend the cause${there}; what happened: systole history resource ${baseOf(id)}`
-    : `first mend the cause${there}: journalctl -u ${unit}`;
+    ? `first mend the cause${there}; what happened: ${sh`systole history resource ${baseOf(id)}`}`
+    : `first mend the cause${there}: ${sh`journalctl -u ${unit}`}`;
 }
 
 /** For a replica of a bundle that could not be connected. */
@@ -171,7 +172,7 @@ function nowhereTroubles(report: StatusReport, { endings, leftovers }: TroubleFa
       text: isEmpty ? `${inside} does not run in ${name}` : `${listed(names)} ${isAlone ? 'runs' : 'run'} nowhere`,
       ...(isAlone && ban !== undefined ? { cause: `${ban.id} keeps it from ${ban.node ?? 'a node'}` } : {}),
       ...(since === undefined ? {} : { since }),
-      advice: `why: systole explain ${configured(report, name)}`,
+      advice: `why: ${sh`systole explain ${configured(report, name)}`}`,
       about: isAlone ? { resource: name } : {},
       cures: [
         ...(isAlone && ban !== undefined ? [takeBack('ban', name)] : []),
@@ -192,7 +193,7 @@ function unpromotedTroubles({ transition, quorate, resources, site }: StatusRepo
         code: 'resource.unpromoted',
         level: site === undefined ? 'warning' : 'note',
         text: `${clone} runs, but is promoted nowhere`,
-        advice: `why: systole explain ${clone}`,
+        advice: `why: ${sh`systole explain ${clone}`}`,
         about: { resource: clone },
         cures: [],
       },

@@ -1,5 +1,6 @@
 /** What is wrong with the cluster by its status, why, and what cures it. */
 import type { StatusReport, Trouble } from '@systole/api';
+import { sh } from '@systole/kernel';
 import { formatSpan, formatTime } from '../text/time.ts';
 import { endMaintenance, startAll, takeBack } from '../drafts/cures.ts';
 import { noFacts, type TroubleFacts } from './facts.ts';
@@ -82,7 +83,7 @@ function keptOut({ node, nodes }: StatusReport): Pick<Trouble, 'cause' | 'advice
   if (others.length === 0) return undefined;
   return {
     cause: `the cluster goes on with quorum on ${listed(others)}, and does not let ${node} in at present`,
-    advice: `systole status on ${others[0]} says why; if ${node} was lost too often, there: systole node readmit ${node}`,
+    advice: `systole status on ${others[0]} says why; if ${node} was lost too often, there: ${sh`systole node readmit ${node}`}`,
   };
 }
 
@@ -139,7 +140,7 @@ const twiceTroubles = ({ ranTwice = [] }: StatusReport): readonly Trouble[] =>
     level: 'error',
     text: `${resource} ran on ${nodes.join(' and ')} at once: what it wrote may be damaged`,
     since: at * 1000,
-    advice: `check its data; how it came: systole history resource ${resource}; once that is seen to: systole resource cleanup ${resource}`,
+    advice: `check its data; how it came: ${sh`systole history resource ${resource}`}; once that is seen to: ${sh`systole resource cleanup ${resource}`}`,
     about: { resource },
     cures: [],
   }));
@@ -287,7 +288,7 @@ const alertTroubles = ({ node, alertFailures = [] }: StatusReport): readonly Tro
     level: 'warning',
     text: `alert ${alert} from ${node}${recipient === '' ? '' : ` to ${recipient}`} failed ${count} times in a row, last ${formatTime(at)}`,
     cause: problem,
-    advice: `what was not told: systole history events 1d alert ${alert}; its settings: systole configure show ${alert}`,
+    advice: `what was not told: ${sh`systole history events 1d alert ${alert}`}; its settings: ${sh`systole configure show ${alert}`}`,
     about: { node },
     cures: [],
   }));

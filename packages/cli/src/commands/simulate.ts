@@ -2,7 +2,6 @@
  * `systole simulate`: what the cluster would do, without doing it. From a file, from the running cluster, or for many
  * files after one another (`--batch`); with changes that have not happened ("what if").
  */
-import { writeFileSync } from 'node:fs';
 import process from 'node:process';
 import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
@@ -16,6 +15,7 @@ import {
   simulateResult,
   type Simulation,
 } from '@systole/pe';
+import { writePrivateFile } from '../shell/private-file.ts';
 import { graphAsDot } from '../render/graph.ts';
 import { renderSimulation } from '../render/simulation.ts';
 import { readPacked } from '../shell/compressed-file.ts';
@@ -234,13 +234,13 @@ function saveFiles(values: Values, input: Cib, simulation: Simulation): void {
   const { transition } = simulation.decision;
   const graph = values['save-graph'];
   if (graph !== undefined) {
-    writeFileSync(
+    writePrivateFile(
       graph,
       graph.endsWith('.dot') ? graphAsDot(transition) : `${JSON.stringify(transition, undefined, 2)}\n`,
     );
   }
-  if (values['save-input'] !== undefined) writeFileSync(values['save-input'], exportCib(input));
-  if (values['save-output'] !== undefined) writeFileSync(values['save-output'], exportCib(simulation.applied.cib));
+  if (values['save-input'] !== undefined) writePrivateFile(values['save-input'], exportCib(input));
+  if (values['save-output'] !== undefined) writePrivateFile(values['save-output'], exportCib(simulation.applied.cib));
 }
 
 /** A mistake of ours is told with its place; a mistake in the input has a message of its own. */

@@ -1,6 +1,7 @@
 /** Keeps the lines that were typed at the prompt, in a file of the user. */
 import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isSecretName } from '@systole/cib';
 import { userFolder } from '../shell/shadow-copies.ts';
 
 /** So many lines are remembered. */
@@ -19,9 +20,9 @@ export function readHistory(): string[] {
   return kept.toReversed();
 }
 
-/** Lines with passwords are not kept. */
+/** Lines that may contain a secret, or a URL that may be one, are not kept. */
 export function remember(line: string): void {
-  if (line.trim() === '' || /passw|secret/i.test(line)) return;
+  if (line.trim() === '' || /passw|secret|:\/\//i.test(line) || line.split(/[\s="']/).some(isSecretName)) return;
   mkdirSync(userFolder(), { recursive: true, mode: 0o700 });
   appendFileSync(historyFile(), `${line}\n`, { mode: 0o600 });
 }

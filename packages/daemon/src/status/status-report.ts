@@ -3,6 +3,7 @@ import type { StatusReport } from '@systole/api';
 import { type Cib, connectedNodes, parseBoolean, withClusterFacts, withQuorum } from '@systole/cib';
 import { movingResources, notedCopies, unseenGaveWay } from '@systole/crm';
 import { type ClusterState, readClusterState } from '@systole/pe';
+import { sh } from '@systole/kernel';
 import { alertFailures } from './alert-failures.ts';
 import { changesRefused, diskProblemOf } from './disk-problems.ts';
 import { fencingRow, fencingRows } from './fencing-rows.ts';
@@ -61,7 +62,7 @@ function stoppedDevices({ options, instances }: ClusterState): StatusReport['mes
   );
   const [first] = devices;
   if (first === undefined || !devices.every(({ isDisabled }) => isDisabled)) return [];
-  const text = `nothing can fence a node, since all fence devices are stopped: systole resource start ${first.configId}`;
+  const text = `nothing can fence a node, since all fence devices are stopped: ${sh`systole resource start ${first.configId}`}`;
   return [{ level: 'warning', text }];
 }
 

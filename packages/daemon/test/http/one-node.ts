@@ -47,6 +47,8 @@ export class OneNode {
   state = '/nowhere/state';
   /** Users that permissions bind; all others are as root. */
   readonly bound = new Set<string>();
+  /** Users who are not in the group of the socket. */
+  readonly outsiders = new Set<string>();
   /** Programs that were started. Probes find nothing; a stop never ends. */
   readonly processes: Extract<NodeEffect, { type: 'startProcess' }>[] = [];
   stopped: Extract<NodeEffect, { type: 'stop' }> | undefined;
@@ -158,7 +160,9 @@ export class OneNode {
     const status = new SharedStatus(this.backend, this.events);
     this.app = createApp(this.backend);
     this.consoleApp = createConsoleApp(this.backend, {
-      groupsOf: (user) => Promise.resolve(user === 'stranger' ? undefined : []),
+      groupsOf: (user) =>
+        Promise.resolve(user === 'stranger' ? undefined : this.outsiders.has(user) ? [] : ['haclient']),
+      group: 'haclient',
       release: '0.1.0',
       takesPasswords: () => Promise.resolve(true),
       may: () => this.may,

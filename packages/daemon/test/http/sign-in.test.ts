@@ -58,6 +58,17 @@ describe('signing in over the network', () => {
     expect(await known(visitor)).toMatchObject({ mayDo: false });
   });
 
+  test('gives the permissions that the user has now, not those at sign-in', async () => {
+    one.bound.add('bob');
+    const visitor = await signedIn();
+    expect((await ask(consoleRoutes.handover, visitor, {})).status).toBe(200);
+    one.outsiders.add('bob');
+    const request = { draft: { act: 'cleanUp', resource: 'www' }, shown: 'x' };
+    expect((await ask(consoleRoutes.do, visitor, request)).status).toBe(403);
+    expect((await ask(consoleRoutes.now, visitor)).status).toBe(403);
+    expect(one.events.from(0).at(-1)).toMatchObject({ event: 'access.refused', fields: { user: 'bob' } });
+  });
+
   test('with a link that only looks lets nobody do anything', async () => {
     const request = { draft: { act: 'cleanUp', resource: 'www' }, shown: 'x' };
     const { status, body } = await ask(consoleRoutes.do, await signedIn('bob', { look: true }), request);

@@ -1,5 +1,5 @@
 /** `systole cib`: Pacemaker's XML out (`cib-import.ts`: in), and shadow copies. */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { applyChange, type Cib, diff, emptyCib, exportCib, importCib } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { decodeText } from '@systole/answers/language/decode';
@@ -8,6 +8,7 @@ import { LanguageProblem } from '@systole/answers/language/problem';
 import { Session } from '@systole/answers/language/session';
 import { didYouMean } from '@systole/answers/language/suggest';
 import { diffItems } from '@systole/answers/decision/diff';
+import { writePrivateFile } from '../../shell/private-file.ts';
 import { commit, liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
@@ -18,7 +19,7 @@ export async function exportXml(context: Context, args: readonly string[]): Prom
   const cib = await liveCib(context);
   if (context.isJson) context.out(JSON.stringify(cib));
   else if (file === undefined || file === '-') context.out(exportCib(cib));
-  else writeFileSync(file, exportCib(cib));
+  else writePrivateFile(file, exportCib(cib));
 }
 
 function readText(file: string): string {

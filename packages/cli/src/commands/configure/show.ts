@@ -3,12 +3,13 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { type Configuration, emptyCib, exportCib, exportConfiguration } from '@systole/cib';
+import { type Configuration, emptyCib, exportCib, exportConfiguration, secretNamePattern } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { type Item, toConfiguration } from '@systole/answers/language/items';
 import { printItems } from '@systole/answers/language/print';
 import { selectItems } from '@systole/answers/language/select';
 import { Session } from '@systole/answers/language/session';
+import { writePrivateFile } from '../../shell/private-file.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { readSettings } from '../../shell/settings.ts';
@@ -75,7 +76,7 @@ function withMembers(items: readonly Item[], all: readonly Item[]): readonly Ite
 function hideSecrets(text: string, selection: readonly string[]): string {
   const patterns = selection.filter((word) => word.startsWith('obscure:')).map((word) => word.slice('obscure:'.length));
   const names = [
-    'passw[^=\\s]*',
+    secretNamePattern,
     ...patterns.map((pattern) => pattern.replace(/[.+^${}()|[\]\\]/g, String.raw`\$&`).replaceAll('*', '[^=\\s]*')),
   ];
   return text.replace(new RegExp(`(\\s)(${names.join('|')})=("(?:[^"\\\\]|\\\\.)*"|\\S+)`, 'gi'), '$1$2=******');
@@ -93,7 +94,7 @@ export async function save(context: Context, args: readonly string[]): Promise<v
     ? exportConfiguration(toConfiguration(withMembers(items, all), emptyCib.configuration))
     : printItems(items, all, { showsChosenIds: true });
   if (path === '-') context.out(text);
-  else writeFileSync(path, text);
+  else writePrivateFile(path, text);
 }
 
 export async function edit(context: Context, args: readonly string[]): Promise<void> {

@@ -1,6 +1,7 @@
 /** What the newest transitions were decided from, for a report: each can be shown and decided again from its file. */
 import { basename, join } from 'node:path';
 import type { StoredInput } from '@systole/api';
+import { maskSecrets } from '@systole/cib';
 import type { Context } from '../../shell/context.ts';
 import { describeFailure } from '../../shell/failure.ts';
 import { secretsIn, withoutSecrets } from '@systole/answers/language/redaction';
@@ -64,8 +65,8 @@ async function collectInput(
 
 /** Without secrets, those of its own time included. Where there were any, it says that it is not what was decided from. */
 function maskedInput(input: StoredInput, known: readonly string[]): string {
-  const secrets = [...new Set([...known, ...secretsIn(input.cib.configuration)])];
+  const secrets = [...new Set([...known, ...secretsIn(input.cib)])];
   const text = JSON.stringify(input);
-  const masked = withoutSecrets(text, secrets);
+  const masked = withoutSecrets(JSON.stringify(maskSecrets(input)), secrets);
   return masked === text ? text : `{"isMasked":true,${masked.slice(1)}`;
 }

@@ -3,11 +3,12 @@
  * names look like passwords, keys or tokens, in the configuration, in events and in what is quoted from logs.
  */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
-import { exportCib } from '@systole/cib';
+import { allPrimitives, type Cib, exportCib, maskSecrets } from '@systole/cib';
 import { printableJson, printableLines, SystoleError } from '@systole/kernel';
+import { writePrivateFile } from '../../shell/private-file.ts';
 import { verifyFindings } from '../../editing/verify-findings.ts';
 import { printConfiguration } from '@systole/answers/language/session';
 import { findingInWords } from '@systole/answers/lint/finding';
@@ -34,9 +35,11 @@ export async function report(context: Context, args: readonly string[]): Promise
   };
   try {
     await collect(context, known, write);
-    const { status, stderr, error } = spawnSync('tar', ['-czf', archive, '-C', folder, name], { encoding: 'utf8' });
+    const packed = join(folder, 'report.tar.gz');
+    const { status, stderr, error } = spawnSync('tar', ['-czf', packed, '-C', folder, name], { encoding: 'utf8' });
     if (error !== undefined || status !== 0)
       throw new SystoleError('failed', `cannot write ${archive}: ${error?.message ?? stderr.trim()}`);
+    writePrivateFile(archive, readFileSync(packed));
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
@@ -69,8 +72,8 @@ async function collect(
         }),
     ],
     ['status.json', async () => JSON.stringify(await context.client.status(), null, 1)],
-    ['cib.xml', async () => exportCib(await liveCib(context))],
-    ['configuration.crm', async () => printConfiguration((await context.client.cib()).configuration)],
+    ['cib.xml', async () => exportCib(maskSecrets(await liveCib(context)))],
+    ['configuration.crm', async () => printConfiguration(maskSecrets((await context.client.cib()).configuration))],
     ['configurations.json', async () => JSON.stringify(await context.client.configurations(), null, 1)],
     [
       'verify.txt',
@@ -112,12 +115,23 @@ async function collect(
 /** Values that the configuration names as secrets: they are taken out wherever they stand, in whatever form. */
 async function knownSecrets(context: Context): Promise<readonly string[]> {
   try {
-    return secretsIn((await context.client.cib()).configuration);
+    return secretsOfCluster(await context.client.cib());
   } catch (error) {
     // Without a daemon the patterns alone must do.
     if (describeFailure(error) === undefined) throw error;
     return [];
   }
+}
+
+/** Agents mark parameters as private in their metadata, and the history of their operations names those. */
+function secretsOfCluster(cib: Cib): readonly string[] {
+  const records = cib.status.nodes.flatMap(({ history }) => history.flatMap(({ operations }) => operations));
+  const names = new Set(records.flatMap(({ secureParameters = '' }) => secureParameters.split(' ')));
+  names.delete('user'); // always listed, and its value is a word such as "root"
+  const pairs = allPrimitives(cib.configuration.resources).flatMap(({ parameters }) =>
+    parameters.flatMap((set) => set.pairs),
+  );
+  return [...secretsIn(cib), ...pairs.flatMap(({ name, value = '' }) => (name && names.has(name) ? [value] : []))];
 }
 
 /** A folder for each member, with its own log, events, figures and network. @returns what could not be had. */

@@ -2,13 +2,13 @@
  * `systole history transition`: one decision of the cluster. A node that keeps its input sends it, and the policy engine
  * decides again here. So the reasons shown are the engine's own, and complete, which those of a log are not.
  */
-import { writeFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import { type Cib, diff, exportCib, formatPath, formatVersion, withoutFacts } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { summarize } from '@systole/pe';
 import { fromConfiguration } from '@systole/answers/language/items';
 import { diffItems } from '@systole/answers/decision/diff';
+import { writePrivateFile } from '../../shell/private-file.ts';
 import { graphAsDot } from '../../render/graph.ts';
 import { renderDecision } from '../../render/simulation.ts';
 import { table } from '../../render/table.ts';
@@ -252,7 +252,7 @@ function saveFile(file: string, { cib, at, origin, mayBeMasked }: StoredDecision
 
 function write(file: string, content: string | Uint8Array): void {
   try {
-    writeFileSync(file, content, { mode: 0o600 });
+    writePrivateFile(file, content);
   } catch (error) {
     throw new SystoleError('failed', `cannot write ${file}: ${(error as Error).message}`, { cause: error });
   }

@@ -8,10 +8,10 @@ import type { PasswordAnswer, PasswordQuestion } from './passwords.ts';
 const services = ['systole', 'sshd'];
 
 process.once('message', (message) => {
-  const { user, password } = message as PasswordQuestion;
+  const { user, password, from } = message as PasswordQuestion;
   void passwordCheck().then(({ calls, problem }) => {
     const service = services.find((name) => existsSync(`/etc/pam.d/${name}`)) ?? 'other';
-    const refused = calls === undefined ? problem : calls(service, user, password);
+    const refused = calls === undefined ? problem : calls(service, user, password, from);
     const answer: PasswordAnswer = refused === undefined ? {} : { problem: refused };
     process.send?.(answer, () => process.exit());
   });

@@ -11,6 +11,8 @@ import { clusterUser } from '../system/cluster-user.ts';
 export interface PasswordQuestion {
   readonly user: string;
   readonly password: string;
+  /** The client's address. */
+  readonly from: string;
 }
 
 /** `problem`: what PAM says where it refuses. */

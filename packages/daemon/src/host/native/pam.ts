@@ -8,14 +8,15 @@ const success = 0;
 /** PAM_AUTH_ERR and PAM_USER_UNKNOWN: which of them is nobody's business. */
 const wrong: readonly number[] = [7, 10];
 const conversationFailed = 19;
+const remoteHostItem = 4;
 const promptHidden = 1;
 const promptShown = 2;
 /** `struct pam_response` has a text and a number that nobody uses; `struct pam_message` begins with its style. */
 const responseBytes = 16;
 const pointerBytes = 8;
 
-/** Answers with what PAM says where it refuses. */
-export type CheckPassword = (service: string, user: string, password: string) => string | undefined;
+/** Answers with what PAM says where it refuses. `from`: the client's address, for rules such as those of pam_access. */
+export type CheckPassword = (service: string, user: string, password: string, from: string) => string | undefined;
 
 export const pamLibrary = 'libpam.so.0';
 
@@ -28,12 +29,13 @@ export const passwordCheck = (): Promise<Native<CheckPassword>> =>
     const conversation = koffi.proto('int systole_conversation(int, void *, void *, void *)');
     koffi.struct('systole_pam_conv', { conv: koffi.pointer(conversation), data: 'void *' });
     const start = pam.func('int pam_start(const char *, const char *, systole_pam_conv *, _Out_ void **)');
+    const setItem = pam.func('int pam_set_item(void *, int, const char *)');
     const authenticate = pam.func('int pam_authenticate(void *, int)') as Call;
     const checkAccount = pam.func('int pam_acct_mgmt(void *, int)') as Call;
     const end = pam.func('int pam_end(void *, int)') as Call;
     const explain = pam.func('const char *pam_strerror(void *, int)');
 
-    return (service, user, password) => {
+    return (service, user, password, from) => {
       const answer = (count: number, messages: unknown, responses: unknown): number => {
         const given: unknown = allocate(count, responseBytes);
         for (let at = 0; at < count; at += 1) {
@@ -51,7 +53,8 @@ export const passwordCheck = (): Promise<Native<CheckPassword>> =>
         let code = start(service, user, { conv, data: null }, handles) as number;
         if (code !== success) return `PAM does not begin (${code})`;
         const [handle] = handles;
-        code = authenticate(handle, silent | noEmptyPassword);
+        code = setItem(handle, remoteHostItem, from) as number;
+        if (code === success) code = authenticate(handle, silent | noEmptyPassword);
         if (code === success) code = checkAccount(handle, silent);
         const problem = wrong.includes(code) ? 'wrong name or password' : String(explain(handle, code));
         end(handle, code);

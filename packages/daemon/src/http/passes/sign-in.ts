@@ -29,7 +29,7 @@ interface Options {
   /** 128 bits that nobody can guess. */
   readonly random: () => string;
   /** Whom a right password signs in; fails with what the user is told. Absent: no passwords are taken. */
-  readonly byPassword?: (user: string, password: string) => Promise<Result<Guest, string>>;
+  readonly byPassword?: (user: string, password: string, from: string) => Promise<Result<Guest, string>>;
 }
 
 /** Wrong passwords of a user from one address: after so many each costs a wait, twice as long each time. */
@@ -107,7 +107,7 @@ export class SignIn {
     const key = `${from} ${user}`;
     const { until = 0 } = this.#failures.get(key) ?? {};
     if (until > now()) return fail(`too many wrong passwords; again in ${Math.ceil((until - now()) / 1000)} s`);
-    const guest = await byPassword(user, password);
+    const guest = await byPassword(user, password, from);
     // Others may have been tried meanwhile: each counts.
     const count = (this.#failures.get(key)?.count ?? 0) + 1;
     this.#failures.delete(key);

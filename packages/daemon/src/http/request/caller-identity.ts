@@ -11,6 +11,8 @@ import type { Caller } from './backend.ts';
 
 /** Users and groups change seldom; a new member of a group waits no longer than this for it to count. */
 const namesKeptMs = 30_000;
+/** A console session outlives a change of groups, unlike a command in a shell. */
+const groupsKeptMs = 1000;
 const idTimeoutMs = 5000;
 
 const run = promisify(execFile);
@@ -70,16 +72,16 @@ export class Identity {
 
   /**
    * Of a user who is known by his name; undefined: this machine does not know him. A page asks with each change of the cluster,
-   * and must not have a program started each time.
+   * and must not have a program started each time. `isFresh`: for a request that changes something.
    */
-  async groupsOf(user: string): Promise<Groups | undefined> {
+  async groupsOf(user: string, isFresh = false): Promise<Groups | undefined> {
     const now = this.#options.now();
     const known = this.#groups.get(user);
-    if (known !== undefined && known.until > now) return known.groups;
+    if (known !== undefined && known.until > now && !isFresh) return known.groups;
     const groups = await (this.#options.groupsOf ?? askGroups)(user);
     // Who is not known is asked for again at once: he may be created any moment.
     if (groups === undefined) this.#groups.delete(user);
-    else this.#groups.set(user, { groups, until: now + namesKeptMs });
+    else this.#groups.set(user, { groups, until: now + groupsKeptMs });
     return groups;
   }
 

@@ -14,6 +14,8 @@ export type Environment = {
     readonly access: CallerAccess;
     /** Of who asks over the network. */
     readonly pass?: Pass;
+    /** False once that user's groups have changed: an open stream then ends, and the page reconnects. */
+    readonly hasSamePermissions?: () => boolean;
   };
 };
 

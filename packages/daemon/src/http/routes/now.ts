@@ -12,7 +12,7 @@ const readersMax = 64;
 export function nowRoutes(app: App, backend: Backend): void {
   const stream = new StatusStream(backend);
   app.get(consoleRoutes.now, async (context) => {
-    const { access, pass } = context.var;
+    const { access, pass, hasSamePermissions } = context.var;
     // Many come at once after a failover.
     await backend.status.ready();
     if (stream.readers >= readersMax) {
@@ -21,7 +21,7 @@ export function nowRoutes(app: App, backend: Backend): void {
     }
     return eventStream(
       (send) => stream.join(access, send),
-      () => pass === undefined || backend.signIn.holds(pass),
+      () => pass === undefined || (backend.signIn.holds(pass) && hasSamePermissions?.() !== false),
     );
   });
 }

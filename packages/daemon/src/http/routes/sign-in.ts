@@ -7,6 +7,7 @@ import {
   type SignInRequest,
   type SignOutRequest,
 } from '@systole/api';
+import { fail, ok, type Result } from '@systole/kernel';
 import type { Pass } from '../passes/pass.ts';
 import type { DraftRights } from '../request/draft-actions.ts';
 import type { Backend } from '../request/backend.ts';
@@ -15,7 +16,9 @@ import { type App, type AppContext, refuse, withJson } from '../request/respond.
 
 export interface ConsoleFacts {
   /** Of a user that this node knows; undefined: it does not know him. */
-  readonly groupsOf: (user: string) => Promise<readonly string[] | undefined>;
+  readonly groupsOf: (user: string, isFresh: boolean) => Promise<readonly string[] | undefined>;
+  /** `api.group`: only its members may use the cluster, apart from root and the cluster's own user. */
+  readonly group: string | undefined;
   readonly release: string;
   readonly takesPasswords: () => Promise<boolean>;
   readonly may: () => ConsoleCeiling;
@@ -62,12 +65,13 @@ export function signInRoutes(app: App, backend: Backend, facts: ConsoleFacts): v
     const pass = await passOf(context);
     if (!pass.ok) return needsPass(context, pass.error);
     const { user, isPrivileged } = pass.value;
-    const groups = isPrivileged ? [] : await facts.groupsOf(user);
-    if (groups === undefined) {
-      const message = `${backend.node.self} does not know ${user}: create him there too`;
-      return refuse(context, { ok: false, code: 'permission', message });
+    const groups = await currentGroups(pass.value, context.req.path === consoleRoutes.do);
+    if (!groups.ok) {
+      backend.record('warn', 'access.refused', groups.error, { user });
+      return refuse(context, { ok: false, code: 'permission', message: groups.error });
     }
-    context.set('access', new CallerAccess(backend, { user, groups, isPrivileged }));
+    context.set('hasSamePermissions', watchGroups(pass.value, groups.value));
+    context.set('access', new CallerAccess(backend, { user, groups: groups.value, isPrivileged }));
     context.set('pass', pass.value);
     await next();
     const isDone = context.req.path === consoleRoutes.do && context.res.ok;
@@ -91,6 +95,38 @@ export function signInRoutes(app: App, backend: Backend, facts: ConsoleFacts): v
     const { pass } = context.var;
     return context.json(pass === undefined ? {} : await signIn.handover(pass));
   });
+
+  /** The session token says who the user is. What they may do is looked up for each request. */
+  async function currentGroups(
+    { user, isPrivileged }: Pass,
+    isFresh: boolean,
+  ): Promise<Result<readonly string[], string>> {
+    if (isPrivileged) return ok([]);
+    const { self } = backend.node;
+    const groups = await facts.groupsOf(user, isFresh);
+    if (groups === undefined) return fail(`${self} does not know ${user}: create him there too`);
+    if (facts.group !== undefined && groups.includes(facts.group)) return ok(groups);
+    return fail(`${user} may not use this cluster: not a member of the group that api.group names on ${self}`);
+  }
+
+  /** For a stream, which cannot wait for a lookup: each call starts one, and answers with the result of the last. */
+  function watchGroups(pass: Pass, groups: readonly string[]): () => boolean {
+    let isSame = true;
+    let isAsking = false;
+    return () => {
+      if (!isAsking && isSame && !pass.isPrivileged) {
+        isAsking = true;
+        currentGroups(pass, false).then(
+          (now) => {
+            isSame = now.ok && now.value.join() === groups.join();
+            isAsking = false;
+          },
+          () => (isSame = false),
+        );
+      }
+      return isSame;
+    };
+  }
 
   function known(pass: Pass): KnownHello {
     const end = signIn.doUntil(pass);

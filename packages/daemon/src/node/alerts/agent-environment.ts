@@ -4,6 +4,7 @@
  */
 import { formatDate } from '@systole/kernel/format-date';
 import { type Epoch, executionStatusWord, exitCodeWord } from '@systole/kernel';
+import { maskValue } from '@systole/cib';
 import { nodeIdOf } from '../messaging/node-ids.ts';
 import type { AgentPlaces } from '@systole/ra';
 import type { Recipient } from './recipients.ts';
@@ -87,7 +88,7 @@ function factsOf(event: TellableEvent): Readonly<Record<string, string | number>
       };
     }
     case 'attribute':
-      return { attribute_name: event.name, attribute_value: event.value ?? '' };
+      return { attribute_name: event.name, attribute_value: maskValue(event.name, event.value ?? '') };
   }
 }
 

@@ -1,5 +1,6 @@
 /** An event in a few words, for the log. */
 import { outcomeInWords } from '@systole/kernel';
+import { maskValue } from '@systole/cib';
 import type { TellableEvent } from './tellable-event.ts';
 
 export function eventInWords(event: TellableEvent): string {
@@ -21,6 +22,6 @@ export function eventInWords(event: TellableEvent): string {
     case 'attribute':
       return event.value === null
         ? `attribute ${event.name} of ${node} was removed`
-        : `attribute ${event.name} of ${node} is ${event.value}`;
+        : `attribute ${event.name} of ${node} is ${maskValue(event.name, event.value)}`;
   }
 }

@@ -4,7 +4,7 @@
  */
 import { type Cib, fencingFailures, whyNotFenced } from '@systole/cib';
 import { leadsToFencing, notedCause } from '@systole/crm';
-import { outcomeInWords, printable } from '@systole/kernel';
+import { outcomeInWords, printable, sh } from '@systole/kernel';
 import { eventInWords } from './event-words.ts';
 import type { TellableEvent } from './tellable-event.ts';
 
@@ -141,7 +141,7 @@ function lineOf(event: TellableEvent, { cib, hasQuorum }: MessageContext): Line 
       if (event.state !== 'lost') return { level: 'info', text: eventInWords(event) };
       const why = event.reason === undefined ? '' : `: ${event.reason}`;
       const next = hasQuorum ? 'what it ran starts elsewhere once it is certainly off; ' : '';
-      const advice = `${next}what came of it: systole history node ${node}`;
+      const advice = `${next}what came of it: ${sh`systole history node ${node}`}`;
       return { level: 'warning', text: `${node} is lost${why}`, advice };
     }
     case 'fencing': {
@@ -160,7 +160,7 @@ function lineOf(event: TellableEvent, { cib, hasQuorum }: MessageContext): Line 
       return {
         level: 'error',
         text: `fencing of ${node} (${action}) failed: ${reason}; its resources are not recovered before that`,
-        advice: `systole stonith test DEVICE; if ${node} is certainly off: systole node clearstate ${node}`,
+        advice: `systole stonith test DEVICE; if ${node} is certainly off: ${sh`systole node clearstate ${node}`}`,
       };
     }
     case 'resource': {
@@ -172,14 +172,14 @@ function lineOf(event: TellableEvent, { cib, hasQuorum }: MessageContext): Line 
         return {
           level: 'error',
           text: `${resource} is blocked on ${node}: its ${record.operation} failed: ${outcomeInWords(record)}; ${node} is not fenced, because ${withheld}`,
-          advice: `fix its configuration or stop it by hand, then: systole resource cleanup ${resource} ${node}`,
+          advice: `fix its configuration or stop it by hand, then: ${sh`systole resource cleanup ${resource} ${node}`}`,
         };
       }
       const isFatal = record.operation === 'stop';
       return {
         level: isFatal ? 'error' : 'warning',
         text: `${record.operation} of ${resource} on ${node} failed: ${outcomeInWords(record)}`,
-        advice: `what became of it: systole explain ${resource}; when the cause is mended: systole resource cleanup ${resource} ${node}`,
+        advice: `what became of it: ${sh`systole explain ${resource}`}; when the cause is mended: ${sh`systole resource cleanup ${resource} ${node}`}`,
       };
     }
     case 'attribute':

@@ -1,0 +1,95 @@
+/**
+ * Which values are secrets, and how they are removed. Data is masked by its structure before it is printed, so quoting and
+ * escaping cannot hide a secret from the mask. Free text, such as an agent's output, is searched for the values found that way.
+ */
+import { escapeXml } from '../xml/writer.ts';
+
+/** What is shown in place of a secret. */
+export const hidden = '******';
+
+/** Source of a case-insensitive pattern: names that are recognized even in free text. */
+export const secretNamePattern = String.raw`[\w.-]*(?:(?:passw|passphrase|passcode|pwd|secret|token|community|private_?key|api_?key|access_?key|credential|authorization)[\w-]*|(?<!by|com|sur)pass|bindpw|psk|masterauth)`;
+
+/** `…key` is too common in free text, but a parameter of that name usually holds one. */
+const secretName = new RegExp(`^(?:${secretNamePattern}|[\\w.-]+key|(?:.*[_.-])?(?:pass|pw|pin)(?:[_.-].*)?)$`, 'i');
+
+export const isSecretName = (name: string): boolean => secretName.test(name);
+
+/** The password in a URL, and the value in a list of options such as `user=a,password=b`. */
+const passwordInUrl = /(:\/\/[^\s/:@]*:)([^\s/]+)(?=@)/g;
+const option = /(?<![\w.-])([\w.-]+=)([^\s,;&]+)/g;
+
+type Replace = (secret: string) => string;
+
+/** The value of a parameter or attribute with its secrets replaced. `lrm://` only says that the secret is kept on the node. */
+export function maskValue(name: string, value: string, replace: Replace = () => hidden): string {
+  if (value === '' || value.startsWith('lrm://')) return value;
+  if (isSecretName(name)) return replace(value);
+  return value
+    .replace(passwordInUrl, (_, start: string, password: string) => `${start}${replace(password)}`)
+    .replace(option, (whole, start: string, inner: string) =>
+      isSecretName(start.slice(0, -1)) ? `${start}${replace(inner)}` : whole,
+    );
+}
+
+/** Whoever knows the URL of a webhook can post to it. */
+function maskRecipient(recipient: unknown, replace: Replace): unknown {
+  if (!isRecord(recipient) || typeof recipient['value'] !== 'string') return recipient;
+  const { value } = recipient;
+  return { ...recipient, value: /^https?:\/\//i.test(value) ? replace(value) : maskValue('', value, replace) };
+}
+
+const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null;
+
+/** A CIB, or any part of one, with the secrets in its name-value pairs and alert recipients replaced. */
+export function maskSecrets<T>(data: T, replace: Replace = () => hidden): T {
+  if (Array.isArray(data)) return data.map((element: unknown) => maskSecrets(element, replace)) as T;
+  if (!isRecord(data)) return data;
+  const { name, value } = data;
+  if (typeof name === 'string' && typeof value === 'string') return { ...data, value: maskValue(name, value, replace) };
+  const fields = Object.entries(data).map(([key, field]) => {
+    const masked = maskSecrets(field, replace);
+    const isRecipients = key === 'recipients' && Array.isArray(masked);
+    return [key, isRecipients ? masked.map((recipient) => maskRecipient(recipient, replace)) : masked];
+  });
+  return Object.fromEntries(fields) as T;
+}
+
+/** The values that `maskSecrets` would replace. */
+export function secretsIn(data: unknown): readonly string[] {
+  const found = new Set<string>();
+  maskSecrets(data, (secret) => {
+    found.add(secret);
+    for (const [, , password = ''] of secret.matchAll(passwordInUrl)) found.add(password);
+    return hidden;
+  });
+  return [...found];
+}
+
+/** The secrets among an agent's parameters. `isPrivate`: what its metadata or the configuration marks as one. */
+export const secretParameters = (
+  parameters: Readonly<Record<string, string>>,
+  isPrivate: (name: string) => boolean = () => false,
+): readonly string[] =>
+  Object.entries(parameters).flatMap(([name, value]) => (isPrivate(name) ? [value] : secretsIn({ name, value })));
+
+/** Shorter values occur in too many words. */
+const searchedLengthMin = 4;
+
+/** Replaces known secrets in free text, also where they are escaped for JSON, XML or a URL. */
+export function withoutValues(text: string, secrets: readonly string[]): string {
+  const inJson = (value: string): string => JSON.stringify(value).slice(1, -1);
+  const forms = secrets
+    .filter((value) => value.length >= searchedLengthMin && !/^(?:true|false|\d{1,5})$/i.test(value))
+    .flatMap((value) => [
+      value,
+      inJson(value),
+      inJson(inJson(value)),
+      escapeXml(value),
+      encodeURIComponent(value.toWellFormed()),
+    ]);
+  return [...new Set(forms)]
+    .toSorted((a, b) => b.length - a.length)
+    .reduce((rest, form) => rest.replaceAll(form, hidden), text);
+}
