@@ -81,4 +81,21 @@ export interface ProcessEnded {
   /** Wall clock at its start, for history. */
   readonly startedAt: Epoch;
   readonly durationMs: number;
+  /**
+   * It was killed, but these processes (the program or its children) are still there, usually in uninterruptible sleep. The
+   * outcome is final; a `ProcessGone` follows if they ever exit.
+   */
+  readonly stuckPids?: readonly number[];
 }
+
+/** The last of the processes that a `ProcessEnded` listed as stuck has exited. */
+export interface ProcessGone {
+  readonly type: 'processGone';
+  readonly id: string;
+}
+
+/** A clause for messages, or nothing if no process is stuck. */
+export const stuckInWords = ({ stuckPids }: Pick<ProcessEnded, 'stuckPids'>): string =>
+  stuckPids === undefined
+    ? ''
+    : `; ${stuckPids.length === 1 ? 'process' : 'processes'} ${stuckPids.join(', ')} cannot be killed (uninterruptible sleep: check storage)`;

@@ -69,7 +69,7 @@ export class Cancellation {
     const { current } = state;
     const wasQueued = this.queued(state, matches);
     if (intervalMs === 0) {
-      const isWaiting = current !== undefined && matches(current) && current.phase.type === 'delaying';
+      const isWaiting = current !== undefined && matches(current) && ['delaying', 'blocked'].includes(current.phase.type);
       if (isWaiting) this.inFlight(state, current);
       return wasQueued || isWaiting;
     }
@@ -120,6 +120,7 @@ export class Cancellation {
         this.#context.emit({ type: 'killProcess', id: current.phase.processId, signal: 'SIGKILL' });
         break;
       case 'delaying':
+      case 'blocked':
         this.#context.emit({ type: 'stopTimer', id: delayTimer(state) });
         this.#endNow(state, cancelledRun);
         break;

@@ -10,6 +10,7 @@ import type {
   Epoch,
   KillProcess,
   ProcessEnded,
+  ProcessGone,
   StartProcess,
   StartTimer,
   StopTimer,
@@ -178,6 +179,7 @@ export type LrmInput =
   | StopAll
   | AgentsChanged
   | ProcessEnded
+  | ProcessGone
   | TimerExpired;
 
 /** An operation has begun; sent only for those whose meta attributes say `record_pending` (the default). */

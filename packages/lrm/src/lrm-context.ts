@@ -3,10 +3,12 @@ import { type Instant, StepContext } from '@systole/kernel';
 import type { LrmEffect, LrmOptions } from './contract.ts';
 import { type Current, type ResourceState, savedForm } from './resource.ts';
 import { savedArrival } from './started-with.ts';
+import { StuckAgents } from './stuck-agents.ts';
 
 export class LrmContext extends StepContext<LrmEffect> {
   readonly options: LrmOptions;
   readonly resources = new Map<string, ResourceState>();
+  readonly stuck = new StuckAgents();
   #callId = 0;
 
   constructor(options: LrmOptions) {

@@ -6,7 +6,7 @@
  * ended. An operation that changes a resource's state first cancels the recurring ones and kills a run of theirs, so that a
  * stop never waits for a monitor that hangs.
  *
- * An operation goes through: queued → (delaying) → (reading secrets) → running, or asking the fencer → (awaiting the agent's
+ * An operation goes through: queued → (delaying) → (blocked) → (reading secrets) → running, or asking the fencer → (awaiting the agent's
  * description) → reported. This file has the queues. `runner.ts` has an operation from its turn to its result, `reporting.ts`
  * what is told of it, `cancellation.ts` what is cancelled, and `recovery.ts` the first steps of a restarted daemon, which runs
  * nothing before it has probed what its previous run left. `DESIGN.md` says why.
@@ -128,7 +128,11 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
       case 'agentsChanged':
         this.#descriptions.forget();
         break;
+      case 'processGone':
+        this.#runner.processGone(input.id);
+        break;
       case 'processEnded':
+        this.#context.stuck.ended(input);
         if (this.#recovery?.survivorEnded(input.id) === true) this.#continueRecovery();
         else this.#runner.processEnded(input);
         break;
@@ -445,7 +449,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     if (timer === undefined) {
       this.#context.reject(`timer ${id} is not one of ours`);
     } else if (timer.type === 'delay') {
-      if (state?.current?.phase.type === 'delaying') this.#runner.begin(state, state.current);
+      if (state !== undefined) this.#runner.timerExpired(state);
     } else if (timer.type === 'hint') {
       if (state !== undefined) this.#hints.follow(state);
     } else {

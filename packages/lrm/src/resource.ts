@@ -18,6 +18,8 @@ export interface Queued {
 /** The operation at the head of the queue, by how far it is. */
 type Phase =
   | { readonly type: 'delaying' }
+  /** A killed agent of the resource has not exited yet. */
+  | { readonly type: 'blocked'; readonly obstacle: string }
   | { readonly type: 'readingSecrets'; readonly id: string }
   | { readonly type: 'askingDevice'; readonly requestId: string }
   | {

@@ -24,11 +24,15 @@ import { afterRun, cancelled, type RunOutcome, succeeded, withoutRun } from './r
 import { resultOfAnswer, resultWithoutAsking } from './fence-device.ts';
 import { lastId } from './record.ts';
 import { metaOf, leavesTrace, secretsIn, timeoutOf } from './request.ts';
-import type { Current, ResourceState } from './resource.ts';
+import { type Current, delayTimer, type ResourceState } from './resource.ts';
 import { isStart, knownSecrets, startedBy } from './started-with.ts';
+import { agentProcessId } from './stuck-agents.ts';
 
 /** Between SIGTERM and SIGKILL at a timeout: enough to write a line to a log; a failed stop leads to fencing at once. */
 const killAfterMs = 1000;
+
+/** A restarted daemon waits at most so long for a stuck agent, since the node cannot join before its probes are done. */
+const adoptionWaitMs = 10_000;
 
 /** What is kept of each stream of an agent, at its beginning and at its end. */
 export const outputLimitBytes = 16 * 1024;
@@ -77,6 +81,13 @@ export class Runner {
       return;
     }
     const { run } = current;
+    const obstacle = this.#context.stuck.obstacleTo(state.name);
+    if (obstacle !== undefined) {
+      state.current = { ...current, phase: { type: 'blocked', obstacle } };
+      const delayMs = current.isAdoption ? Math.min(timeoutOf(run), adoptionWaitMs) : timeoutOf(run);
+      this.#context.emit({ type: 'startTimer', id: delayTimer(state), delayMs });
+      return;
+    }
     const known = knownSecrets(state, run);
     const names = secretsIn(run).filter((name) => known[name] === undefined);
     if (names.length === 0) {
@@ -86,6 +97,25 @@ export class Runner {
     const id = `lrm/secrets/${current.callId}`;
     state.current = { ...current, phase: { type: 'readingSecrets', id } };
     this.#context.emit({ type: 'readSecrets', id, resource: run.resource, names });
+  }
+
+  /** The start delay is over, or a blocked operation has used up its timeout. */
+  timerExpired(state: ResourceState): void {
+    const { current } = state;
+    if (current?.phase.type === 'delaying') this.begin(state, current);
+    if (current?.phase.type !== 'blocked') return;
+    const exitReason = `${current.run.operation} could not begin: ${current.phase.obstacle}`;
+    const result = { status: executionStatus.timedOut, exitCode: exitCode.generic, exitReason };
+    this.#ended(state, current, { ...withoutRun(result), startedAt: this.#context.options.wallClock(), execMs: 0 });
+  }
+
+  /** A stuck agent has exited at last. */
+  processGone(id: string): void {
+    const resource = this.#context.stuck.gone(id);
+    const state = resource === undefined ? undefined : this.#context.resources.get(resource);
+    if (state?.current?.phase.type !== 'blocked') return;
+    this.#context.emit({ type: 'stopTimer', id: delayTimer(state) });
+    this.begin(state, state.current);
   }
 
   secretsRead({ id, outcome }: SecretsRead): void {
@@ -168,7 +198,7 @@ export class Runner {
     const command = agentCommand({ ...context, ...(featureSet === undefined ? {} : { featureSet }) }, located, places);
     const mayHaveRun = current.phase.type === 'running' ? current.phase.mayHaveRun : state.startedWith !== undefined;
     this.#processes += 1;
-    const processId = `lrm/${current.callId}.${this.#processes}/${resource}/${operation}`;
+    const processId = agentProcessId(`${current.callId}.${this.#processes}`, resource, operation);
     state.current = {
       ...current,
       begunAt: current.begunAt ?? this.#context.now,

@@ -112,6 +112,14 @@ export class VirtualHost {
     return this.#ended(id, typeof outcome === 'number' ? { type: 'exited', code: outcome } : outcome, output);
   }
 
+  /** The process of a resource was killed, but is still there. Returns its id. */
+  getStuck(resource: string, outcome: ProcessEnded['outcome'] = { type: 'timedOut' }): string {
+    const { id } = this.processOf(resource);
+    this.running.delete(id);
+    this.give(stuckProcess(id, outcome));
+    return id;
+  }
+
   #ended(
     id: string,
     outcome: ProcessEnded['outcome'],
@@ -135,6 +143,17 @@ export class VirtualHost {
     return this.give({ type: 'timerExpired', id });
   }
 }
+
+export const stuckProcess = (id: string, outcome: ProcessEnded['outcome']): ProcessEnded => ({
+  type: 'processEnded',
+  id,
+  outcome,
+  stdout: '',
+  stderr: '',
+  startedAt: 1_700_000_000_000 as Epoch,
+  durationMs: 5,
+  stuckPids: [4242],
+});
 
 let asked = 0;
 

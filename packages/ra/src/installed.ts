@@ -55,6 +55,9 @@ export function agentsIn({ own, ocf, lsb, systemdUnits, fence }: AgentPlaces): r
   });
 }
 
+/** `spawnSync` waits for its child even after the timeout. So the child is a shell, which exits even if the agent cannot. */
+const killableParent = ['/bin/sh', '-c', `exec 3<&0; "$@" <&3 3<&- & trap 'kill -KILL $!; exit 1' TERM; wait $!`, 'sh'];
+
 /** @throws SystoleError if it does not describe itself. */
 export function describeLocated(
   agent: AgentName,
@@ -65,7 +68,7 @@ export function describeLocated(
   const command = describeCommand(agent, located, places);
   // An init script says in a comment what it is.
   if (command === undefined) return describeLsb(agent.type, readFileSync(located.path, 'utf8'));
-  const { stdout, stderr } = run(command, timeoutMs);
+  const { stdout, stderr } = run({ ...command, argv: [...killableParent, ...command.argv] }, timeoutMs);
   const description = parseDescription(stdout);
   if (description.ok) return description.value;
   const last = stderr.trim().split('\n').at(-1) ?? '';

@@ -1,5 +1,5 @@
 /** Reads the result of an operation from the process that has ended: its exit code, and its reason on standard error. */
-import type { AgentResult, ProcessEnded } from '@systole/kernel';
+import { type AgentResult, type ProcessEnded, stuckInWords } from '@systole/kernel';
 import { executionStatus, exitCode, ocfExitCode } from './exit-code.ts';
 import type { LocatedAgent } from './places.ts';
 
@@ -19,7 +19,7 @@ export function exitReason(stderr: string): string | undefined {
 export function operationResult(
   kind: LocatedAgent['kind'],
   operation: string,
-  ended: Pick<ProcessEnded, 'outcome' | 'stderr'>,
+  ended: Pick<ProcessEnded, 'outcome' | 'stderr' | 'stuckPids'>,
   timeoutMs: number,
 ): AgentResult {
   const { outcome } = ended;
@@ -45,7 +45,7 @@ export function operationResult(
       return {
         status: executionStatus.timedOut,
         exitCode: exitCode.generic,
-        exitReason: `${operation} did not finish within ${timeoutMs} ms`,
+        exitReason: `${operation} did not finish within ${timeoutMs} ms${stuckInWords(ended)}`,
       };
     case 'notStarted':
       return notStarted(outcome.code, outcome.message);

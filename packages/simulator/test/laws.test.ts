@@ -35,6 +35,7 @@ class FakeWorld implements TrueWorld {
   canReach = (): boolean => true;
   here: readonly Service[] = [];
   running = () => this.here;
+  processes = () => [];
   queueUsage = () => [{ queue: 'inbox', count: this.full, max: 10 }];
 }
 

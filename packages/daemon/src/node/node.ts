@@ -460,6 +460,7 @@ export class ClusterNode {
       case 'processEnded':
         this.#processEnded(input);
         break;
+      case 'processGone':
       case 'secretsRead':
       case 'agentsChanged':
       case 'hint':

@@ -7,6 +7,7 @@ import { locksAreShared } from './s23-locks.ts';
 import { restsWhenDone } from './s24-rest.ts';
 import { nothingWaitsNeedlessly } from './s29-no-waiting.ts';
 import { refusedIsAbsent } from './s30-refused.ts';
+import { keepsDeadlines } from './s31-deadlines.ts';
 import { oneMachineAName } from './s16-one-name.ts';
 import { exclusive } from './s1-exclusive.ts';
 import { oneDc } from './s10-one-dc.ts';
@@ -50,6 +51,7 @@ export const safetyLaws = (settings: ClusterSettings): readonly Law[] => [
   restsWhenDone(),
   nothingWaitsNeedlessly(),
   refusedIsAbsent(),
+  keepsDeadlines(),
   ...(settings.fencing ? [oneMachineAName()] : []),
   ...(settings.alerts === true ? [toldOnce()] : []),
   ...((settings.remotes ?? 0) + guestMachines(settings).length > 0

@@ -30,6 +30,8 @@ export interface TrueWorld {
   notedView(): number;
   /** What runs on a machine. */
   running(machine: number): readonly Service[];
+  /** Ids of the processes on a machine, including those that were killed and have not exited. */
+  processes(machine: number): readonly string[];
   /** It stands still, and the arbiter's vote that its daemon had has run out since: its next step will say so. */
   hasSleptThroughItsVote(machine: number): boolean;
   /** How full the queues of the daemon on a machine are; nothing, while it is down. */

@@ -3,8 +3,8 @@ import type { DiskMessage } from '@systole/stonith';
 import type { OperatorCommand } from './operator-command.ts';
 
 export interface AgentFault {
-  /** `lies`: a monitor says that a healthy service is broken. */
-  readonly kind: 'fails' | 'hangs' | 'slow' | 'lies';
+  /** `lies`: a monitor says that a healthy service is broken. `unkillable`: it hangs in state D until the fault ends. */
+  readonly kind: 'fails' | 'hangs' | 'slow' | 'lies' | 'unkillable';
   readonly resource: string;
   /** Absent: every operation. */
   readonly operation?: string;

@@ -111,7 +111,7 @@ const faults: Readonly<Record<FaultKind, TObject>> = {
   agent: Type.Object({
     fault: Type.Object(
       {
-        kind: oneOf('fails', 'hangs', 'slow', 'lies'),
+        kind: oneOf('fails', 'hangs', 'slow', 'lies', 'unkillable'),
         resource: id,
         operation: Type.Optional(id),
         machine: Type.Optional(node),

@@ -262,6 +262,23 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
       ];
     },
   },
+  /** Storage hangs: an agent cannot be killed for longer than its timeout, and the daemon may restart meanwhile. */
+  unkillable: {
+    share: 0.2,
+    make: (seed, { nodes, resources }, index) => {
+      const resource = pick(primitivesOf(resources), seed, 'unkillable', index);
+      const operation = pick(['monitor', 'monitor', 'start', 'stop'], seed, 'unkillableOperation', index);
+      const machine = between(1, nodes, seed, 'unkillableNode', index);
+      const where = share(seed, 'unkillableEverywhere', index) < 0.3 ? {} : { machine };
+      const forMs = pick([3000, 12_000, 25_000], seed, 'unkillableFor', index);
+      const crash: Fault = { kind: 'crash', node: machine, forMs: 100 };
+      return [
+        [0, { kind: 'agent', fault: { kind: 'unkillable', resource, operation, ...where }, forMs }],
+        ...(operation === 'monitor' ? [] : [[50, { kind: 'serviceDies', resource }] as const]),
+        ...(share(seed, 'unkillableCrash', index) < 0.3 ? [[forMs / 2, crash] as const] : []),
+      ];
+    },
+  },
   reconfiguration: { share: 0.35, make: reconfiguration },
   votePassedOn: { share: 0.3, make: votePassedOn },
   interruptedMigration: { share: 0, make: interruptedMigration },

@@ -67,7 +67,7 @@ const description = (machine: Machine, { seed }: ProgramParts): Program => ({
 
 function agent(machine: Machine, { argv, environment }: StartProcess, { agents }: ProgramParts): Program {
   const target = environment['OCF_RESKEY_CRM_meta_migrate_target'];
-  const { durationMs, end, ignoresTerm, interrupt } = agents.begin(
+  const { durationMs, end, ignoresTerm, interrupt, isStuck } = agents.begin(
     machine.id,
     definitionIn(environment),
     argv[1] ?? '',
@@ -80,5 +80,5 @@ function agent(machine: Machine, { argv, environment }: StartProcess, { agents }
       exit(code, '', reason);
     });
   };
-  return { ignoresTerm, interrupt, run };
+  return { ignoresTerm, interrupt, run, isStuck };
 }

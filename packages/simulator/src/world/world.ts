@@ -254,6 +254,10 @@ export class World {
     return machines.get(id).isPaused && daemons.of(id)?.daemon.deviceLeaseMs === 0;
   }
 
+  processes(machine: number): readonly string[] {
+    return this.#parts.machines.get(machine).processes;
+  }
+
   queueUsage(machine: number): readonly QueueUsage[] {
     return this.#parts.daemons.of(machine)?.daemon.queueUsage ?? [];
   }

@@ -13,6 +13,7 @@ import {
   type StartProcess,
   type StartTimer,
   type StopTimer,
+  stuckInWords,
 } from '@systole/kernel';
 import type { AgentCommand } from '@systole/ra';
 
@@ -138,7 +139,7 @@ export class Jobs {
     if (job === undefined || input.id !== `${prefix}${job.id}#${job.attempt}`) return undefined;
     const { outcome } = input;
     if (outcome.type === 'timedOut') {
-      return this.#finish(job, 'timedOut', undefined, input, `no result within ${job.timeoutMs} ms`, now);
+      return this.#finish(job, 'timedOut', undefined, input, `no result within ${job.timeoutMs} ms${stuckInWords(input)}`, now);
     }
     const exitCode = outcome.type === 'exited' ? outcome.code : undefined;
     if (exitCode !== undefined && job.goodCodes.includes(exitCode)) {

@@ -7,20 +7,20 @@
  */
 import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { epoch, type ProcessEnded } from '@systole/kernel';
+import { epoch, type ProcessEnded, type ProcessGone } from '@systole/kernel';
 import type { SavedResource } from '@systole/lrm';
 import { replaceUnflushed } from '../storage/replace-file.ts';
-import { isOver, statOf } from './process-stat.ts';
+import { type KilledProcess, processesOf, remaining, sendSignal, watchExit } from './killed-processes.ts';
+import { statOf } from './process-stat.ts';
 
 interface Process {
   readonly id: string;
   readonly pid: number;
   /** Field 22 of /proc/PID/stat: clock ticks since boot. */
   readonly startTicks: string;
+  /** What was left of it after SIGKILL; the agent itself may be gone. */
+  readonly stuck?: readonly KilledProcess[];
 }
-
-/** How often a survivor that was killed is looked for. */
-const lookEveryMs = 10;
 
 export class PreviousRun {
   readonly #resources: string;
@@ -56,7 +56,7 @@ export class PreviousRun {
     }
     const resources = [...records, ...missing].map(({ content }) => content);
     for (const { content, path } of readAll<Process>(this.#processes, problems)) {
-      const isAlive = statOf(content.pid)?.startTicks === content.startTicks;
+      const isAlive = statOf(content.pid)?.startTicks === content.startTicks || remaining(content.stuck ?? []).length > 0;
       if (isAlive) {
         this.#survivors.set(content.id, content);
         this.#known.set(content.id, path); // the run after this one has to know of it as well
@@ -86,6 +86,16 @@ export class PreviousRun {
     replaceUnflushed(path, JSON.stringify({ id, pid, startTicks } satisfies Process));
   }
 
+  /** An agent was killed, but these processes remain: the next run must not start anything beside them either. */
+  processStuck(id: string, stuck: readonly KilledProcess[]): void {
+    const [first] = stuck;
+    if (first === undefined) return;
+    const { pid, startTicks } = first;
+    const path = this.#known.get(id) ?? join(this.#processes, `${pid}-${startTicks}.json`);
+    this.#known.set(id, path);
+    replaceUnflushed(path, JSON.stringify({ id, pid, startTicks, stuck } satisfies Process));
+  }
+
   processEnded(id: string): void {
     const path = this.#known.get(id);
     if (path !== undefined) rmSync(path, { force: true });
@@ -96,40 +106,43 @@ export class PreviousRun {
     return this.#survivors.has(id);
   }
 
-  /** Signals a survivor's group and tells when it is gone. */
-  killSurvivor(id: string, signal: NodeJS.Signals, ended: (result: ProcessEnded) => void): void {
+  /**
+   * Signals a survivor's group and reports its end, also where processes are stuck. `noteStuck` is called before that: it must
+   * not throw.
+   */
+  killSurvivor(
+    id: string,
+    signal: NodeJS.Signals,
+    report: (news: ProcessEnded | ProcessGone) => void,
+    noteStuck: (processes: readonly KilledProcess[]) => void = () => undefined,
+  ): void {
     const survivor = this.#survivors.get(id);
     if (survivor === undefined) return;
-    try {
-      // Some go on for long: another process may have the id by now.
-      if (statOf(survivor.pid)?.startTicks === survivor.startTicks) process.kill(-survivor.pid, signal);
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
-    }
+    this.#survivors.delete(id);
+    // Some go on for long: another process may have the id by now. What is stuck has had its signal.
+    const isThere = survivor.stuck === undefined && statOf(survivor.pid)?.startTicks === survivor.startTicks;
+    const processes = survivor.stuck ?? (isThere ? processesOf(survivor.pid) : []);
+    if (isThere) sendSignal(-survivor.pid, signal);
     const startedAt = epoch(Date.now());
-    const look = (): void => {
-      if (isRunning(survivor)) {
-        setTimeout(look, lookEveryMs);
-        return;
-      }
-      this.#survivors.delete(id);
-      this.processEnded(id);
-      ended({
-        type: 'processEnded',
-        id,
-        outcome: { type: 'signalled', signal },
-        stdout: '',
-        stderr: '',
-        startedAt,
-        durationMs: Date.now() - startedAt,
-      });
+    const outcome = { type: 'signalled', signal } as const;
+    const ended = (): ProcessEnded => {
+      const durationMs = Date.now() - startedAt;
+      return { type: 'processEnded', id, outcome, stdout: '', stderr: '', startedAt, durationMs };
     };
-    look();
+    let isStuck = false;
+    watchExit(processes, {
+      stuck: (left) => {
+        isStuck = true;
+        noteStuck(left);
+        report({ ...ended(), stuckPids: left.map(({ pid }) => pid) });
+      },
+      gone: () => {
+        this.processEnded(id);
+        report(isStuck ? { type: 'processGone', id } : ended());
+      },
+    });
   }
 }
-
-/** Alive and not merely waiting to be reaped by its new parent. */
-const isRunning = ({ pid, startTicks }: Process): boolean => !isOver(pid, startTicks);
 
 function readAll<T>(folder: string, problems: string[]): readonly { readonly content: T; readonly path: string }[] {
   return readdirSync(folder)

@@ -7,16 +7,20 @@
  * exit, since they are the service; and what they go on writing is read and dropped, since a closed pipe would end them
  * (SIGPIPE) at their next line.
  *
+ * A deadline does not need the agent's cooperation. If it or its children survive SIGKILL, the run is reported as over all the
+ * same, with their pids, and `gone` is called when they have exited.
+ *
  * Most agents end within milliseconds. What only the others need is made when one has run for a while.
  */
 import { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 import { epoch, type KillProcess, type ProcessEnded, type StartProcess } from '@systole/kernel';
 import { BoundedText } from './bounded-text.ts';
-import { Alarm } from '../system/clock.ts';
-import { type Launch, launchByFork, type ProgramEnd } from './launch.ts';
+import type { KilledProcess } from './killed-processes.ts';
+import { type Launch, launchByFork, notStarted, type ProgramEnd } from './launch.ts';
 import { endProtection } from './memory-killer.ts';
 import { noteBegin, withMark } from './process-mark.ts';
+import { Supervised } from './supervised.ts';
 
 /** After an exit, so long the last output may take to arrive from pipes that a background process holds open. */
 const drainMs = 20;
@@ -27,10 +31,8 @@ const whileMs = 50;
 /** Agents expect the administrator's programs, and a locale that does not change what tools print. */
 const basicEnvironment = { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', LC_ALL: 'C' } as const;
 
-interface Running {
-  readonly pid: number;
-  hasTimedOut: boolean;
-}
+/** With so many stuck runs a program is not started again, or hung storage would let them pile up without limit. */
+export const stuckRunsMax = 16;
 
 /** A stream that is listened to. */
 interface Heard {
@@ -42,9 +44,15 @@ export class ProcessRunner {
   readonly #ended: (result: ProcessEnded) => void;
   readonly #pathBefore: string;
   readonly #launch: Launch;
-  readonly #running = new Map<string, Running>();
+  readonly #running = new Map<string, Supervised>();
   /** Called once for each agent that has run for a while. */
   lasts: ((id: string) => void) | undefined;
+  /** Called before a run is reported as over although these processes remain. */
+  stuck: ((id: string, processes: readonly KilledProcess[]) => void) | undefined;
+  /** Called when the processes of such a run have exited. */
+  gone: ((id: string) => void) | undefined;
+  /** The program of each stuck run, by the run's id. */
+  readonly #stuckRuns = new Map<string, string>();
 
   /** `helpersFolder`, if given, comes first on the agents' PATH: the helper programs that they call. */
   constructor(ended: (result: ProcessEnded) => void, helpersFolder?: string, launch: Launch = launchByFork) {
@@ -69,7 +77,7 @@ export class ProcessRunner {
     const stdout = new BoundedText(effect.outputLimitBytes);
     const stderr = new BoundedText(effect.outputLimitBytes);
 
-    const finish = (outcome: ProcessEnded['outcome']): void => {
+    const finish = (outcome: ProcessEnded['outcome'], stuckPids?: readonly number[]): void => {
       this.#running.delete(effect.id);
       this.#ended({
         type: 'processEnded',
@@ -79,6 +87,7 @@ export class ProcessRunner {
         stderr: stderr.toString(),
         startedAt,
         durationMs: Math.round(performance.now() - begin),
+        ...(stuckPids === undefined ? {} : { stuckPids }),
       });
     };
 
@@ -94,7 +103,12 @@ export class ProcessRunner {
       isTold: effect.stdin !== '',
       ...(effect.workingDirectory === undefined ? {} : { workingDirectory: effect.workingDirectory }),
     };
-    const child = withMark(effect.mark, () => this.#launch(wanted, (end) => ended(end)));
+    // Resources and fence devices that share an agent do not count against each other.
+    const kind = `${program} ${effect.mark ?? effect.secretsOf ?? ''}`;
+    const child =
+      [...this.#stuckRuns.values()].filter((each) => each === kind).length < stuckRunsMax
+        ? withMark(effect.mark, () => this.#launch(wanted, (end) => ended(end)))
+        : notStarted((end) => ended(end), 'EBUSY', `${stuckRunsMax} earlier runs of ${program} cannot be killed`);
     const { pid } = child;
     if (pid === undefined) {
       ended = finish;
@@ -103,8 +117,6 @@ export class ProcessRunner {
 
     endProtection(pid);
     noteBegin(effect.mark, pid);
-    const running: Running = { pid, hasTimedOut: false };
-    this.#running.set(effect.id, running);
     const outputs = [
       { output: child.stdout, text: stdout },
       { output: child.stderr, text: stderr },
@@ -122,21 +134,8 @@ export class ProcessRunner {
     child.stdin?.on('error', () => undefined); // an agent need not read what it is told
     child.stdin?.end(effect.stdin);
 
-    const end = (signal: NodeJS.Signals): void => sendSignal(effect.sparesChildren === true ? pid : -pid, signal);
-    const killTimer = new Alarm(() => end('SIGKILL'));
-    const deadline = new Alarm(() => {
-      running.hasTimedOut = true;
-      end('SIGTERM');
-      killTimer.set(effect.killAfterMs);
-    });
-    deadline.set(effect.timeoutMs);
-
-    ended = (how) => {
-      deadline.clear();
-      killTimer.clear();
-      // Members of the group may have ignored SIGTERM. They must not run on once the operation counts as over.
-      if (running.hasTimedOut && effect.sparesChildren !== true) sendSignal(-pid, 'SIGKILL');
-      const outcome: ProcessEnded['outcome'] = running.hasTimedOut ? { type: 'timedOut' } : how;
+    /** Reports the run as over, with the output that is left. */
+    const conclude = (outcome: ProcessEnded['outcome']): void => {
       clearTimeout(later);
       if (heard === undefined) {
         const open = outputs.filter(({ output, text }) => output?.take?.((chunk) => text.add(chunk)) === false);
@@ -160,11 +159,27 @@ export class ProcessRunner {
       const patience = setTimeout(() => setImmediate(tell), drainMs);
       void Promise.all(last.map(({ isClosed }) => isClosed)).then(tell);
     };
+
+    const supervised = new Supervised(pid, effect, {
+      over: conclude,
+      stuck: (outcome, processes) => {
+        clearTimeout(later);
+        this.#stuckRuns.set(effect.id, kind);
+        this.stuck?.(effect.id, processes);
+        finish(outcome, processes.map((each) => each.pid));
+        for (const { stream } of heard ?? listen()) dropRest(stream);
+      },
+      gone: () => {
+        this.#stuckRuns.delete(effect.id);
+        this.gone?.(effect.id);
+      },
+    });
+    this.#running.set(effect.id, supervised);
+    ended = (how) => supervised.exited(how);
   }
 
   kill(effect: KillProcess): void {
-    const running = this.#running.get(effect.id);
-    if (running !== undefined) sendSignal(-running.pid, effect.signal);
+    this.#running.get(effect.id)?.kill(effect.signal);
   }
 }
 
@@ -179,13 +194,4 @@ function closed(stream: Readable): Promise<void> {
 function dropRest(stream: Readable): void {
   stream.removeAllListeners('data').resume();
   if (stream instanceof Socket) stream.unref();
-}
-
-/** To a process, or with a negative id to its whole group. */
-function sendSignal(pid: number, signal: NodeJS.Signals): void {
-  try {
-    process.kill(pid, signal);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error; // it has just ended
-  }
 }

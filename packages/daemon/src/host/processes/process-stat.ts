@@ -6,6 +6,9 @@ export interface ProcessStat {
   readonly name: string;
   readonly state: string;
   readonly parent: number;
+  readonly group: number;
+  readonly session: number;
+  readonly threads: number;
   /** Clock ticks from boot to its start: with its id it names one process for as long as the machine is up. */
   readonly startTicks: string;
 }
@@ -21,6 +24,9 @@ export function statOf(pid: number): ProcessStat | undefined {
       name: Buffer.from(stat.slice(stat.indexOf('(') + 1, nameEnd), 'latin1').toString('utf8'),
       state: fields[0] ?? '',
       parent: Number(fields[1]),
+      group: Number(fields[2]),
+      session: Number(fields[3]),
+      threads: Number(fields[17]),
       startTicks: fields[19] ?? '',
     };
   } catch {

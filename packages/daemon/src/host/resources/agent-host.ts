@@ -2,7 +2,7 @@
  * Runs agents on this machine, for a member's node and for a remote node alike. The next run of the program is left notes about
  * them, and what resources consist of is watched.
  */
-import { type ProcessEnded, type StartProcess, unreachable } from '@systole/kernel';
+import { type ProcessEnded, type ProcessGone, type StartProcess, stuckInWords, unreachable } from '@systole/kernel';
 import {
   type Hint,
   isMonitor,
@@ -12,6 +12,7 @@ import {
   type SecretsRead,
 } from '@systole/lrm';
 import type { KernelEvents } from '../native/kernel-events.ts';
+import type { KilledProcess } from '../processes/killed-processes.ts';
 import type { Launch } from '../processes/launch.ts';
 import type { PreviousRun } from '../processes/previous-run.ts';
 import { ProcessRunner } from '../processes/process-runner.ts';
@@ -39,7 +40,7 @@ type AgentEffect =
   | { readonly type: 'saveResource'; readonly resource: string; readonly saved?: SavedResource };
 
 /** What is told of agents. */
-export type AgentNews = ProcessEnded | SecretsRead | Hint;
+export type AgentNews = ProcessEnded | ProcessGone | SecretsRead | Hint;
 
 export class AgentHost {
   readonly #parts: AgentHostParts;
@@ -59,13 +60,19 @@ export class AgentHost {
     this.#counters = counters;
     const { log, launch, helpers, previousRun, kernelEvents: events } = parts;
     const ended = (result: ProcessEnded): void => {
-      previousRun.processEnded(result.id);
+      if (result.stuckPids === undefined) previousRun.processEnded(result.id);
       give(result);
     };
     this.#runner = new ProcessRunner(ended, helpers, launch);
     // One that only looks, and is over in a moment, would be over before the next run of this program.
     this.#runner.lasts = (id) => {
       if (isMonitor(id)) this.#noteProcess(id);
+    };
+    this.#runner.stuck = (id, processes) => this.#noteStuck(id, processes);
+    this.#runner.gone = (id) => {
+      previousRun.processEnded(id);
+      log.info({ event: 'process.gone', process: id }, `the stuck processes of ${id} have exited`);
+      give({ type: 'processGone', id });
     };
     this.#watch = new ResourceWatch({
       events,
@@ -94,7 +101,7 @@ export class AgentHost {
     const { previousRun, readSecrets } = this.#parts;
     switch (effect.type) {
       case 'killProcess':
-        if (previousRun.isSurvivor(effect.id)) previousRun.killSurvivor(effect.id, effect.signal, this.#give);
+        if (previousRun.isSurvivor(effect.id)) previousRun.killSurvivor(effect.id, effect.signal, this.#give, (left) => this.#noteStuck(effect.id, left));
         else this.#runner.kill(effect);
         break;
       case 'watchResource':
@@ -123,6 +130,13 @@ export class AgentHost {
   #noteProcess(id: string): void {
     const pid = this.#runner.pidOf(id);
     if (pid !== undefined) this.#note({ process: id }, () => this.#parts.previousRun.processStarted(id, pid));
+  }
+
+  #noteStuck(id: string, processes: readonly KilledProcess[]): void {
+    const { log, previousRun } = this.#parts;
+    const stuckPids = processes.map(({ pid }) => pid);
+    log.error({ event: 'process.stuck', process: id, pids: stuckPids }, `${id} is stuck${stuckInWords({ stuckPids })}`);
+    this.#note({ process: id }, () => previousRun.processStuck(id, processes));
   }
 
   /** Services go on where the run folder is full. */

@@ -1,7 +1,8 @@
 /** Why a program that was to tell a recipient has not done so; undefined if it has. */
-import type { ProcessEnded } from '@systole/kernel';
+import { type ProcessEnded, stuckInWords } from '@systole/kernel';
 
-export function problemOf({ outcome, stdout, stderr }: ProcessEnded, timeoutMs: number): string | undefined {
+export function problemOf(ended: ProcessEnded, timeoutMs: number): string | undefined {
+  const { outcome, stdout, stderr } = ended;
   const said = (stderr.trim() === '' ? stdout : stderr).trim().split('\n').at(-1) ?? '';
   const last = said === '' ? '' : ` (${said})`;
   switch (outcome.type) {
@@ -10,7 +11,7 @@ export function problemOf({ outcome, stdout, stderr }: ProcessEnded, timeoutMs: 
     case 'signalled':
       return `its program was ended by ${outcome.signal}${last}`;
     case 'timedOut':
-      return `its program was not done after ${timeoutMs / 1000} s${last}`;
+      return `its program was not done after ${timeoutMs / 1000} s${last}${stuckInWords(ended)}`;
     case 'notStarted':
       return outcome.message;
   }

@@ -9,7 +9,7 @@
 import type { ConsoleNotice, NetworkChange, Override, TakeoverOrder } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import type { Answer, ClientRequest, KeepInput, LastCommit, Report, ScheduleOutcome } from '@systole/crm';
-import type { Epoch, KillProcess, ProcessEnded, StartProcess } from '@systole/kernel';
+import type { Epoch, KillProcess, ProcessEnded, ProcessGone, StartProcess } from '@systole/kernel';
 import type { Hint, SavedResource, SecretsRead, WatchResource } from '@systole/lrm';
 import type { Configuration, EngineEffect, EngineInput, KeyRing, StateRecord } from '@systole/messaging';
 import type { FencingEvent } from '@systole/stonith';
@@ -39,6 +39,7 @@ export type NodeInput =
   /** What the `saveMembership`, `saveCib` or `saveKeys` with this token asked for is on disk, or could not be written. */
   | { readonly type: 'saved'; readonly token: number; readonly isOk: boolean; readonly problem?: string }
   | ProcessEnded
+  | ProcessGone
   | { readonly type: 'scheduled'; readonly scheduleId: number; readonly outcome: ScheduleOutcome }
   | SecretsRead
   | { readonly type: 'request'; readonly requestId: string; readonly request: NodeRequest }

@@ -9,6 +9,7 @@ import {
   type Instant,
   later,
   type ProcessEnded,
+  type ProcessGone,
   type StartProcess,
   type KillProcess,
   unreachable,
@@ -53,6 +54,7 @@ export type RemoteInput =
   | { readonly type: 'tick' }
   | { readonly type: 'agentsChanged' }
   | ProcessEnded
+  | ProcessGone
   | SecretsRead
   | Hint;
 
@@ -188,6 +190,7 @@ export class RemoteNode {
         }
         break;
       case 'processEnded':
+      case 'processGone':
       case 'secretsRead':
       case 'hint':
       case 'agentsChanged':

@@ -6,12 +6,18 @@ import { readFile } from 'node:fs/promises';
 import { isIPv6 } from 'node:net';
 import type { Check, CheckKind } from './check-line.ts';
 import { converse, unescape } from './conversation.ts';
+import { groupGone, withDeadline } from './deadline.ts';
 import { askForPage } from './page.ts';
 import { bad, good, type CheckResult, type Target } from './result.ts';
+
+/** A program that is killed at its timeout has so long to exit. */
+const killMs = 250;
 
 /** `address` is the real server's, as ipvsadm writes it; the check's `address` and `port` options stand before it. */
 export async function perform(check: Check, address: string, service = ''): Promise<CheckResult> {
   const target = targetOf(check, address);
+  const bounded = (work: () => Promise<CheckResult>): Promise<CheckResult> =>
+    withDeadline(JSON.stringify([service, address, check]), check.timeoutMs + killMs, bad(`no answer in ${check.timeoutMs} ms; the check is stuck (check storage)`), work);
   try {
     switch (check.kind) {
       case 'http':
@@ -24,11 +30,11 @@ export async function perform(check: Check, address: string, service = ''): Prom
       case 'sip':
         return await udp(sip(check, target), target);
       case 'ping':
-        return await ping(check, target);
+        return await bounded(() => ping(check, target));
       case 'script':
-        return await script(check, target, address, service);
+        return await bounded(() => script(check, target, address, service));
       case 'file':
-        return await file(check);
+        return await bounded(() => file(check));
       default:
         return await converse(check, target);
     }
@@ -204,10 +210,11 @@ function run(argv: readonly string[], check: Check, environment: NodeJS.ProcessE
       clearTimeout(timer);
       if (pid !== undefined) running.delete(pid);
       const why = isLate ? `no answer in ${check.timeoutMs} ms` : `exit ${code ?? signal ?? '?'}`;
-      resolve({
+      const ended = {
         code: isLate || code === null ? undefined : code,
         why: `${why}${complaint === '' ? '' : `: ${complaint.trim()}`}`,
-      });
+      };
+      resolve(isLate && pid !== undefined ? groupGone(pid).then(() => ended) : ended);
     });
   });
 }

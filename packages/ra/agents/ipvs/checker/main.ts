@@ -8,10 +8,11 @@
  */
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readdir } from 'node:fs/promises';
 import { changes, readHealth } from './changes.ts';
 import type { Check } from './check-line.ts';
 import { endPrograms, perform } from './checks.ts';
+import { withDeadline } from './deadline.ts';
 import { commands, Pool, type PoolEvent, type WantedServer } from './pool.ts';
 import { checksOf, parseRules, type RealServer, type Rules } from './rules.ts';
 
@@ -71,6 +72,8 @@ const watched: readonly Watched[] = pools.map((pool) => ({
     : pool.service.servers.map(({ address, line, weight }) => ({ address, line, weight })),
 }));
 
+const applyMs = 10_000;
+
 // Changes are applied one after the other; a failed one is tried again with the next result.
 let turn: Promise<void> = Promise.resolve();
 
@@ -79,7 +82,7 @@ function update(one: Watched): void {
     const wanted = one.pool.wanted(now());
     const lines = commands(one.pool.service.name, one.present, wanted);
     if (lines.length === 0) return;
-    const problem = await hand(lines);
+    const problem = await withDeadline('apply', applyMs + 1000, 'the command is stuck', () => hand(lines));
     if (problem === undefined) one.present = wanted;
     else say(`could not apply: ${problem}`);
   });
@@ -88,7 +91,7 @@ function update(one: Watched): void {
 function hand(lines: readonly string[]): Promise<string | undefined> {
   const [program = '', ...rest] = apply;
   return new Promise((resolve) => {
-    const child = execFile(program, rest, { timeout: 10_000 }, (error, _stdout, stderr) => {
+    const child = execFile(program, rest, { timeout: applyMs, killSignal: 'SIGKILL' }, (error, _stdout, stderr) => {
       resolve(error === null ? undefined : stderr.trim() || error.message);
     });
     child.stdin?.on('error', () => undefined); // its exit status tells more
@@ -113,7 +116,7 @@ function tell({ pool }: Watched, events: readonly PoolEvent[]): void {
     execFile(
       program,
       [...words, what, service, ...(server === undefined ? [] : [server])],
-      { timeout: 30_000 },
+      { timeout: 30_000, killSignal: 'SIGKILL' },
       (error) => {
         if (error !== null) say(`notify: ${error.message}`);
       },
@@ -141,14 +144,19 @@ function watch(one: Watched, server: RealServer, check: Check, index: number): v
 const maintenanceMs = 1000;
 
 function watchMaintenance(one: Watched, folder: string): void {
-  setInterval(() => {
+  // A directory that does not exist puts no server into maintenance; one that hangs changes nothing.
+  const list = (): Promise<readonly string[] | undefined> => readdir(folder).catch(() => []);
+  const look = async (): Promise<void> => {
+    const names = await withDeadline(`maintenance ${folder}`, maintenanceMs / 2, undefined, list);
+    if (names === undefined) return;
     for (const { address } of one.pool.service.servers) {
       const host = address.replace(/:\d+$/u, '').replaceAll(/[[\]]/gu, '');
-      const isResting = [address, host].some((name) => existsSync(join(folder, name)));
+      const isResting = [address, host].some((name) => names.includes(name));
       tell(one, one.pool.rest(address, isResting));
     }
     update(one);
-  }, maintenanceMs);
+  };
+  setInterval(() => void look(), maintenanceMs);
 }
 
 for (const one of watched) {

@@ -494,6 +494,7 @@ export class Daemons {
       this.#parts.see({ type: 'operation', machine: machine.id, daemon: number, ...where, ...operation });
     }
     machine.start(effect, (ended) => {
+      if (ended.type === 'processGone') return this.#running.get(machine.id)?.daemon.give(ended);
       if (isMessage(effect) && ended.outcome.type === 'exited' && ended.outcome.code === 0)
         this.#parts.see({ type: 'told', machine: machine.id, daemon: number, events: eventsIn(effect) });
       const score = promotionScore(machine.name, effect, ended);

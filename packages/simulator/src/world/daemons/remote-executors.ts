@@ -315,7 +315,7 @@ export class RemoteExecutors {
     if (operation !== undefined)
       this.#parts.see({ type: 'operation', machine: machine.id, daemon: running.number, ...operation });
     machine.start(effect, (ended) => {
-      const score = promotionScore(machine.name, effect, ended);
+      const score = ended.type === 'processEnded' ? promotionScore(machine.name, effect, ended) : undefined;
       const now = this.#running.get(machine.id);
       if (now === undefined) return;
       if (score !== undefined) this.#give(machine, now, { type: 'ask', id: effect.id, call: score });

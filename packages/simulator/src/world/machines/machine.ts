@@ -5,7 +5,7 @@
  * the machine is paused (a frozen virtual machine, a starved host) nothing on it happens, and what was due happens on
  * waking. Its monotonic clock runs up to 200 ppm fast or slow; its wall clock can be set wrong.
  */
-import type { ProcessEnded, StartProcess } from '@systole/kernel';
+import type { ProcessEnded, ProcessGone, StartProcess } from '@systole/kernel';
 import { epoch } from '@systole/kernel';
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import type { Disk } from './disk.ts';
@@ -30,6 +30,8 @@ export interface Program {
   readonly ignoresTerm: boolean;
   /** It was ended from outside, half done. */
   readonly interrupt: () => void;
+  /** While this is true no signal ends it. */
+  readonly isStuck?: (() => boolean) | undefined;
   /** Goes on until it exits or is ended. */
   readonly run: (process: RunningProcess) => void;
 }
@@ -42,9 +44,17 @@ interface Process {
   readonly startedAt: number;
   readonly interrupt: () => void;
   readonly ignoresTerm: boolean;
+  readonly isStuck: () => boolean;
+  readonly report: (news: ProcessEnded | ProcessGone) => void;
+  /** `reported`: the daemon that killed it knows that it is stuck. */
+  killed: 'no' | 'waiting' | 'reported';
   over: boolean;
-  finish: (outcome: ProcessEnded['outcome'], stdout: string, stderr: string) => void;
+  readonly result: (outcome: ProcessEnded['outcome'], stdout: string, stderr: string) => ProcessEnded;
 }
+
+/** As on a real host: so long after SIGKILL a process is reported as stuck, and so often it is looked for afterwards. */
+const STUCK_AFTER_MS = 500;
+const STUCK_POLL_MS = 200;
 
 export interface MachineParts {
   readonly id: number;
@@ -171,41 +181,27 @@ export class Machine {
   }
 
   /** Starts what the daemon asked for. `ended` is called unless the machine loses its power first. */
-  start(effect: StartProcess, ended: (result: ProcessEnded) => void): void {
+  start(effect: StartProcess, report: (news: ProcessEnded | ProcessGone) => void): void {
     const startedAt = this.#events.now;
     const startedWall = epoch(this.wall());
-    const finish: Process['finish'] = (outcome, stdout, stderr) => {
-      if (process.over) return;
-      process.over = true;
-      this.#processes.delete(effect.id);
-      ended({
-        type: 'processEnded',
-        id: effect.id,
-        outcome,
-        stdout,
-        stderr,
-        startedAt: startedWall,
-        durationMs: this.#events.now - startedAt,
-      });
-    };
-    const { run, interrupt, ignoresTerm } = this.#programs(this, effect);
-    const process: Process = {
+    const result: Process['result'] = (outcome, stdout, stderr) => ({
+      type: 'processEnded',
       id: effect.id,
-      startedAt,
-      interrupt,
-      ignoresTerm,
-      over: false,
-      finish,
-    };
-    this.#processes.set(effect.id, process);
-    const later = (delayMs: number, act: () => void): void =>
-      this.#events.after(delayMs, () => {
-        if (!process.over) this.whenAwake(() => (process.over ? undefined : act()));
-      });
+      outcome,
+      stdout,
+      stderr,
+      startedAt: startedWall,
+      durationMs: this.#events.now - startedAt,
+    });
+    const { ignoresTerm, interrupt, run, isStuck = () => false } = this.#programs(this, effect);
+    const { id } = effect;
+    const process: Process = { id, startedAt, interrupt, ignoresTerm, isStuck, report, result, killed: 'no', over: false };
+    this.#processes.set(id, process);
+    const later = (delayMs: number, act: () => void): void => this.#later(process, delayMs, act);
     run({
       later,
       isOver: () => process.over,
-      exit: (code, stdout, stderr) => finish({ type: 'exited', code }, stdout, stderr),
+      exit: (code, stdout, stderr) => this.#finish(process, result({ type: 'exited', code }, stdout, stderr)),
     });
     later(effect.timeoutMs, () => {
       if (!process.ignoresTerm) this.#end(process, { type: 'timedOut' });
@@ -216,14 +212,41 @@ export class Machine {
   kill(id: string, signal: 'SIGTERM' | 'SIGKILL'): void {
     const process = this.#processes.get(id);
     if (process === undefined || (signal === 'SIGTERM' && process.ignoresTerm)) return;
-    this.#events.after(1, () => {
-      if (!process.over) this.whenAwake(() => this.#end(process, { type: 'signalled', signal }));
+    // Only a restarted daemon kills what was reported as stuck before, and it needs its own report.
+    if (process.killed === 'reported') process.killed = 'no';
+    this.#later(process, 1, () => this.#end(process, { type: 'signalled', signal }));
+  }
+
+  #later(process: Process, delayMs: number, act: () => void): void {
+    this.#events.after(delayMs, () => {
+      if (!process.over) this.whenAwake(() => (process.over ? undefined : act()));
     });
   }
 
   #end(process: Process, outcome: ProcessEnded['outcome']): void {
+    if (process.over || process.killed !== 'no') return;
+    process.killed = 'waiting';
+    const ended = (): ProcessEnded => process.result(outcome, '', 'ended from outside');
+    const poll = (): void => {
+      if (process.isStuck()) {
+        this.#later(process, STUCK_POLL_MS, poll);
+        return;
+      }
+      process.interrupt();
+      this.#finish(process, process.killed === 'reported' ? { type: 'processGone', id: process.id } : ended());
+    };
+    poll();
     if (process.over) return;
-    process.interrupt();
-    process.finish(outcome, '', 'ended from outside');
+    this.#later(process, STUCK_AFTER_MS, () => {
+      process.killed = 'reported';
+      process.report({ ...ended(), stuckPids: [1] });
+    });
+  }
+
+  #finish(process: Process, news: ProcessEnded | ProcessGone): void {
+    if (process.over) return;
+    process.over = true;
+    this.#processes.delete(process.id);
+    process.report(news);
   }
 }

@@ -64,6 +64,8 @@ export class Agents {
     const usual = this.#durationOf(run);
     const migration = this.#migration(run, target, fault);
     const process = migration ?? this.#processOf(run, fault);
+    if (fault?.kind === 'unkillable')
+      return { ...process, durationMs: undefined, ignoresTerm: true, isStuck: () => this.#faults.has(fault) };
     if (fault?.kind === 'hangs')
       return { ...process, durationMs: undefined, ignoresTerm: share(this.#seed, 'term', key, count) < 0.3 };
     const durationMs = migration?.durationMs ?? usual;

@@ -1,0 +1,79 @@
+/** Enforces the deadline of one running agent, and decides when its run is over. */
+import type { KillProcess, ProcessEnded, StartProcess } from '@systole/kernel';
+import { Alarm } from '../system/clock.ts';
+import { type KilledProcess, processesOf, sendSignal, watchExit } from './killed-processes.ts';
+import type { ProgramEnd } from './launch.ts';
+
+type Outcome = ProcessEnded['outcome'];
+
+/** Either `over` is called, or `stuck` and perhaps later `gone`. */
+interface Reports {
+  readonly over: (outcome: Outcome) => void;
+  readonly stuck: (outcome: Outcome, processes: readonly KilledProcess[]) => void;
+  readonly gone: () => void;
+}
+
+export class Supervised {
+  readonly pid: number;
+  readonly #sparesChildren: boolean;
+  readonly #reports: Reports;
+  readonly #deadline: Alarm;
+  readonly #killTimer: Alarm;
+  #state: 'running' | 'killed' | 'over' = 'running';
+  #hasTimedOut = false;
+  #end: ProgramEnd | undefined;
+  /** As they were before SIGTERM. */
+  #processes: readonly KilledProcess[] = [];
+
+  constructor(pid: number, { timeoutMs, killAfterMs, sparesChildren = false }: StartProcess, reports: Reports) {
+    this.pid = pid;
+    this.#sparesChildren = sparesChildren;
+    this.#reports = reports;
+    this.#killTimer = new Alarm(() => this.#kill(sparesChildren));
+    this.#deadline = new Alarm(() => {
+      this.#hasTimedOut = true;
+      this.#processes = processesOf(pid, { sparesChildren });
+      sendSignal(sparesChildren ? pid : -pid, 'SIGTERM');
+      this.#killTimer.set(killAfterMs);
+    });
+    this.#deadline.set(timeoutMs);
+  }
+
+  kill(signal: KillProcess['signal']): void {
+    if (signal === 'SIGKILL') this.#kill(false);
+    else if (this.#state === 'running') sendSignal(-this.pid, signal);
+  }
+
+  exited(end: ProgramEnd): void {
+    this.#end = end;
+    // Members of the group may have ignored SIGTERM. They must not run on once the operation counts as over.
+    if (this.#hasTimedOut) this.#kill(this.#sparesChildren);
+    else if (this.#state === 'running') {
+      this.#state = 'over';
+      this.#deadline.clear();
+      this.#reports.over(end);
+    }
+  }
+
+  #kill(sparesChildren: boolean): void {
+    if (this.#state !== 'running') return;
+    this.#state = 'killed';
+    this.#deadline.clear();
+    this.#killTimer.clear();
+    const processes = [...this.#processes, ...processesOf(this.pid, { sparesChildren })];
+    sendSignal(sparesChildren ? this.pid : -this.pid, 'SIGKILL');
+    let isStuck = false;
+    watchExit(processes, {
+      stuck: (left) => {
+        isStuck = true;
+        this.#reports.stuck(this.#outcome, left);
+      },
+      // Never within the caller's own step.
+      gone: () => queueMicrotask(() => (isStuck ? this.#reports.gone() : this.#reports.over(this.#outcome))),
+    });
+  }
+
+  get #outcome(): Outcome {
+    return this.#hasTimedOut ? { type: 'timedOut' } : (this.#end ?? { type: 'signalled', signal: 'SIGKILL' });
+  }
+}

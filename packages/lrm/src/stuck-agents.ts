@@ -1,0 +1,39 @@
+/**
+ * Agents that were killed but have not exited. Their operation is over and reported, but the system call that they hang in can
+ * still take effect, so no other operation of the same resource begins. This is kept apart from the resource's history, which an
+ * operator can clean up.
+ */
+import { type ProcessEnded, stuckInWords } from '@systole/kernel';
+
+interface StuckAgent extends Pick<ProcessEnded, 'stuckPids'> {
+  readonly resource: string;
+  readonly operation: string;
+}
+
+export const agentProcessId = (number: string, resource: string, operation: string): string =>
+  `lrm/${number}/${resource}/${operation}`;
+
+export class StuckAgents {
+  /** By process id. */
+  readonly #agents = new Map<string, StuckAgent>();
+
+  /** Notes a process if it is stuck and ran an operation, in this run of the daemon or an earlier one. */
+  ended({ id, stuckPids }: ProcessEnded): void {
+    const [, resource, operation] = /^lrm\/[\d.]+\/(.+)\/([^/]+)$/.exec(id) ?? [];
+    if (stuckPids === undefined || resource === undefined || operation === undefined) return;
+    this.#agents.set(id, { resource, operation, stuckPids });
+  }
+
+  /** Returns the resource that the process had blocked, if any. */
+  gone(id: string): string | undefined {
+    const resource = this.#agents.get(id)?.resource;
+    this.#agents.delete(id);
+    return resource;
+  }
+
+  /** Why no operation of the resource may begin; undefined if one may. */
+  obstacleTo(resource: string): string | undefined {
+    const agent = this.#agents.values().find((each) => each.resource === resource);
+    return agent === undefined ? undefined : `an earlier ${agent.operation} is still running${stuckInWords(agent)}`;
+  }
+}

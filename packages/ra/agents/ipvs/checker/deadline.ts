@@ -1,0 +1,39 @@
+/**
+ * Deadlines that do not need the cooperation of what hangs. A program or a file read on hung storage cannot be cancelled, so its
+ * caller gets a result at the deadline, and the same work is not started again while it lasts.
+ */
+import { readdirSync, readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+const pollMs = 200;
+const overdue = new Set<string>();
+
+/** Resolves with the result of `work`, or with `late` after `timeoutMs`, and at once while earlier work of this `key` is overdue. */
+export function withDeadline<T>(key: string, timeoutMs: number, late: T, work: () => Promise<T>): Promise<T> {
+  if (overdue.has(key)) return Promise.resolve(late);
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => {
+      overdue.add(key);
+      resolve(late);
+    }, timeoutMs);
+    void work()
+      .finally(() => {
+        clearTimeout(timer);
+        overdue.delete(key);
+      })
+      .then(resolve, reject);
+  });
+}
+
+/** Resolves when no member of a killed process group is in uninterruptible sleep any more. */
+export async function groupGone(group: number): Promise<void> {
+  const member = new RegExp(`\\) D \\d+ ${group} [^)]*$`, 'u');
+  const isStuck = (pid: string): boolean => {
+    try {
+      return member.test(readFileSync(`/proc/${pid}/stat`, 'latin1'));
+    } catch {
+      return false; // it has just exited
+    }
+  };
+  while (readdirSync('/proc').some((name) => /^\d+$/u.test(name) && isStuck(name))) await sleep(pollMs);
+}
