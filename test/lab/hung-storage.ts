@@ -20,7 +20,10 @@ export async function makeHungStorage(): Promise<HungStorage> {
   // It thaws when its input ends, so also if this process dies.
   const script = `mount -o loop ${disk.image} ${mounted} && echo || exit
     while read -r flag; do fsfreeze $flag ${mounted}; echo; done; fsfreeze -u ${mounted}`;
-  const holder = spawn('unshare', ['--mount', 'sh', '-c', script], { stdio: ['pipe', 'pipe', 'ignore'], detached: true });
+  const holder = spawn('unshare', ['--mount', 'sh', '-c', script], {
+    stdio: ['pipe', 'pipe', 'ignore'],
+    detached: true,
+  });
   const exited = once(holder, 'exit');
   const lines = createInterface({ input: holder.stdout })[Symbol.asyncIterator]();
   const answer = async (): Promise<void> => {

@@ -39,12 +39,18 @@ describe.skipIf(notHere !== undefined)('an agent in uninterruptible sleep', () =
     const before = lab.log.length;
 
     await storage.freeze();
-    const fenced = await lab.until('n1 is to be fenced', () => lab.log.find(({ event }) => event === 'fencing.requested'));
-    expect(fenced.msg).toMatch(/the stop of db failed: .*an earlier monitor is still running; process \d+ cannot be killed/);
+    const fenced = await lab.until('n1 is to be fenced', () =>
+      lab.log.find(({ event }) => event === 'fencing.requested'),
+    );
+    expect(fenced.msg).toMatch(
+      /the stop of db failed: .*an earlier monitor is still running; process \d+ cannot be killed/,
+    );
     expect(lab.log.slice(before).filter(({ msg }) => msg.startsWith('start of db'))).toEqual([]);
 
     await storage.thaw(); // a namespace cannot be powered off before that
-    await lab.until('db starts elsewhere', () => lab.log.slice(before).find(({ msg }) => /^start of db on n. done/.test(msg)));
+    await lab.until('db starts elsewhere', () =>
+      lab.log.slice(before).find(({ msg }) => /^start of db on n. done/.test(msg)),
+    );
   });
 
   test('blocks its resource until it has exited, also after a restart of the daemon and a cleanup', async () => {
@@ -133,4 +139,13 @@ describe.skipIf(notHere !== undefined)('an agent in uninterruptible sleep', () =
 });
 
 const hanging = (id: string, argv: readonly string[]) =>
-  ({ type: 'startProcess', id, argv, environment: {}, stdin: '', timeoutMs: 1000, killAfterMs: 0, outputLimitBytes: 100 }) as const;
+  ({
+    type: 'startProcess',
+    id,
+    argv,
+    environment: {},
+    stdin: '',
+    timeoutMs: 1000,
+    killAfterMs: 0,
+    outputLimitBytes: 100,
+  }) as const;

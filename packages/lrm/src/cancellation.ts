@@ -69,7 +69,8 @@ export class Cancellation {
     const { current } = state;
     const wasQueued = this.queued(state, matches);
     if (intervalMs === 0) {
-      const isWaiting = current !== undefined && matches(current) && ['delaying', 'blocked'].includes(current.phase.type);
+      const isWaiting =
+        current !== undefined && matches(current) && ['delaying', 'blocked'].includes(current.phase.type);
       if (isWaiting) this.inFlight(state, current);
       return wasQueued || isWaiting;
     }

@@ -16,6 +16,7 @@ export {
 } from './cluster-state/nodes-and-instances.ts';
 export { parametersOn } from './cluster-state/parameters.ts';
 export { readConstraints } from './constraints/read-constraints.ts';
+export { ticketDependents, type TicketUse, ticketUses } from './constraints/ticket-dependents.ts';
 export type { ActionExplanation } from './decision/explain-actions.ts';
 export { explain } from './decision/explain.ts';
 export { type Decision, schedule } from './decision/schedule.ts';

@@ -13,6 +13,8 @@ const lengthMs = 12_000;
 const afterMs = 10_000;
 const nextDcMaxMs = 4500;
 const stopMaxMs = 3500;
+/** So long an operator waits for a pin. */
+const pinPatienceMs = 2000;
 /** Wall clocks within one site agree so far. */
 const skewMs = 500;
 
@@ -42,6 +44,10 @@ interface Site {
   /** The service: when what is under way ends. */
   service: 'stopped' | 'starting' | 'started' | 'stopping';
   epoch: number;
+  /** Maintenance: nothing is started or stopped, whatever becomes of the ticket. */
+  isHandsOff: boolean;
+  /** The DC stays away, as during an update. */
+  isStopped: boolean;
 }
 
 interface Entry {
@@ -78,6 +84,8 @@ export class SitesWorld {
       isQuorate: true,
       service: 'stopped',
       epoch: 0,
+      isHandsOff: false,
+      isStopped: false,
     });
     this.sites = { north: site('north'), south: site('south') };
     this.#startArbiter();
@@ -180,6 +188,33 @@ export class SitesWorld {
     }
   }
 
+  /**
+   * The loss policy of the site that runs the service cannot act for a while, and its daemon may be stopped meanwhile. As the
+   * shell asks of them, operators end the maintenance at once if the ticket does not get pinned.
+   */
+  maintenance(): void {
+    const site = sites.map((name) => this.sites[name]).find(({ service }) => service === 'started');
+    const hasTime = (site?.cib.expiresAt ?? 0) - this.#wall(0) > pinPatienceMs + skewMs;
+    if (site?.dc === undefined || !site.isQuorate || site.isHandsOff || !site.cib.isGranted || !hasTime) return;
+    const lastsMs = 5000 + this.random.integer(90_000);
+    const end = (): void => {
+      this.tell(`MAINTENANCE of ${site.name} ends`);
+      [site.isHandsOff, site.isStopped] = [false, false];
+      this.#startDc(site);
+      this.#look(site);
+    };
+    this.tell(`MAINTENANCE of ${site.name} for ${lastsMs}`);
+    site.isHandsOff = true;
+    this.#look(site);
+    this.after(pinPatienceMs, () => {
+      if (site.cib.isPinned !== true) return end();
+      this.after(lastsMs, end);
+      if (this.random.integer(2) === 0) return;
+      this.tell(`the daemon of ${site.name} is stopped`);
+      [site.isStopped, site.dc] = [true, undefined];
+    });
+  }
+
   calm(): void {
     this.tell('CALM');
     this.#isCalm = true;
@@ -223,7 +258,7 @@ export class SitesWorld {
   // ---- sites ------------------------------------------------------------------------------------------------------------
 
   #startDc(site: Site): void {
-    if (site.dc !== undefined) return;
+    if (site.dc !== undefined || site.isStopped) return;
     site.dcs += 1;
     const firstNumber = site.dcs * 1_000_000;
     const tickets =
@@ -236,7 +271,7 @@ export class SitesWorld {
     const isInUse = site.service !== 'stopped';
     return {
       isActing: site.isQuorate,
-      tickets: [{ ...site.cib, isInUse }],
+      tickets: [{ ...site.cib, isInUse, needsPin: site.isHandsOff }],
       lengthMs,
       afterMs,
       wall: this.#wall(wallOffset),
@@ -293,7 +328,7 @@ export class SitesWorld {
 
   /** What the policy engine of a site wants, by the clock of its DC. */
   #decide(site: Site): void {
-    if (site.dc === undefined) return; // nobody plans; what runs goes on
+    if (site.dc === undefined || site.isHandsOff) return; // nobody plans; what runs goes on
     const { isGranted, isStandby, expiresAt } = site.cib;
     const wall = Math.floor(this.#wall(site.dc.wallOffset) / 1000) * 1000;
     const isHeld = isGranted && expiresAt !== undefined && expiresAt > wall;

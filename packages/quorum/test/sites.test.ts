@@ -14,7 +14,7 @@ import { SitesWorld, type Variant } from './sites-world.ts';
 const seeds = Number(process.env['SITES_SEEDS'] ?? 300);
 
 /** Six minutes of orders and faults. */
-function run(seed: number, variant?: Variant): SitesWorld {
+function run(seed: number, variant?: Variant, hasMaintenance = false): SitesWorld {
   const world = new SitesWorld(seed, variant);
   const sometime = (act: () => void): void => world.after(5000 + world.random.integer(300_000), act);
   world.after(1000, () => world.order('north', { type: 'grant' }));
@@ -26,7 +26,8 @@ function run(seed: number, variant?: Variant): SitesWorld {
       world.order(site, world.pick<TicketOrder>([{ type: 'grant' }, { type: 'move', to }, { type: 'revoke' }]));
     });
   }
-  world.pass(345_000);
+  for (let count = hasMaintenance ? 4 : 0; count > 0; count -= 1) sometime(() => world.maintenance());
+  world.pass(hasMaintenance ? 410_000 : 345_000);
   return world;
 }
 
@@ -34,7 +35,7 @@ const told = (seed: number, world: SitesWorld): string => `seed ${seed}\n${world
 
 test('S22: what needs a ticket never runs at two sites; when all is well it runs where it is wanted', () => {
   for (let seed = 1; seed <= seeds; seed += 1) {
-    const world = run(seed);
+    const world = run(seed, {}, seed % 2 === 0);
     expect(world.broken, told(seed, world)).toBeUndefined();
     world.calm();
     world.pass(60_000);
@@ -114,6 +115,77 @@ test.each(Object.entries(mutants))(
   },
   120_000,
 );
+
+test('S22 catches an arbiter that lets a pinned loan expire', () => {
+  const makeVoter: Variant['makeVoter'] = (saved, now) => {
+    const inner = new TicketVoter('arbiter', saved, now);
+    return {
+      keep: (loan, at, number) => inner.keep(loan, at, number),
+      take: (message, at) => inner.take(message.type === 'ask' ? { ...message, isForced: true } : message, at),
+    };
+  };
+  const seedsTried = Array.from({ length: 200 }, (_, index) => index + 1);
+  expect(seedsTried.find((seed) => run(seed, { makeVoter }, true).broken !== undefined)).toBeDefined();
+});
+
+/** North runs the service and is in maintenance with its daemon stopped; the lease has long ended. */
+function abandoned(): SitesWorld {
+  const world = new SitesWorld(1);
+  const { north, south } = world.sites;
+  south.cib = { ...south.cib, isAutomatic: true };
+  world.calm();
+  world.order('north', { type: 'grant' });
+  world.pass(5000);
+  north.isHandsOff = true;
+  world.pass(5000);
+  [north.isStopped, north.dc] = [true, undefined];
+  world.pass(120_000);
+  return world;
+}
+
+test('a pinned ticket is not granted to another site, and comes back to its holder without a restart', () => {
+  const world = abandoned();
+  world.order('south', { type: 'grant' });
+  world.pass(10_000);
+  expect(world.story.at(-1)).toContain('north has pinned it');
+
+  const { north } = world.sites;
+  north.isStopped = false;
+  world.calm();
+  world.pass(5000);
+  north.isHandsOff = false;
+  world.pass(30_000);
+  expect(north.cib).toMatchObject({ isGranted: true, isPinned: false });
+  expect(world.story.filter((line) => /starting|stopping/.test(line))).toHaveLength(1);
+});
+
+test('a pinned ticket can be seized, and its former holder then gives up its claim', () => {
+  const world = abandoned();
+  const { north, south } = world.sites;
+  north.service = 'stopped';
+  world.order('south', { type: 'grant', isForced: true });
+  world.pass(10_000);
+  expect(south.service).toBe('started');
+
+  north.isStopped = false;
+  world.calm();
+  world.pass(30_000);
+  expect(north.cib).toMatchObject({ isGranted: false, isPinned: false, loan: { site: 'south' } });
+});
+
+test('an ask that was sent before a pin does not remove it, even after a restart of the voter', () => {
+  const times = { lengthMs: 1000, afterMs: 0 };
+  const voter = new TicketVoter(
+    'arbiter',
+    [{ ticket: 'T', site: 'north', term: 1, state: 'lent', pin: 7, ...times }],
+    0,
+  );
+  const ask = { type: 'ask', ticket: 'T', site: 'north', term: 1, ...times } as const;
+  expect(voter.take({ ...ask, number: 6 }, 0)).toEqual({
+    answer: expect.objectContaining({ isPinned: true }) as object,
+  });
+  expect(voter.take({ ...ask, number: 8 }, 0)?.loan).not.toHaveProperty('pin');
+});
 
 const options: SiteOptions = { self: 'north', voters: ['north', 'south', 'arbiter'] };
 const ticket = { id: 'T', isGranted: false, isStandby: false, isInUse: false, isAutomatic: false } as const;

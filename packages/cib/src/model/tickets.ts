@@ -12,10 +12,14 @@ const expiryName = 'expires';
 export const siteTicketNames = {
   /** Of the loan that it was granted with last. */
   term: 'systole-term',
-  /** What an operator has asked for and has not come about yet: `grant`, `revoke`, `move SITE`. */
+  /** What an operator has asked for and has not come about yet: `grant`, `seize`, `revoke`, `move SITE`. */
   order: 'systole-order',
   /** This site's own vote. */
   loan: 'systole-loan',
+  /** The pin of that vote: `TERM NUMBER`. */
+  loanPin: 'systole-loan-pin',
+  /** `true` while a majority of the voters keeps the ticket for this site even if its lease ends. */
+  pinned: 'systole-pinned',
   /** What became of the last order, or of the ticket. */
   note: 'systole-note',
   expires: expiryName,

@@ -51,6 +51,7 @@ export const site: Level = {
         action('revoke', 'this site may not any more; its loss-policy says what becomes of what runs'),
         action('standby', 'as revoke, but in order: nothing is fenced'),
         action('activate', 'end standby'),
+        action('seize', 'take a ticket that a failed site has pinned; its resources must be stopped there'),
         action('delete', 'forget that it was ever granted'),
         {
           word: 'guard',

@@ -9,7 +9,7 @@ const at = 1_797_926_400;
 
 function cibWith(tickets: string, options = ''): ReturnType<typeof read> {
   return read(`<cib validate-with="pacemaker-3.9"><configuration>
-<crm_config><cluster_property_set id="o">${options}</cluster_property_set></crm_config><nodes/>
+<crm_config><cluster_property_set id="o">${option('fencing-enabled', 'false')}${options}</cluster_property_set></crm_config><nodes/>
 <resources><primitive id="web" class="ocf" provider="systole" type="dummy"/></resources>
 <constraints><rsc_ticket id="web-in-T" rsc="web" ticket="T"/></constraints></configuration>
 <status><tickets>${tickets}</tickets></status></cib>`);
@@ -39,6 +39,8 @@ test('what a DC writes is what the next one reads', () => {
       expiresAt: (at + 60) * 1000,
       loan,
       isInUse: false,
+      isPinned: false,
+      needsPin: false,
       isAutomatic: false,
     },
   ]);
@@ -80,4 +82,54 @@ test('times have bounds', () => {
   expect(times('1s', '0')).toEqual({ lengthMs: 10_000, afterMs: 0 });
   expect(times('2d', '2d')).toEqual({ lengthMs: 3_600_000, afterMs: 86_400_000 });
   expect(times('soon', 'later')).toEqual({ lengthMs: 60_000, afterMs: 60_000 });
+});
+
+test('a pin is stored beside the loan, and does not outlive its term', () => {
+  const loanAfter = (edit: (other: Readonly<Record<string, string>>) => Readonly<Record<string, string>>) => {
+    const tickets = withTicketChange([], 'T', { loan: { ...loan, pin: 12 } }, at).map((ticket) => ({
+      ...ticket,
+      other: edit(ticket.other ?? {}),
+    }));
+    const cib = { ...cibWith(''), status: { nodes: [], tickets } };
+    return siteTickets(cib, false, () => readClusterState(cib, at * 1000))[0]?.loan;
+  };
+  expect(loanAfter((other) => other)).toEqual({ ...loan, pin: 12 });
+  expect(loanAfter((other) => ({ ...other, 'systole-loan': 'lent south 8 60000 30000' }))).toEqual({
+    ...loan,
+    term: 8,
+  });
+});
+
+const pair = (kind: string, name: string, value: string): string =>
+  `<${kind} id="${name}-set">${option(name, value)}</${kind}>`;
+const record = (operation: string, callId: number, code: number): string =>
+  `<lrm_rsc_op id="web_${operation}" operation="${operation}" call-id="${callId}" rc-code="${code}" op-status="0" interval="0" transition-key="1:1:0:x" transition-magic="0:${code};1:1:0:x"/>`;
+
+test.for([
+  ['nothing is in its way', false, {}],
+  ['the cluster is in maintenance', true, { options: option('maintenance-mode', 'true') }],
+  ['its node is in maintenance', true, { node: pair('instance_attributes', 'maintenance', 'true') }],
+  ['it is in maintenance', true, { meta: pair('meta_attributes', 'maintenance', 'true') }],
+  ['it is unmanaged', true, { meta: pair('meta_attributes', 'is-managed', 'false') }],
+  ['its stop has failed', true, { history: record('stop', 2, 1) }],
+  ['its loss policy is freeze', true, { policy: 'freeze' }],
+  ['expiry is switched off', true, { ticket: 'systole-guard="off"' }],
+] as const)('where %s, the ticket of a running resource needs a pin: %s', ([, needsPin, given]) => {
+  const {
+    options = '',
+    node = '',
+    meta = '',
+    history = '',
+    policy = 'stop',
+    ticket = '',
+  }: Readonly<Record<string, string>> = given;
+  const cib = read(`<cib validate-with="pacemaker-3.9" have-quorum="1"><configuration>
+<crm_config><cluster_property_set id="o">${option('fencing-enabled', 'false')}${options}</cluster_property_set></crm_config>
+<nodes><node id="1" uname="n1">${node}</node></nodes>
+<resources><primitive id="web" class="ocf" provider="systole" type="dummy">${meta}</primitive></resources>
+<constraints><rsc_ticket id="web-in-T" rsc="web" ticket="T" loss-policy="${policy}"/></constraints></configuration>
+<status><node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member"><lrm id="1"><lrm_resources>
+<lrm_resource id="web" class="ocf" provider="systole" type="dummy">${record('start', 1, 0)}${history}</lrm_resource>
+</lrm_resources></lrm></node_state><tickets><ticket_state id="T" granted="true" systole-term="1" ${ticket}/></tickets></status></cib>`);
+  expect(siteTickets(cib, false, () => readClusterState(cib, at * 1000))).toMatchObject([{ isInUse: true, needsPin }]);
 });

@@ -18,6 +18,13 @@ export interface TicketAsk {
   readonly afterMs: number;
   /** An operator has given the ticket to this site, or it has it. Without this, one that was never granted, or revoked, is not lent. */
   readonly isEntitled?: true;
+  /**
+   * The site could not stop what needs the ticket, so the loan must not expire. The value is the `number` of the first ask that
+   * had this pin: only a later ask removes it. Voters of earlier releases ignore it.
+   */
+  readonly pin?: number;
+  /** An operator has confirmed that nothing runs at the site that has pinned the ticket. */
+  readonly isForced?: true;
 }
 
 /** A site has stopped what needs the ticket, and gives it back, or did not get it from enough voters. */
@@ -47,6 +54,8 @@ export interface TicketAnswer {
   readonly leftMs?: number;
   /** With `refused`: only an operator gives it to a site. */
   readonly isRevoked?: true;
+  /** The voter's loan is pinned: to the asking site with `lent`, to `site` with `refused`. */
+  readonly isPinned?: true;
 }
 
 export type TicketMessage = TicketAsk | TicketReturn | TicketAnswer;
@@ -66,7 +75,7 @@ export function decodeTicketMessage(bytes: Uint8Array): TicketMessage | undefine
   if (!isName(ticket) || !isCount(number) || !isCount(term)) return undefined;
   const common = { ticket, number, term };
   if (type === 'answer') {
-    const { voter, vote, site, leftMs, isRevoked } = given;
+    const { voter, vote, site, leftMs, isRevoked, isPinned } = given;
     if (!isName(voter)) return undefined;
     if (vote !== 'lent' && vote !== 'refused' && vote !== 'returned') return undefined;
     return {
@@ -77,6 +86,7 @@ export function decodeTicketMessage(bytes: Uint8Array): TicketMessage | undefine
       ...(isName(site) ? { site } : {}),
       ...(isTime(leftMs) ? { leftMs } : {}),
       ...(isRevoked === true ? { isRevoked } : {}),
+      ...(isPinned === true ? { isPinned } : {}),
     };
   }
   const { site } = given;
@@ -85,9 +95,18 @@ export function decodeTicketMessage(bytes: Uint8Array): TicketMessage | undefine
     const { to, isRevoked } = given;
     return { type, ...common, site, ...(isName(to) ? { to } : {}), ...(isRevoked === true ? { isRevoked } : {}) };
   }
-  const { lengthMs, afterMs, isEntitled } = given;
+  const { lengthMs, afterMs, isEntitled, pin, isForced } = given;
   if (type !== 'ask' || !isTime(lengthMs) || !isTime(afterMs)) return undefined;
-  return { type, ...common, site, lengthMs, afterMs, ...(isEntitled === true ? { isEntitled } : {}) };
+  return {
+    type,
+    ...common,
+    site,
+    lengthMs,
+    afterMs,
+    ...(isEntitled === true ? { isEntitled } : {}),
+    ...(isCount(pin) ? { pin } : {}),
+    ...(isForced === true ? { isForced } : {}),
+  };
 }
 
 type Fields = Readonly<
@@ -101,6 +120,9 @@ type Fields = Readonly<
       | 'lengthMs'
       | 'afterMs'
       | 'isEntitled'
+      | 'pin'
+      | 'isPinned'
+      | 'isForced'
       | 'to'
       | 'isRevoked'
       | 'vote'

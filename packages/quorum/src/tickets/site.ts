@@ -4,13 +4,17 @@
  *
  * A ticket is held as long as a majority of the voters has lent it. Each loan counts from before the voter was asked. The CIB
  * says until when by the wall clock, so that every member knows; this DC also counts by its own clock, and revokes.
+ *
+ * Letting a loan expire is safe only if the loss policy then stops the service. While it could not, the site has the voters pin
+ * the loan, and takes the ticket up again if it has lapsed here meanwhile.
  */
 import type { TicketAnswer, TicketAsk, TicketMessage, TicketReturn } from './messages.ts';
 import { type TicketLoan, TicketVoter } from './voter.ts';
 
 /** What an operator has asked of a ticket, and has not come about yet. */
 export type TicketOrder =
-  | { readonly type: 'grant' }
+  /** `isForced`: also if another site has pinned it. */
+  | { readonly type: 'grant'; readonly isForced?: true }
   | { readonly type: 'revoke' }
   /** To another site, as soon as what needs it has stopped here. */
   | { readonly type: 'move'; readonly to: string };
@@ -29,6 +33,10 @@ export interface SiteTicket {
   readonly loan?: TicketLoan;
   /** Something that needs it runs, or may run. */
   readonly isInUse: boolean;
+  /** If the ticket were lost, its loss policy could not stop what needs it. */
+  readonly needsPin?: boolean;
+  /** A majority of the voters has confirmed the pin. */
+  readonly isPinned?: boolean;
   /** The site takes it by itself when no other has it. */
   readonly isAutomatic: boolean;
 }
@@ -47,6 +55,7 @@ export interface SiteView {
 export interface TicketChange {
   readonly isGranted?: boolean;
   readonly isStandby?: boolean;
+  readonly isPinned?: boolean;
   readonly term?: number;
   readonly expiresAt?: number | null;
   readonly order?: null;
@@ -105,6 +114,8 @@ interface Term {
   /** When each question was asked. */
   readonly askedAt: Map<number, number>;
   nextAt: number;
+  /** The pin that asks carry now, and the voters that have confirmed it. */
+  pin?: { readonly number: number; readonly confirmed: Set<string> } | undefined;
   /** Of a loan that another DC had asked for, by the CIB. */
   readonly knownUntil: number;
 }
@@ -218,9 +229,30 @@ export class SiteTickets {
 
   #go(ticket: SiteTicket, now: number): void {
     if (this.#changing.has(ticket.id)) return;
-    if (ticket.isGranted && ticket.term !== undefined) this.#hold(ticket, ticket.term, now);
+    const isPinned = this.#isPinned(ticket);
+    // The CIB stops saying so before the first ask that removes the pin.
+    if (isPinned !== (ticket.isPinned === true)) this.#change(ticket.id, { isPinned });
+    else if (ticket.isGranted && ticket.term !== undefined) this.#hold(ticket, ticket.term, now);
     else if (ticket.order !== undefined && ticket.order.type !== 'grant') this.#giveBack(ticket, now);
     else this.#take(ticket, now);
+  }
+
+  /** The loan of this site's own vote, if it is to this site. */
+  #ownLoan(id: string): TicketLoan | undefined {
+    const loan = this.#voter?.loanOf(id);
+    return loan?.state === 'lent' && loan.site === this.#options.self ? loan : undefined;
+  }
+
+  /** Once the ticket has lapsed here, a pin also stays until the service has stopped: no lease covers that time. */
+  #wantsPin({ id, isGranted, isInUse, needsPin = false }: SiteTicket): boolean {
+    if (isGranted) return needsPin;
+    const loan = this.#ownLoan(id);
+    return loan !== undefined && (loan.pin === undefined ? needsPin && isInUse : needsPin || isInUse);
+  }
+
+  #isPinned(ticket: SiteTicket): boolean {
+    const confirmed = this.#terms.get(ticket.id)?.pin?.confirmed.size ?? 0;
+    return this.#wantsPin(ticket) && (ticket.isPinned === true || confirmed >= this.#needed);
   }
 
   #hold(ticket: SiteTicket, number: number, now: number): void {
@@ -252,7 +284,7 @@ export class SiteTickets {
       this.#change(id, { order: null, note: null });
       return;
     }
-    this.#ask(id, term, now);
+    this.#ask(ticket, term, now);
     const expiresAt = this.#expiresAt(until, now);
     if (expiresAt > (ticket.expiresAt ?? 0) + (this.#view?.lengthMs ?? 0) / (2 * renewals)) {
       this.#change(id, { expiresAt });
@@ -268,7 +300,7 @@ export class SiteTickets {
     }
     const term = this.#termOf(ticket, number, now);
     if (isInUse) {
-      this.#ask(id, term, now);
+      this.#ask(ticket, term, now);
       return;
     }
     const { voters } = this.#options;
@@ -287,18 +319,29 @@ export class SiteTickets {
     const { id, order, isAutomatic } = ticket;
     const loan = this.#voter?.loanOf(id);
     const isEntitled = order?.type === 'grant' || (loan?.state === 'open' && loan.to === this.#options.self);
-    const mayTake = isAutomatic && loan !== undefined && loan.state !== 'closed' && this.#voter?.leftMs(id, now) === 0;
+    const mayTake =
+      isAutomatic &&
+      loan !== undefined &&
+      loan.state !== 'closed' &&
+      loan.pin === undefined &&
+      this.#voter?.leftMs(id, now) === 0;
+    const own = this.#ownLoan(id);
+    const isReclaiming = own !== undefined && (own.pin !== undefined || this.#wantsPin(ticket));
     let present = this.#terms.get(id);
     // What was given back is another's by now, and what was asked for without an order may be refused for that.
     if (present?.returnedSince !== undefined || (isEntitled && present?.isEntitled === false)) {
       this.#terms.delete(id);
       present = undefined;
     }
+    if (present === undefined && isReclaiming) {
+      this.#ask(ticket, this.#begin(id, { term: own.term, isEntitled: true, wasClosed: false }, now), now);
+      return;
+    }
     if (present === undefined) {
       if (!isEntitled && (!mayTake || now < (this.#restUntil.get(id) ?? 0))) return;
       const term = Math.max(loan?.term ?? 0, ticket.term ?? 0, this.#highest.get(id) ?? 0) + 1;
       const wasClosed = loan === undefined || loan.state === 'closed';
-      this.#ask(id, this.#begin(id, { term, isEntitled, wasClosed }, now), now);
+      this.#ask(ticket, this.#begin(id, { term, isEntitled, wasClosed }, now), now);
       return;
     }
     if (this.#heldUntil(present) > now) {
@@ -309,26 +352,30 @@ export class SiteTickets {
     }
     const refusals = [...present.refused.values()];
     const isRefused = refusals.length > this.#options.voters.length - this.#needed;
-    if (!isRefused && now - present.since < patienceMs) {
-      this.#ask(id, present, now);
+    if (!isRefused && (isReclaiming || now - present.since < patienceMs)) {
+      this.#ask(ticket, present, now);
       return;
     }
     this.#terms.delete(id);
     // Free, and refused only since a later loan is known: the next question has a higher term.
-    if (isRefused && refusals.some((answer) => answer.term >= present.term && answer.leftMs === 0)) return;
+    const isOutbid = (answer: TicketAnswer): boolean =>
+      answer.term >= present.term && answer.leftMs === 0 && answer.isPinned !== true;
+    if (isRefused && !isReclaiming && refusals.some(isOutbid)) return;
     this.#rest(id, now);
     // What a minority has lent is given back at once, as it was.
     const isClosed = present.wasClosed || refusals.some(({ isRevoked }) => isRevoked === true);
     const message = this.#returnOf(id, present, isClosed ? { isRevoked: true } : {});
     for (const voter of this.#others) this.#send(voter, message);
-    const own = this.#voter?.take(message, now)?.loan;
+    const returned = this.#voter?.take(message, now)?.loan;
     const ended = order?.type === 'grant' ? { order: null, note: this.#whyNot(present) } : {};
-    if (own === undefined && order?.type !== 'grant') return;
-    this.#change(id, { ...ended, ...(own === undefined ? {} : { loan: own }) }, message.number);
+    if (returned === undefined && order?.type !== 'grant') return;
+    this.#change(id, { ...ended, ...(returned === undefined ? {} : { loan: returned }) }, message.number);
   }
 
   #whyNot({ refused, lentUntil }: Term): string {
     const holder = [...refused.values()].find(({ site }) => site !== undefined && site !== this.#options.self);
+    if (holder?.isPinned === true && holder.leftMs === 0)
+      return `not granted: ${holder.site} has pinned it, and may still run its resources; if they are certainly stopped there: systole site ticket seize ${holder.ticket}`;
     if (holder?.site !== undefined) {
       const left = Math.ceil((holder.leftMs ?? 0) / 1000);
       return `not granted: ${holder.site} has it${left > 0 ? `, for ${left} s at least` : ''}`;
@@ -386,16 +433,20 @@ export class SiteTickets {
     this.#restUntil.set(id, now + apartMs * place);
   }
 
-  #ask(id: string, term: Term, now: number): void {
-    if (now < term.nextAt) return;
+  #ask(ticket: SiteTicket, term: Term, now: number): void {
+    const { id, order } = ticket;
+    const wantsPin = this.#wantsPin(ticket);
+    if (now < term.nextAt && wantsPin === (term.pin !== undefined)) return;
     const { voters, self } = this.#options;
     const { lengthMs = 0, afterMs = 0 } = this.#view ?? {};
     const number = (this.#number += 1);
+    term.pin = wantsPin ? (term.pin ?? { number, confirmed: new Set() }) : undefined;
     term.askedAt.set(number, now);
     for (const [asked, at] of term.askedAt) if (at < now - lengthMs) term.askedAt.delete(asked);
     // Soon again where answers are missing.
     const isWhole = voters.every((voter) => (term.lentUntil.get(voter) ?? 0) > now + lengthMs / renewals);
-    term.nextAt = now + (isWhole ? lengthMs / renewals : againMs);
+    const awaitsPin = term.pin !== undefined && term.pin.confirmed.size < voters.length;
+    term.nextAt = now + (isWhole && !awaitsPin ? lengthMs / renewals : againMs);
     const ask: TicketAsk = {
       type: 'ask',
       ticket: id,
@@ -405,6 +456,8 @@ export class SiteTickets {
       lengthMs,
       afterMs,
       ...(term.isEntitled ? { isEntitled: true } : {}),
+      ...(term.pin === undefined ? {} : { pin: term.pin.number }),
+      ...(order?.type === 'grant' && order.isForced === true ? { isForced: true } : {}),
     };
     this.#toAll(ask, now);
   }
@@ -440,6 +493,7 @@ export class SiteTickets {
     else if (vote === 'refused') term.refused.set(from, answer);
     else {
       term.refused.delete(from);
+      if (answer.isPinned === true && number >= (term.pin?.number ?? Infinity)) term.pin?.confirmed.add(from);
       const until = askedAt + (this.#view?.lengthMs ?? 0);
       term.lentUntil.set(from, Math.max(until, term.lentUntil.get(from) ?? 0));
     }

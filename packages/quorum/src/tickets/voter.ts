@@ -4,6 +4,8 @@
  *
  * A loan's time counts here from the answer and is a hundredth longer than the site's own, which counts from its asking: so it
  * ends there before it ends here, however long the messages took and however unlike the clocks run.
+ *
+ * A pinned loan does not expire: its site could not stop the service, so only that site or an operator can end it.
  */
 import type { TicketAnswer, TicketAsk, TicketReturn } from './messages.ts';
 
@@ -19,6 +21,8 @@ export interface TicketLoan {
   readonly state: 'lent' | 'open' | 'closed';
   /** With `open`: for this site alone at first. */
   readonly to?: string;
+  /** With `lent`: the pin that the site has asked for. */
+  readonly pin?: number;
 }
 
 interface Known {
@@ -36,6 +40,12 @@ export interface Vote {
 }
 
 const clocksDiffer = 1.01;
+
+/** Asks can arrive out of order: one that was sent before a pin does not remove it. */
+function pinAfter({ pin, number }: TicketAsk, before: number | undefined): number | undefined {
+  if (pin !== undefined) return Math.max(pin, before ?? 0);
+  return before !== undefined && number < before ? before : undefined;
+}
 
 export class TicketVoter {
   readonly #name: string;
@@ -86,17 +96,29 @@ export class TicketVoter {
   #asked(ask: TicketAsk, now: number): Vote {
     const { ticket, site, term, number, lengthMs, afterMs } = ask;
     const known = this.#known.get(ticket);
-    const answer = { type: 'answer', ticket, number, voter: this.#name, vote: 'lent', term } as const;
-    const loan: TicketLoan = { ticket, site, term, lengthMs, afterMs, state: 'lent' };
+    const isOwn = known?.loan.state === 'lent' && known.loan.site === site;
+    const pin = pinAfter(ask, isOwn ? known.loan.pin : undefined);
+    const lent = { type: 'answer', ticket, number, voter: this.#name, vote: 'lent', term } as const;
+    const answer: TicketAnswer = pin === undefined ? lent : { ...lent, isPinned: true };
+    const loan: TicketLoan = {
+      ticket,
+      site,
+      term,
+      lengthMs,
+      afterMs,
+      state: 'lent',
+      ...(pin === undefined ? {} : { pin }),
+    };
     if (known === undefined) return ask.isEntitled === true ? { answer, loan } : this.#refused(ask, now);
     const { loan: last } = known;
-    if (last.state === 'lent' && last.site === site && last.term === term) {
-      const isSame = last.lengthMs === lengthMs && last.afterMs === afterMs;
+    if (isOwn && last.term === term) {
+      const isSame = last.lengthMs === lengthMs && last.afterMs === afterMs && last.pin === pin;
       if (!isSame) return { answer, loan };
       this.keep(last, now, Math.max(number, known.number));
       return { answer };
     }
-    const isFree = now >= known.freeAt || last.to === site || (last.state === 'lent' && last.site === site);
+    const hasExpired = now >= known.freeAt && (last.pin === undefined || ask.isForced === true);
+    const isFree = hasExpired || last.to === site || isOwn;
     const mayTake = ask.isEntitled === true || last.state !== 'closed';
     return term > last.term && isFree && mayTake ? { answer, loan } : this.#refused(ask, now);
   }
@@ -113,6 +135,7 @@ export class TicketVoter {
         term: last?.term ?? 0,
         ...(last === undefined || last.state === 'closed' ? { isRevoked: true } : { site: last.to ?? last.site }),
         leftMs: this.leftMs(ticket, now),
+        ...(last?.pin === undefined ? {} : { isPinned: true }),
       },
     };
   }
@@ -128,9 +151,13 @@ export class TicketVoter {
       vote: 'returned',
       term: last?.term ?? term,
     } as const;
-    const isMeant = last?.state === 'lent' && last.site === site && last.term === term && number > lastNumber;
+    const isMeant =
+      last?.state === 'lent' &&
+      last.site === site &&
+      last.term === term &&
+      number > Math.max(lastNumber, last.pin ?? 0);
     if (!isMeant) return { answer };
-    const { to: _to, ...rest } = last;
+    const { to: _to, pin: _pin, ...rest } = last;
     const state = isRevoked === true ? 'closed' : 'open';
     return { answer, loan: { ...rest, state, ...(to === undefined ? {} : { to }) } };
   }

@@ -38,7 +38,8 @@ export function keepsDeadlines(): Law {
       for (const [resource, running] of daemon.running) {
         if (running.deadline === undefined) continue;
         if (gapMs > PAUSE_MS) running.deadline += gapMs;
-        if (world.now > running.deadline) return `${running.operation} of ${resource} on ${node()} has no result after its timeout`;
+        if (world.now > running.deadline)
+          return `${running.operation} of ${resource} on ${node()} has no result after its timeout`;
       }
       if (event.seen.part !== 'lrm') return undefined;
       const { effect } = event.seen;
@@ -49,7 +50,9 @@ export function keepsDeadlines(): Law {
       if (operation === 'monitor') daemon.running.delete(resource);
       else daemon.running.set(resource, { operation, timeoutMs: effect.timeoutMs });
       const other = world.processes(event.machine).find((id) => resourceIn(id) === resource);
-      return other === undefined ? undefined : `${operation} of ${resource} begins on ${node()} while ${other} still lives`;
+      return other === undefined
+        ? undefined
+        : `${operation} of ${resource} begins on ${node()} while ${other} still lives`;
     },
   };
 }

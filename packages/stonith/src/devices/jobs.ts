@@ -139,7 +139,14 @@ export class Jobs {
     if (job === undefined || input.id !== `${prefix}${job.id}#${job.attempt}`) return undefined;
     const { outcome } = input;
     if (outcome.type === 'timedOut') {
-      return this.#finish(job, 'timedOut', undefined, input, `no result within ${job.timeoutMs} ms${stuckInWords(input)}`, now);
+      return this.#finish(
+        job,
+        'timedOut',
+        undefined,
+        input,
+        `no result within ${job.timeoutMs} ms${stuckInWords(input)}`,
+        now,
+      );
     }
     const exitCode = outcome.type === 'exited' ? outcome.code : undefined;
     if (exitCode !== undefined && job.goodCodes.includes(exitCode)) {

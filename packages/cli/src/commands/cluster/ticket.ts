@@ -29,6 +29,7 @@ import { present } from '../../shell/time-zone.ts';
 
 export type TicketAction =
   | 'grant'
+  | 'seize'
   | 'revoke'
   | 'standby'
   | 'activate'
@@ -70,7 +71,8 @@ function managerOf(ticket: Ticket): string {
     const order = ticket.other?.[siteTicketNames.order];
     const note = ticket.other?.[siteTicketNames.note];
     const news = order === undefined ? (note === undefined ? '' : `; ${note}`) : `; under way: ${order}`;
-    return `lent by the sites${until}${news}`;
+    const pin = ticket.other?.[siteTicketNames.pinned] === 'true' ? '; pinned to this site' : '';
+    return `lent by the sites${until}${pin}${news}`;
   }
   return `managed by booth${isGuarded ? until : ', not guarded'}`;
 }
@@ -103,6 +105,8 @@ const siteOf = async (context: Context) => (await statusNow(context))?.site;
 
 const questions: Partial<Readonly<Record<TicketAction, string>>> = {
   grant: 'If another site holds it too, its services run twice. Does no other site hold it?',
+  seize:
+    'If its resources still run at the site that has pinned it, they will run twice. Are they certainly stopped there?',
   revoke: 'What needs it is stopped, demoted or fenced, as its loss-policy says. Go on?',
   'guard off': 'If boothd dies here, its services go on while another site starts them. Go on?',
 };
@@ -125,7 +129,12 @@ export async function changeTicket(context: Context, action: TicketAction, id: s
     const text = `${id} is managed by booth: ${byBooth.replace('TICKET', id)}. --force changes it here, without the other sites`;
     throw new SystoleError('refused', text);
   }
-  const isOrder = ticket.manager === 'sites' && /^(?:grant|revoke|move )/.test(action);
+  if (action === 'seize' && ticket.manager !== 'sites')
+    throw new SystoleError(
+      'refused',
+      `${id} is not leased among sites, so nobody can have pinned it: systole site ticket grant ${id}`,
+    );
+  const isOrder = ticket.manager === 'sites' && /^(?:grant|seize|revoke|move )/.test(action);
   if (action.startsWith('move ')) {
     const to = action.slice('move '.length);
     if (site === undefined)
@@ -212,6 +221,6 @@ function afterAction(before: TicketState, action: Exclude<TicketAction, 'delete'
       return { ...before, other };
     }
     default:
-      return before; // a move is an order
+      return before; // moving and seizing are orders
   }
 }

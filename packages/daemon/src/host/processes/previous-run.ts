@@ -56,7 +56,8 @@ export class PreviousRun {
     }
     const resources = [...records, ...missing].map(({ content }) => content);
     for (const { content, path } of readAll<Process>(this.#processes, problems)) {
-      const isAlive = statOf(content.pid)?.startTicks === content.startTicks || remaining(content.stuck ?? []).length > 0;
+      const isAlive =
+        statOf(content.pid)?.startTicks === content.startTicks || remaining(content.stuck ?? []).length > 0;
       if (isAlive) {
         this.#survivors.set(content.id, content);
         this.#known.set(content.id, path); // the run after this one has to know of it as well

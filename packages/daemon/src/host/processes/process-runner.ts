@@ -166,7 +166,10 @@ export class ProcessRunner {
         clearTimeout(later);
         this.#stuckRuns.set(effect.id, kind);
         this.stuck?.(effect.id, processes);
-        finish(outcome, processes.map((each) => each.pid));
+        finish(
+          outcome,
+          processes.map((each) => each.pid),
+        );
         for (const { stream } of heard ?? listen()) dropRest(stream);
       },
       gone: () => {

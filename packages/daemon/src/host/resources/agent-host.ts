@@ -101,7 +101,8 @@ export class AgentHost {
     const { previousRun, readSecrets } = this.#parts;
     switch (effect.type) {
       case 'killProcess':
-        if (previousRun.isSurvivor(effect.id)) previousRun.killSurvivor(effect.id, effect.signal, this.#give, (left) => this.#noteStuck(effect.id, left));
+        if (previousRun.isSurvivor(effect.id))
+          previousRun.killSurvivor(effect.id, effect.signal, this.#give, (left) => this.#noteStuck(effect.id, left));
         else this.#runner.kill(effect);
         break;
       case 'watchResource':

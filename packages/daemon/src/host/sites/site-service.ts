@@ -4,13 +4,14 @@
  */
 import { createSocket, type Socket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { SiteReport } from '@systole/api';
-import { diff, withClusterFacts, withQuorum } from '@systole/cib';
+import { type Cib, diff, withClusterFacts, withQuorum } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import type { Random } from '@systole/kernel';
 import type { ClusterKey } from '@systole/messaging';
-import { readClusterState } from '@systole/pe';
-import { type SiteEffect, type SiteInput, SiteTickets, type TicketMessage } from '@systole/quorum';
+import { type ClusterState, readClusterState } from '@systole/pe';
+import { type SiteEffect, type SiteInput, type SiteTicket, SiteTickets, type TicketMessage } from '@systole/quorum';
 import { ticketsMax } from '../../agent-commands/tickets.ts';
 import type { SiteSettings } from '../../configuration/configuration.ts';
 import type { ClusterNode, NodeRequest } from '../../node/index.ts';
@@ -39,6 +40,8 @@ interface SiteServiceOptions {
 /** Questions of one DC are numbered within this, and a later DC's are all higher: it leads a later view. */
 const numbersPerView = 1_000_000;
 const attemptsMax = 5;
+const pinPatienceMs = 5000;
+const pinPollMs = 50;
 
 export class SiteService {
   readonly #parts: SiteServiceOptions;
@@ -47,6 +50,7 @@ export class SiteService {
   readonly #alarm = new Alarm(() => this.#give({ type: 'tick' }));
   readonly #heardAt = new Map<string, number>();
   #tickets: { readonly view: number; readonly machine: SiteTickets } | undefined;
+  #read: { readonly cib: Cib; readonly isSettled: boolean; readonly tickets: readonly SiteTicket[] } | undefined;
   /** What was looked at last: nothing is done while it is the same. */
   #seen: readonly unknown[] = [];
 
@@ -108,6 +112,35 @@ export class SiteService {
     };
   }
 
+  /** Resolves when every ticket of this site that needs a pin has one, or after a few seconds with a warning. */
+  async whenPinned(): Promise<void> {
+    const { clock, record } = this.#parts;
+    const deadline = clock.now() + pinPatienceMs;
+    const unpinned = (): readonly SiteTicket[] =>
+      this.#ticketsNow().filter(
+        ({ isGranted, term, needsPin, isPinned }) =>
+          isGranted && term !== undefined && needsPin === true && isPinned !== true,
+      );
+    while (unpinned().length > 0 && clock.now() < deadline) await sleep(pinPollMs);
+    for (const { id: ticket } of unpinned()) {
+      const text = `ticket ${ticket} is not pinned: another site may start its resources while they still run here`;
+      record('warn', 'ticket.unpinned', text, { ticket });
+    }
+  }
+
+  #ticketsNow(): readonly SiteTicket[] {
+    const { node, clock, timeZone } = this.#parts;
+    const { cib } = node;
+    const { isSettled } = node.controller.state;
+    if (this.#read?.cib !== cib || this.#read.isSettled !== isSettled) {
+      let state: ClusterState | undefined;
+      const clusterState = (): ClusterState =>
+        (state ??= readClusterState(withClusterFacts(withQuorum(cib, true)), clock.wall(), { timeZone }));
+      this.#read = { cib, isSettled, tickets: siteTickets(cib, !isSettled, clusterState) };
+    }
+    return this.#read.tickets;
+  }
+
   get #isActing(): boolean {
     const { node, isQuorumHeldNow } = this.#parts;
     const { state, quorum } = node.controller.state;
@@ -115,8 +148,8 @@ export class SiteService {
   }
 
   #give(input?: SiteInput): void {
-    const { node, clock, settings, timeZone } = this.#parts;
-    const { viewNumber = 0, isSettled } = node.controller.state;
+    const { node, clock, settings } = this.#parts;
+    const { viewNumber = 0 } = node.controller.state;
     const isActing = this.#isActing;
     if (!isActing) this.#tickets = undefined;
     else if (this.#tickets?.view !== viewNumber) {
@@ -129,9 +162,7 @@ export class SiteService {
     const { cib } = node;
     const now = clock.now();
     const wall = clock.wall();
-    const tickets = siteTickets(cib, !isSettled, () =>
-      readClusterState(withClusterFacts(withQuorum(cib, true)), wall, { timeZone }),
-    );
+    const tickets = this.#ticketsNow();
     const view = { isActing, tickets, ...ticketTimes(cib), wall };
     const effects = [...machine.step({ type: 'look', view }, now)];
     if (input !== undefined) effects.push(...machine.step(input, now));
@@ -181,6 +212,12 @@ export class SiteService {
       const why = typeof change.note === 'string' ? `: ${change.note}` : '';
       record('warn', 'ticket.lost', `this site does not have the ticket ${ticket} any more${why}`, { ticket });
     }
+    if (isDone && change.isPinned === true)
+      record('info', 'ticket.pinned', `ticket ${ticket} is pinned: no other site takes it, even if its lease ends`, {
+        ticket,
+      });
+    if (isDone && change.isPinned === false)
+      record('info', 'ticket.released', `ticket ${ticket} is no longer pinned to this site`, { ticket });
     if (this.#tickets?.machine === machine) this.#give({ type: 'changed', number, isDone });
   }
 }

@@ -79,7 +79,9 @@ export class VoterService {
     }
     this.#voter.keep(loan, clock.now(), number);
     const what =
-      state === 'lent' ? `is lent to ${site}` : `was given back by ${site}${to === undefined ? '' : `, for ${to}`}`;
+      state === 'lent'
+        ? `is ${loan.pin === undefined ? 'lent' : 'pinned'} to ${site}`
+        : `was given back by ${site}${to === undefined ? '' : `, for ${to}`}`;
     log('ticket.lent', `the ticket ${ticket} ${what}`, fields);
     answer();
   }

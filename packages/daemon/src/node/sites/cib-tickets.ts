@@ -5,9 +5,10 @@ import {
   type Configuration,
   isBoothTicket,
   siteTicketNames as names,
+  ticketGuardName,
   type TicketState,
 } from '@systole/cib';
-import { type ClusterState, type Instance, readConstraints } from '@systole/pe';
+import { type ClusterState, readConstraints, ticketUses } from '@systole/pe';
 import type { SiteTicket, TicketChange, TicketLoan, TicketOrder } from '@systole/quorum';
 
 /** How long tickets are lent, and how long another site waits after that. */
@@ -31,8 +32,14 @@ export function siteTickets(cib: Cib, isBusy: boolean, clusterState: () => Clust
       const term = Number(other[names.term]);
       const expires = Number(other[names.expires] ?? 0) * 1000;
       const order = orderIn(other[names.order]);
-      const loan = loanIn(id, other[names.loan]);
-      const isEnding = order !== undefined && order.type !== 'grant';
+      const loan = loanIn(id, other[names.loan], other[names.loanPin]);
+      const isPinned = other[names.pinned] === 'true';
+      // Only a site that has held the ticket can be running what needs it.
+      const state = term > 0 ? clusterState() : undefined;
+      const use = state && ticketUses(state, readConstraints(state)).find((each) => each.ticket === id);
+      // While nodes are unaccounted for, what the pin was for may still run on them.
+      const isUnknown = isBusy || state?.nodes.some(({ isUnclean }) => isUnclean) === true;
+      const isUnguarded = use !== undefined && other[ticketGuardName] === 'off';
       return {
         id,
         isGranted,
@@ -41,7 +48,9 @@ export function siteTickets(cib: Cib, isBusy: boolean, clusterState: () => Clust
         ...(expires > 0 ? { expiresAt: expires } : {}),
         ...(order === undefined ? {} : { order }),
         ...(loan === undefined ? {} : { loan }),
-        isInUse: isEnding && (isBusy || isInUse(clusterState(), id)),
+        isInUse: isBusy || use?.isActive === true,
+        needsPin: use?.obstacle !== undefined || isUnguarded || (isPinned && isUnknown),
+        isPinned,
         isAutomatic: automatic.has(id),
       };
     });
@@ -50,26 +59,19 @@ export function siteTickets(cib: Cib, isBusy: boolean, clusterState: () => Clust
 const ticketsIn = ({ constraints }: Configuration): ReadonlySet<string> =>
   new Set(constraints.flatMap((one) => (one.kind === 'ticket' ? [one.ticket] : [])));
 
-function isInUse(clusterState: ClusterState, id: string): boolean {
-  const runs = (instance: Instance, isPromoted: boolean): boolean =>
-    instance.children.length > 0
-      ? instance.children.some((child) => runs(child, isPromoted))
-      : instance.activeNodes.length > 0 && (!isPromoted || instance.role === 'Promoted');
-  return readConstraints(clusterState).tickets.some(
-    ({ ticket, resource, role }) => ticket === id && runs(resource, role === 'Promoted'),
-  );
-}
-
 function orderIn(text: string | undefined): TicketOrder | undefined {
   const [type, to] = (text ?? '').split(' ');
+  if (type === 'seize') return { type: 'grant', isForced: true };
   if (type === 'grant' || type === 'revoke') return { type };
   return type === 'move' && to !== undefined ? { type, to } : undefined;
 }
 
-function loanIn(ticket: string, text: string | undefined): TicketLoan | undefined {
+function loanIn(ticket: string, text: string | undefined, pinText = ''): TicketLoan | undefined {
   const match = /^(lent|open|closed) (\S+) (\d+) (\d+) (\d+)(?: to (\S+))?$/.exec(text ?? '');
   if (match === null) return undefined;
   const [, state, site = '', term, lengthMs, afterMs, to] = match;
+  // An earlier release rewrites the loan and leaves the pin as it was.
+  const [pinTerm, pin] = state === 'lent' ? pinText.split(' ') : [];
   return {
     ticket,
     site,
@@ -78,6 +80,7 @@ function loanIn(ticket: string, text: string | undefined): TicketLoan | undefine
     afterMs: Number(afterMs),
     state: state as TicketLoan['state'],
     ...(to === undefined ? {} : { to }),
+    ...(pinTerm === term ? { pin: Number(pin) } : {}),
   };
 }
 
@@ -97,10 +100,12 @@ export function withTicketChange(
     if (value === null) other.delete(name);
     else if (value !== undefined) other.set(name, value);
   };
-  const { expiresAt, term, loan, isGranted, isStandby } = change;
+  const { expiresAt, term, loan, isGranted, isStandby, isPinned } = change;
   set(names.term, term === undefined ? undefined : String(term));
   set(names.expires, typeof expiresAt === 'number' ? String(Math.floor(expiresAt / 1000)) : expiresAt);
   set(names.loan, loan === undefined ? undefined : loanText(loan));
+  if (loan !== undefined) set(names.loanPin, loan.pin === undefined ? null : `${loan.term} ${loan.pin}`);
+  if (isPinned !== undefined) set(names.pinned, isPinned ? 'true' : null);
   set(names.order, change.order);
   set(names.note, change.note);
   const after: TicketState = {

@@ -17,7 +17,12 @@ const killMs = 250;
 export async function perform(check: Check, address: string, service = ''): Promise<CheckResult> {
   const target = targetOf(check, address);
   const bounded = (work: () => Promise<CheckResult>): Promise<CheckResult> =>
-    withDeadline(JSON.stringify([service, address, check]), check.timeoutMs + killMs, bad(`no answer in ${check.timeoutMs} ms; the check is stuck (check storage)`), work);
+    withDeadline(
+      JSON.stringify([service, address, check]),
+      check.timeoutMs + killMs,
+      bad(`no answer in ${check.timeoutMs} ms; the check is stuck (check storage)`),
+      work,
+    );
   try {
     switch (check.kind) {
       case 'http':

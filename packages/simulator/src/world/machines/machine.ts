@@ -195,7 +195,17 @@ export class Machine {
     });
     const { ignoresTerm, interrupt, run, isStuck = () => false } = this.#programs(this, effect);
     const { id } = effect;
-    const process: Process = { id, startedAt, interrupt, ignoresTerm, isStuck, report, result, killed: 'no', over: false };
+    const process: Process = {
+      id,
+      startedAt,
+      interrupt,
+      ignoresTerm,
+      isStuck,
+      report,
+      result,
+      killed: 'no',
+      over: false,
+    };
     this.#processes.set(id, process);
     const later = (delayMs: number, act: () => void): void => this.#later(process, delayMs, act);
     run({
