@@ -5,7 +5,9 @@ export const median = (values: readonly number[]): number =>
 
 /** `median (least–most)`. */
 export const spread = (values: readonly number[], digits = 0): string =>
-  `${median(values).toFixed(digits)} (${Math.min(...values).toFixed(digits)}–${Math.max(...values).toFixed(digits)})`;
+  values.length === 1
+    ? median(values).toFixed(digits)
+    : `${median(values).toFixed(digits)} (${Math.min(...values).toFixed(digits)}–${Math.max(...values).toFixed(digits)})`;
 
 /** Ours, then each peer with how many times as much it takes, by medians. */
 export function sideBySide(found: readonly (readonly [name: string, values: readonly number[]])[], digits = 0): string {

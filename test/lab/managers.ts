@@ -6,6 +6,12 @@ import type { Lab } from './cluster.ts';
 import { run } from './command.ts';
 import { firstCib, missingPacemaker, PacemakerCluster, preparePacemaker } from './pacemaker.ts';
 
+interface Parameter {
+  readonly resource: string;
+  readonly name: string;
+  readonly value: string;
+}
+
 export interface Manager {
   readonly name: string;
   /** Its agent for floating addresses. */
@@ -16,9 +22,16 @@ export interface Manager {
   start(lab: Lab): Promise<void>;
   /** Takes `crm configure` text; fulfilled when that is carried out. */
   load(lab: Lab, text: string): Promise<void>;
+  /** The name of the DC. */
+  dc(lab: Lab): Promise<string>;
+  /** Changes a resource's parameter from the given node, and waits until the cluster is idle. */
+  setParameter(lab: Lab, node: string, parameter: Parameter): Promise<void>;
   /** Switches a machine on that was fenced; fulfilled when the cluster is whole and at rest. */
   bringBack(lab: Lab, node: string): Promise<void>;
 }
+
+/** Enough to probe and start thousands of resources. */
+const loadTimeoutMs = 600_000;
 
 const nodesOf = (lab: Lab): readonly string[] => [...lab.machines.keys()];
 
@@ -32,7 +45,12 @@ export const systole: Manager = {
   },
   load: async (lab, text) => {
     const [first = ''] = nodesOf(lab);
-    await lab.systole(first, '--wait', 'configure', 'load', 'update', await lab.file('cluster.crm', text));
+    await lab.systole(first, 'configure', 'load', 'update', await lab.file('cluster.crm', text));
+    await lab.settled(nodesOf(lab), loadTimeoutMs);
+  },
+  dc: async (lab) => (await lab.settled(nodesOf(lab))).dc ?? '',
+  setParameter: async (lab, node, { resource, name, value }) => {
+    await lab.systole(node, '--wait', 'resource', 'param', resource, 'set', name, value);
   },
   bringBack: async (lab, node) => {
     // A node that is lost again and again is let in later and later; here nothing is wrong with it.
@@ -53,6 +71,11 @@ const pacemaker: Manager = {
     await run(['env', `CIB_file=${cib}`, shell, 'configure', 'load', 'update', await lab.file('cluster.crm', text)]);
     const sections = (await readFile(cib, 'utf8')).matchAll(/<(crm_config|resources|constraints)>.*<\/\1>/gsu);
     await new PacemakerCluster(lab).configure(Object.fromEntries(sections.map(([xml, name = '']) => [name, xml])));
+  },
+  dc: async (lab) => (await lab.machine(nodesOf(lab)[0] ?? '').run('crmadmin', '--dc_lookup', '--quiet')).trim(),
+  setParameter: async (lab, node, { resource, name, value }) => {
+    await lab.machine(node).run('crm_resource', '-r', resource, '-p', name, '-v', value);
+    await lab.machine(node).run('crm_resource', '--wait');
   },
   bringBack: async (lab, node) => {
     await lab.switchOn(node);

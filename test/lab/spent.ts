@@ -46,6 +46,37 @@ export function memoryMB(machine: Machine, isMeant: (command: string) => boolean
   return [...shared.values()].reduce((sum, kilobytes) => sum + kilobytes, own) / 1024;
 }
 
+/** Sums a figure over the machine's processes whose command line is selected. */
+function sumOver(machine: Machine, isSelected: (command: string) => boolean, read: (path: string) => number): number {
+  const proc = `/proc/${machine.pid}/root/proc`;
+  const figureOf = (path: string): number => {
+    try {
+      return isSelected(readFileSync(`${path}/cmdline`, 'latin1')) ? read(path) : 0;
+    } catch {
+      return 0; // the process has just exited
+    }
+  };
+  const pids = readdirSync(proc).filter((name) => /^\d+$/u.test(name));
+  return pids.reduce((sum, pid) => sum + figureOf(`${proc}/${pid}`), 0);
+}
+
+/** CPU time of the selected processes' threads, without their children. The scheduler counts it in nanoseconds. */
+export const cpuMs = (machine: Machine, isSelected: (command: string) => boolean): number =>
+  sumOver(machine, isSelected, (path) =>
+    readdirSync(`${path}/task`).reduce(
+      (sum, thread) => sum + Number.parseInt(readFileSync(`${path}/task/${thread}/schedstat`, 'latin1'), 10) / 1e6,
+      0,
+    ),
+  );
+
+/** Sum of the selected processes' peak resident set sizes. Shared pages count once for each process. */
+export const peakMB = (machine: Machine, isSelected: (command: string) => boolean): number =>
+  sumOver(
+    machine,
+    isSelected,
+    (path) => Number(/^VmHWM:\s+(\d+)/mu.exec(readFileSync(`${path}/status`, 'latin1'))?.[1] ?? 0) / 1024,
+  );
+
 interface Mapping {
   readonly file: string;
   /** In kilobytes: all that is in memory, and what of it is the process's alone. */
