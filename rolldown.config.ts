@@ -51,8 +51,12 @@ const programs = {
 /**
  * For Node as the daemon. Messaging's thread must not wait for threads that are not real-time ones (host/native/realtime.ts).
  * Threads that begin with a snapshot take 5 MB more each. `gc`: host/system/free-memory.ts.
+ *
+ * By default V8 sizes each thread's heap by the machine's memory: a young generation of 128 MB, and an old one that may grow
+ * fourfold between collections. The two limits keep a DC with 1000 resources within the 256 MB that its unit reserves.
  */
-const daemonOptions = '--single-threaded --no-node-snapshot --expose-gc';
+const daemonOptions =
+  '--single-threaded --no-node-snapshot --expose-gc --max-semi-space-size=4 --heap-growing-percent=30';
 
 /** Unless it is told a size, glibc keeps twice as much freed memory as the largest block had: 3 MB after the start. */
 const daemonEnvironment = 'MALLOC_TRIM_THRESHOLD_=131072';

@@ -42,7 +42,10 @@ const configuration = (resources: number, changedOn: string): string =>
     'property stonith-enabled=false',
     'op_defaults timeout=120s',
     'rsc_defaults resource-stickiness=100',
-    ...Array.from({ length: resources }, (_, index) => `primitive r${index} ocf:heartbeat:Dummy op monitor interval=1h`),
+    ...Array.from(
+      { length: resources },
+      (_, index) => `primitive r${index} ocf:heartbeat:Dummy op monitor interval=1h`,
+    ),
     `location changed r0 inf: ${changedOn}`,
   ].join('\n');
 

@@ -165,7 +165,14 @@ export class PacemakerCluster {
   async configure(sections: Readonly<Record<string, string>>): Promise<void> {
     const [first = ''] = this.#nodes;
     for (const [section, xml] of Object.entries(sections)) {
-      const words = ['cibadmin', '--replace', '--scope', section, '--xml-file', await this.#lab.file('section.xml', xml)];
+      const words = [
+        'cibadmin',
+        '--replace',
+        '--scope',
+        section,
+        '--xml-file',
+        await this.#lab.file('section.xml', xml),
+      ];
       await this.#lab.machine(first).run(...words);
     }
     await this.idle();

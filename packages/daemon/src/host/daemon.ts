@@ -8,7 +8,7 @@
  * asks messaging's own word in shared memory, at the moment of doing it (`isQuorumHeldNow`).
  */
 import { setTimeout as setTimeoutAsync } from 'node:timers/promises';
-import { withQuorum } from '@systole/cib';
+import { type Configuration, withQuorum } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import { type Instant, unreachable } from '@systole/kernel';
 import type { KeyRing } from '@systole/messaging';
@@ -27,6 +27,7 @@ import type { RemoteDialer } from './remote/remote-dialer.ts';
 import { policyProblemAttribute, policyProblemOf } from '../status/policy-problems.ts';
 import { Policy } from './policy/policy.ts';
 import type { NotKept, PolicySetup } from './policy/policy-protocol.ts';
+import { needsWarmUp } from './policy/warm-up.ts';
 import type { KernelLocks } from './locks/kernel-locks.ts';
 import { AgentHost, type AgentHostParts, type AgentNews, changesResource } from './resources/agent-host.ts';
 
@@ -326,21 +327,26 @@ export class Daemon {
     this.give({ type: 'collected', id, askedBy, body });
   }
 
-  /** Once the configuration has come to rest, the policy engine gets used to it. */
+  /** Warms up the policy engine once the configuration has stopped changing. */
   #warmSoon(): void {
     clearTimeout(this.#warmer);
     this.#warmer = setTimeout(() => {
-      const { node, clock } = this.#parts;
-      this.#policy.warm(withQuorum(node.cib, true), clock.wall());
+      if (needsWarmUp(this.#warmedFor, this.node.cib.configuration)) this.#warm();
     }, warmAfterMs);
   }
 
+  #warm(): void {
+    const { node, clock } = this.#parts;
+    this.#warmedFor = node.cib.configuration;
+    this.#policy.warm(withQuorum(node.cib, true), clock.wall());
+  }
+
   #warmer: NodeJS.Timeout | undefined;
+  #warmedFor: Configuration | undefined;
 
   /** A start of the daemon or of many resources has needed more than what follows will. */
   #rest(): void {
-    const { node, clock } = this.#parts;
-    if (freeMemory()) this.#policy.warm(withQuorum(node.cib, true), clock.wall());
+    if (freeMemory()) this.#warm();
   }
 
   readonly #resting = setTimeout(() => this.#rest(), restAfterMs);

@@ -12,6 +12,7 @@
 import type { Cib } from '@systole/cib';
 import type { KeepInput } from '@systole/crm';
 import type { Epoch } from '@systole/kernel';
+import { setFlagsFromString } from 'node:v8';
 import { Worker } from 'node:worker_threads';
 import { deltaOf } from './delta.ts';
 import {
@@ -25,10 +26,10 @@ import {
 } from './policy-protocol.ts';
 
 /**
- * Node's own young generation of 48 MiB is less than a decision about 2,000 resources makes: what is still needed is then
- * copied again and again, and the cost grows faster than the cluster. This is a bound, reached only by such clusters.
+ * A decision creates many short-lived objects. With the small young generation of the daemon's other threads, one about 1000
+ * resources takes half as long again; a larger one than this would take the DC past the memory that its unit reserves.
  */
-export const policyHeap = { maxYoungGenerationSizeMb: 192 } as const;
+export const policyHeap = { maxYoungGenerationSizeMb: 24 } as const;
 
 /** Far more than the largest supported cluster needs. */
 const decisionDeadlineMs = 30_000;
@@ -95,6 +96,8 @@ export class Policy {
 
   #start(): Worker {
     const { program = new URL('./policy-worker.ts', import.meta.url), setup, notKept } = this.#parts;
+    // The command-line limit would override `resourceLimits`. V8 reads it only when it creates a heap.
+    setFlagsFromString('--max-semi-space-size=0');
     const worker = new Worker(program, { name: 'policy', resourceLimits: policyHeap, workerData: setup });
     worker.on('message', (output: PolicyOutput) => {
       if (output.type === 'answer') this.#take(output);

@@ -5,22 +5,29 @@
  * A collection of this kind costs 4 ms for each megabyte that is in use, in which the thread does nothing else. It is for
  * moments when nobody waits for it.
  */
-import { getHeapStatistics } from 'node:v8';
+import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 
 /** In a larger heap it would take too long, and the rest would matter little. */
 const usedMaxBytes = 48 * 2 ** 20;
 /** Less is not worth the time. */
 const growthMinBytes = 8 * 2 ** 20;
 
-/** What this thread's heap held after the last time. */
+/** Size of this thread's old generation after the last collection. */
 let heldBytes = 0;
+
+/** The young generation is left out: it has a small, fixed limit, and any activity fills it. */
+const oldGenerationBytes = (): number =>
+  getHeapSpaceStatistics()
+    .filter(({ space_name: name }) => !name.startsWith('new_'))
+    .reduce((sum, space) => sum + space.physical_space_size, 0);
 
 /** Answers with whether it was worth it. Never is where Node was started without `--expose-gc`. */
 export function freeMemory(): boolean {
-  const { total_physical_size: held, used_heap_size: used } = getHeapStatistics();
-  if (used > usedMaxBytes || held < heldBytes + growthMinBytes || globalThis.gc === undefined) return false;
+  // The cost grows with the heap, so the gain must too. Otherwise a few small changes would each pay for a large collection.
+  const hasGrown = oldGenerationBytes() >= heldBytes + Math.max(growthMinBytes, heldBytes / 2);
+  if (!hasGrown || getHeapStatistics().used_heap_size > usedMaxBytes || globalThis.gc === undefined) return false;
   globalThis.gc({ type: 'major', execution: 'sync', flavor: 'last-resort' });
-  heldBytes = getHeapStatistics().total_physical_size;
+  heldBytes = oldGenerationBytes();
   return true;
 }
 
