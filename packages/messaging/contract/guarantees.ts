@@ -181,7 +181,8 @@ export const guarantees: readonly Guarantee[] = [
       cluster.machine(3).diskWorks = false;
       cluster.submit(1, 'durable');
       cluster.run(subject.changeMs / 4);
-      must(heard(cluster.machine(1)).length === 1, 'one disk of three is no quorum, and the message was delivered');
+      const confirmed = cluster.machine(1).deliveries.filter(({ isUnconfirmed }) => isUnconfirmed !== true);
+      must(confirmed.length === 1, 'one disk of three is no quorum, and the message was called durable');
       cluster.finish();
     },
   },

@@ -27,6 +27,7 @@ import type { PreparedHeartbeat } from './heartbeat/prepared-heartbeat.ts';
 import { FrameDispatcher } from './frame-dispatch.ts';
 import { Stalls } from './peers/stalls.ts';
 import { QuorumTracker } from './quorum/quorum-tracker.ts';
+import { SavedRecordTracker } from './quorum/saved-record.ts';
 import { statusOf } from './status.ts';
 import type {
   Engine,
@@ -67,6 +68,7 @@ class MessagingEngine implements Engine {
   readonly #waitingForName: WaitingForName;
   /** Whose members the names were noted of last. */
   #namedIn: View | undefined;
+  readonly #savedRecord: SavedRecordTracker;
   readonly #quorum: QuorumTracker;
   readonly #membership: Membership;
   readonly #stalls: Stalls;
@@ -76,8 +78,6 @@ class MessagingEngine implements Engine {
   readonly #gracefulLeave: GracefulLeave;
   readonly #periodicTasks: PeriodicTasks;
   #phase: 'new' | 'starting' | 'running' | 'left' = 'new';
-  #saves = new Map<number, () => void>();
-  #nextToken = 1;
   #lastStep: number;
   #wake: number;
   #mustFlush = true;
@@ -107,7 +107,10 @@ class MessagingEngine implements Engine {
     );
     const known = options.quorum.start(options.saved?.quorum);
     const memory = options.saved?.hasForgotten === true ? { ...known, hasForgotten: true as const } : known;
-    this.#quorum = new QuorumTracker(this.#context, this.#peers, memory, (changed, done) => this.#save(changed, done));
+    this.#savedRecord = new SavedRecordTracker(this.#context, options.saved);
+    this.#quorum = new QuorumTracker(this.#context, this.#peers, memory, this.#savedRecord, (changed) =>
+      this.#record(this.#context.incarnation, changed),
+    );
     const highest = Math.max(options.saved?.highestNumber ?? 0, memory.lineage);
     this.#waitingForName = new WaitingForName(this.#context, () => this.#nameChanged());
     this.#membership = new Membership(
@@ -284,18 +287,10 @@ class MessagingEngine implements Engine {
   /** The others hear of it with the next view. */
   #operatorDecided(memory: QuorumMemory): void {
     const membership = this.#membership;
-    const isForced = memory.base.generation > this.#quorum.newest.base.generation;
+    const isForced = memory.base.generation > this.#quorum.memory.base.generation;
     if (isForced) membership.learnNumber(membership.highestNumber + forcedAhead);
-    this.#quorum.replaceMemory(memory, () => {
-      if (isForced || membership.view.members.length > 1) membership.wantAnother();
-    });
-  }
-
-  #save(memory: QuorumMemory, done: () => void): void {
-    const token = this.#nextToken;
-    this.#nextToken += 1;
-    this.#saves.set(token, done);
-    this.#context.emit({ type: 'save', token, record: this.#record(this.#context.incarnation, memory) });
+    this.#quorum.replaceMemory(memory);
+    if (isForced || membership.view.members.length > 1) membership.wantAnother();
   }
 
   #record(incarnation: number, quorum: QuorumMemory): StateRecord {
@@ -303,10 +298,14 @@ class MessagingEngine implements Engine {
   }
 
   #saved(token: number): void {
-    const done = this.#saves.get(token);
-    this.#saves.delete(token);
+    const { tag } = this.#membership.view;
+    const flags = (): string => `${this.#quorum.isVoteCounted} ${this.#quorum.isUnstored(tag)}`;
+    const before = flags();
+    this.#savedRecord.saved(token);
     this.#mustFlush = true;
-    done?.();
+    if (flags() === before || this.#phase !== 'running') return;
+    this.#membership.wantHeartbeat = true;
+    this.#quorum.evaluate();
   }
 
   #start(): void {
@@ -315,7 +314,7 @@ class MessagingEngine implements Engine {
       this.#waitingForName.ask();
       this.#outbox.newSession(); // the first one tells the incarnation, which a question must not (simulator, seed 907009)
     }
-    this.#save(this.#quorum.memory, () => {
+    this.#quorum.change(this.#quorum.memory, () => {
       this.#phase = 'running';
       this.#heartbeatSender.begin();
       this.#mustFlush = true;
@@ -426,7 +425,7 @@ class MessagingEngine implements Engine {
   /** This node begins to wait for its name, or has it now. What it sends is of another session. */
   #nameChanged(): void {
     // Whoever has the name may be promised things in it that are not on this disk.
-    if (this.#context.nameTakenUntil !== undefined) this.#quorum.forgets(() => undefined);
+    if (this.#context.nameTakenUntil !== undefined) this.#quorum.forgets();
     this.#outbox.newSession();
     this.#quorum.evaluate();
     this.#membership.scheduleEvaluation();

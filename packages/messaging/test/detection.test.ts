@@ -381,6 +381,21 @@ describe('joining and merging', () => {
   });
 });
 
+test.each([
+  [3, 1],
+  [2, 0],
+])('a flapping node of %i is reported as delayed %i times: only if it really has to wait', (nodes, reports) => {
+  const cluster = settledCluster({ nodes });
+  for (let round = 0; round < 5; round++) {
+    cluster.crash(2);
+    cluster.run(1000);
+    cluster.start(2);
+    cluster.run(2000);
+  }
+  expect(cluster.isSettled()).toBe(reports === 0);
+  expect(cluster.machine(1).reports.filter(({ event }) => event === 'readmissionDelayed')).toHaveLength(reports);
+});
+
 test('skew between wall clocks is reported from a second on, once it has lasted', () => {
   const cluster = settledCluster({ nodes: 2 });
   cluster.input(cluster.machine(1), { type: 'wallClock', wall: 1_700_000_000_000 as never });

@@ -230,6 +230,21 @@ describe('packet size', () => {
     cluster.finish();
   });
 
+  test.each([200, 1000, 60_000])('an outage of %i ms under load is not reported as an MTU problem', (outageMs) => {
+    const cluster = settledCluster({ nodes: 3 });
+    cluster.run(2000);
+    // Lost data put the path in doubt, so that probes follow each other quickly when the outage begins.
+    cluster.filter = (_from, to, _link, _via, bytes) => to !== 3 || bytes.length < 600;
+    cluster.submit(1, 'safe', 5000);
+    cluster.run(80);
+    cluster.filter = undefined;
+    cluster.partition([1, 2], [3]);
+    cluster.run(outageMs);
+    cluster.heal();
+    cluster.run(3000);
+    expect(cluster.machine(1).reports.filter(({ event }) => event === 'pathSwallowsLargePackets')).toEqual([]);
+  });
+
   test('no datagram of data is larger than the link takes', () => {
     const cluster = settledCluster({ nodes: 3, links: [aLink(0, { mtu: 1400 })] });
     let largest = 0;

@@ -50,23 +50,23 @@ describe('the base', () => {
     cluster.finish();
   });
 
-  test('is not acknowledged before it is saved', () => {
+  test('is not reported as durable before it is saved', () => {
     const theatre = new PuppetTheatre([1, 2, 3]);
     const view = theatre.join(2, [2, 1, 3]);
     const entry = (local: number, kind: 'application' | 'baseChange') =>
       ({ rank: 0, local, service: 'durable', kind, first: true, last: true, bytes: Uint8Array.of(1) }) as const;
-    const entries = [entry(1, 'application'), entry(2, 'baseChange'), entry(3, 'application')];
+    const entries = [entry(1, 'baseChange')];
     theatre.heldSaves = [];
     theatre.send(2, { type: 'ordered', view, first: 1, stable: 0, durable: 0, entries });
     const marks = (): number[] =>
       theatre
         .take()
-        .flatMap((frame) => (frame.type === 'receipt' || frame.type === 'heartbeat' ? [frame.received] : []));
+        .flatMap((frame) => (frame.type === 'heartbeat' ? [frame.ownDurable] : []));
     theatre.run(200);
-    expect(new Set(marks())).toEqual(new Set([1]));
+    expect(new Set(marks())).toEqual(new Set([0]));
     theatre.releaseSaves();
     theatre.run(100);
-    expect(marks().at(-1)).toBe(3);
+    expect(marks().at(-1)).toBe(1);
   });
 });
 

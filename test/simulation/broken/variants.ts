@@ -116,9 +116,9 @@ export const variants: readonly Variant[] = [
   },
   {
     name: 'a durable message does not wait for the disks',
-    file: 'messaging/src/order/order.ts',
-    find: "return sequence <= this.stable && (entry.service === 'safe' || sequence <= this.durable);",
-    replace: 'return sequence <= this.stable;',
+    file: 'messaging/src/order/sequencer.ts',
+    find: 'order.durable = Math.max(order.durable, this.#durableMark());',
+    replace: 'order.durable = Math.max(order.stable, this.#durableMark());',
     seeds: 300,
     took: 40,
   },

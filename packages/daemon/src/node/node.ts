@@ -511,7 +511,9 @@ export class ClusterNode {
         case 'crm':
           for (const effect of this.#crm.step(work.input, now)) {
             this.#start.ports.observe?.({ part: 'crm', effect });
-            this.#crmRouter.take(effect);
+            if (work.unconfirmedAt !== undefined && effect.type === 'answer' && effect.answer.ok)
+              this.#persistence.unconfirmed.hold(effect, work.unconfirmedAt);
+            else this.#crmRouter.take(effect);
           }
           if (work.input.type === 'delivered') this.#persistence.delivered(work.input.position);
           break;

@@ -96,6 +96,8 @@ export interface DerivedTiming extends Timing {
   readonly flushMs: number;
   /** How long quorum is believed without new confirmation. */
   readonly leaseMs: number;
+  /** How long quorum may be uncertain, or a membership change may last, before `no-quorum-policy` applies. */
+  readonly uncertainMs: number;
   /** A gap between two steps longer than this is a pause of this node. */
   readonly pauseMs: number;
 }
@@ -114,6 +116,7 @@ export function derivedTiming(timing: Timing): DerivedTiming {
     phaseMs: 20 * h,
     flushMs: 30 * h,
     leaseMs: 2 * timing.suspectMs,
+    uncertainMs: Math.max(20_000, 3 * timing.suspectMaxMs),
     pauseMs: 3 * Math.max(20, Math.floor(h / 2)),
   };
 }

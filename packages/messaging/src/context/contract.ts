@@ -87,7 +87,7 @@ export type EngineInput =
   | { readonly type: 'submit'; readonly handle: Handle; readonly service: Service; readonly body: Uint8Array }
   /** Sent once, without order, acknowledgement or repetition; at most `unreliableBytesMax`. */
   | { readonly type: 'unreliable'; readonly to: NodeId | 'all'; readonly body: Uint8Array }
-  /** The `save` effect of this token is on disk. */
+  /** The record of this `save` effect is on disk, which also completes all earlier saves. */
   | { readonly type: 'saved'; readonly token: number }
   /** The application has stored a durable entry, or could not. */
   | { readonly type: 'persisted'; readonly view: ViewTag; readonly sequence: number; readonly ok: boolean }
@@ -119,7 +119,7 @@ export type EngineInput =
       /** Another view has had the vote under this number: the members are to form one with a higher. */
       readonly mustExceed?: number;
     }
-  /** The operator changed the quorum memory (`quorum proceed`, `quorum force`): saved, then decided again. */
+  /** The operator changed the quorum memory (`quorum proceed`, `quorum force`): it is decided again. */
   | { readonly type: 'quorumMemory'; readonly memory: QuorumMemory }
   /** The application's state of this quorate view (absent: the present) is on disk: what this node had forgotten counts no more. */
   | { readonly type: 'remembers'; readonly view?: number }
@@ -131,7 +131,7 @@ export type EngineInput =
 export type RejectionReason = 'viewEnded' | 'queueFull' | 'tooLarge' | 'notActive' | 'leaving';
 
 export type EngineEffect =
-  /** To be on disk before any later effect of this step or of later steps is carried out; answer with `saved`. */
+  /** Save in the background, in order, and answer with `saved`. A later record may replace one that is still waiting. */
   | { readonly type: 'save'; readonly token: number; readonly record: StateRecord }
   | { readonly type: 'transmit'; readonly link: number; readonly to: Address | 'multicast'; readonly bytes: Uint8Array }
   | {
@@ -143,9 +143,13 @@ export type EngineEffect =
       readonly body: Uint8Array;
       /** Delivered while the view ends: agreed among the survivors only. */
       readonly transitional: boolean;
+      /** A durable message that is not on the disks of a quorum yet. `durable` follows, unless the view ends first. */
+      readonly isUnconfirmed?: true;
       /** Present at the origin: the handle given with `submit`. */
       readonly handle?: Handle;
     }
+  /** The unconfirmed messages up to this sequence are on the disks of a quorum now. */
+  | { readonly type: 'durable'; readonly view: ViewTag; readonly sequence: number }
   /** Follows the `deliver` of a message of one's own: it has its place in the order. */
   | { readonly type: 'accepted'; readonly handle: Handle }
   /** It has no place in any order and no node that moves on with this one delivers it. */

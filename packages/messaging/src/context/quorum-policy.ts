@@ -2,7 +2,7 @@
  * What messaging asks about quorum. Messaging carries what nodes remember about it to where it is decided; the rules are
  * a `QuorumPolicy` that its host gives it (package `quorum`; tests use a simple majority).
  *
- * Division of work. The engine owns the memory: it carries it in promises and installations, saves it before it counts,
+ * Division of work. The engine owns the memory: it carries it in promises and installations, saves it,
  * measures the lease (which members have echoed this node in this view lately) and orders changes of the base like any
  * message. The policy is pure: the same arguments give the same answer at every member, and nothing is kept inside.
  *
@@ -33,7 +33,7 @@ export interface Decision {
   readonly needed: number;
   readonly total: number;
   /**
-   * What this node must have on disk before it counts as quorate: the newest base adopted; where `ok`, also `waiting`
+   * What this node remembers from now on: the newest base adopted; where `ok`, also `waiting`
    * cleared, `lineage` and `lastQuorateMembers` set to this view. Equal to its own memory: nothing to save.
    */
   readonly memory: QuorumMemory;
@@ -76,8 +76,8 @@ export interface QuorumPolicy {
   votes(node: NodeId, memory: QuorumMemory): number;
   /** Asked of the sequencer of an active quorate view each second: a change of the base to propose, encoded. */
   proposeChange(context: ChangeContext, now: Instant): Uint8Array | undefined;
-  /** A proposed change was received in this view: the memory to save before acknowledging it. */
+  /** A proposed change was received in this view: the memory to save before it counts as durable here. */
   changeReceived(body: Uint8Array, memory: QuorumMemory, view: View): QuorumMemory;
-  /** A proposed change was delivered, not transitionally: every member has it. The memory from now on. */
+  /** A proposed change is on the disks of a quorum of the old and of the new base. The memory from now on. */
   changeDelivered(body: Uint8Array, memory: QuorumMemory, view: View): QuorumMemory;
 }

@@ -64,6 +64,7 @@ export class HeartbeatReceiver {
     const before = peer.heartbeat;
     peer.heartbeat = frame;
     peer.heartbeatAt = arrivedAt;
+    peer.hasBeenQuorate ||= frame.active && frame.quorate;
     peer.listsMe = echoesMe && echo.heard;
     if (echoesMe) {
       const sentAt = this.#context.heartbeatSentAt(echoed);

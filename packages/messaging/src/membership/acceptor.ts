@@ -5,7 +5,7 @@
  * From its promise on a node is frozen: there is no way back into the old view, because the promise may already be part of
  * an installation elsewhere. Attempts are numbered, and only a strictly greater number is promised to.
  */
-import type { NodeId } from '@systole/kernel';
+import type { NodeId, QuorumMemory } from '@systole/kernel';
 import type { EngineContext } from '../context/engine-context.ts';
 import type { Frame, InstallationFrame, ProposalFrame } from '../wire/frames.ts';
 import type { Initiator } from './initiator.ts';
@@ -34,6 +34,8 @@ interface MembershipState {
   highestNumber: number;
   send(node: NodeId, frame: Frame): void;
   scheduleEvaluation(): void;
+  /** Returns the number that a view of these nodes must exceed, and makes later attempts do so. */
+  applyRestartFloor(nodes: readonly NodeId[], memories?: readonly QuorumMemory[]): number;
   /** The attempt this node took part in is over without a view: another one is needed. */
   wantAnother(): void;
 }
@@ -91,7 +93,8 @@ export class Acceptor {
         this.#promise(tag, from);
       return;
     }
-    const refusal = this.#proposalCheck.refusalFor(from, frame, this.#promised.tag.number);
+    const floor = this.#membership.applyRestartFloor(members.map(({ node }) => node));
+    const refusal = this.#proposalCheck.refusalFor(from, frame, Math.max(this.#promised.tag.number, floor));
     if (refusal !== undefined) {
       this.#membership.send(from, {
         type: 'refusal',
@@ -174,7 +177,7 @@ export class Acceptor {
       currentView.order.log.received < group.cut
     )
       return;
-    if (this.#mustSayFirst(frame)) return;
+    if (this.#mustSayFirst(frame) || this.#mustRenumber(frame)) return;
     currentView.install(frame, group.cut, group.members);
     this.#membership.send(from, { type: 'installed', view: currentView.view.tag });
   }
@@ -187,17 +190,27 @@ export class Acceptor {
     const own = memories[members.findIndex(({ node }) => node === this.#context.self)];
     // One that was never in a quorate view counts so anyway.
     if (own === undefined || own.lineage === 0 || own.hasForgotten === true) return false;
-    if (this.#quorum.newest.hasForgotten === true) return true;
+    if (this.#quorum.memory.hasForgotten === true) return true;
     if (!this.#ownPromises.wereGivenElsewhere(memories)) return false;
-    this.#quorum.forgets(() => {
-      this.#context.report('diskIsOld', { view: attempt.number });
-      if (this.#initiator.attempt !== undefined && sameTag(this.#initiator.attempt.tag, attempt))
-        this.#initiator.attempt = undefined;
-      if (this.acceptedAttempt !== undefined && sameTag(this.acceptedAttempt.tag, attempt))
-        this.acceptedAttempt = undefined;
-      this.#membership.wantAnother();
-    });
+    this.#quorum.forgets();
+    this.#context.report('diskIsOld', { view: attempt.number });
+    this.#giveUp(attempt);
     return true;
+  }
+
+  /** Only the installation shows whether the voters have changed while this node was down. */
+  #mustRenumber({ attempt, members, memories }: InstallationFrame): boolean {
+    const nodes = members.map(({ node }) => node);
+    if (attempt.number > this.#membership.applyRestartFloor(nodes, memories)) return false;
+    this.#giveUp(attempt);
+    return true;
+  }
+
+  #giveUp(tag: ViewTag): void {
+    if (this.#initiator.attempt !== undefined && sameTag(this.#initiator.attempt.tag, tag))
+      this.#initiator.attempt = undefined;
+    if (this.acceptedAttempt !== undefined && sameTag(this.acceptedAttempt.tag, tag)) this.acceptedAttempt = undefined;
+    this.#membership.wantAnother();
   }
 
   /** The view of the attempt promised to is installed; its activation is awaited, also where the attempt was given up. */

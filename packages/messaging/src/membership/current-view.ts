@@ -104,12 +104,11 @@ export class CurrentView {
       },
       baseChangeReceived: (body, sequence) => {
         const { order } = this;
-        const memory = this.#context.policy.changeReceived(body, this.#quorum.newest, this.view);
-        this.#quorum.change(memory, () => order.baseChangeSaved(sequence));
+        const memory = this.#context.policy.changeReceived(body, this.#quorum.memory, this.view);
+        this.#quorum.change(memory, () => order.persisted(sequence, true));
       },
-      baseChangeDelivered: (body, transitional) => {
-        if (transitional) return; // not all have it: it stays pending, and the next view finds it in the reports
-        this.#quorum.rebase(this.#context.policy.changeDelivered(body, this.#quorum.newest, this.view));
+      baseChangeChosen: (body) => {
+        this.#quorum.rebase(this.#context.policy.changeDelivered(body, this.#quorum.memory, this.view));
       },
     });
   }

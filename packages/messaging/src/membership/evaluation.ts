@@ -115,7 +115,9 @@ export class Evaluation {
     if (peer.revision !== configuration.revision) return false;
     const { min: protocolMin, max: protocolMax } = configuration.protocol;
     if (!haveCommonProtocol(peer, { protocolMin, protocolMax })) return false;
-    return this.#damping.heldOutMs(peer.node) === 0 || this.#quorum.decision?.ok !== true;
+    if (this.#damping.heldOutMs(peer.node) === 0 || this.#quorum.decision?.ok !== true) return true;
+    this.#damping.keptOut(peer.node);
+    return false;
   }
 
   /** A view with this node was refused by one that is still there, and still has quorum without it. */

@@ -29,6 +29,7 @@ export class FlapDamping {
   /** Members to be put out, until then at the latest. */
   readonly #evicted = new Map<NodeId, number>();
   readonly #departures = new Map<NodeId, number[]>();
+  readonly #unreported = new Set<NodeId>();
   /** Nodes that this one wanted to gain, and who refused that. */
   readonly #refused = new Map<NodeId, { readonly by: Identity; readonly until: number }>();
 
@@ -40,6 +41,7 @@ export class FlapDamping {
     if (this.#evicted.has(node)) return;
     this.#context.report('laggard', { node });
     this.#evicted.set(node, this.#context.now + laggardHoldMs);
+    this.#holdUntil(node, this.#context.now + laggardHoldMs);
   }
 
   isEvicted(node: NodeId): boolean {
@@ -61,7 +63,14 @@ export class FlapDamping {
     if (step < 0) return;
     const delayMs = steps[Math.min(step, steps.length - 1)] as number;
     this.#holdUntil(node, now + delayMs);
-    this.#context.report('readmissionDelayed', { node, delayMs, departures: recent.length });
+    this.#unreported.add(node);
+  }
+
+  /** The node is back, is not needed for quorum, and has to wait. Reported once for each departure. */
+  keptOut(node: NodeId): void {
+    if (!this.#unreported.delete(node)) return;
+    const departures = this.#departures.get(node)?.length;
+    this.#context.report('readmissionDelayed', { node, delayMs: this.heldOutMs(node), departures });
   }
 
   #holdUntil(node: NodeId, until: number): void {
@@ -80,13 +89,17 @@ export class FlapDamping {
 
   /** A view of these is installed: nobody has refused it. */
   joined(members: readonly Identity[]): void {
-    for (const { node } of members) this.#refused.delete(node);
+    for (const { node } of members) {
+      this.#refused.delete(node);
+      this.#unreported.delete(node);
+    }
   }
 
   /** An operator's word: all is forgiven. */
   readmit(node: NodeId): void {
     this.#refused.clear();
     this.#departures.delete(node);
+    this.#unreported.delete(node);
     this.#heldOut.delete(node);
     this.#evicted.delete(node);
   }

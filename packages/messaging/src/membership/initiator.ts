@@ -24,6 +24,8 @@ interface MembershipState {
   learnNumber(number: number): void;
   /** A quorate view will not have these together. False: all of them are with this node already. */
   mergeRefused(members: readonly Identity[], by: NodeId): boolean;
+  /** These nodes are heard, but did not answer a phase of the attempt in time. */
+  didNotAnswer(nodes: readonly NodeId[]): void;
   /** The attempt of this tag is over without a view: another one is needed. */
   attemptAbandoned(tag: ViewTag): void;
 }
@@ -61,9 +63,10 @@ export class Initiator {
     if (attempt === undefined) return;
     const lost = attempt.owed().find(({ node, incarnation }) => this.#cannotAnswer(attempt, node, incarnation));
     if (lost !== undefined) return this.#abandon('lost', lost.node, this.#context.random.integer(10));
-    if (attempt.isOverdue)
-      return this.#abandon('overdue', attempt.owed()[0]?.node, backoff.overdue + this.#context.random.integer(61));
-    attempt.tick();
+    if (!attempt.isOverdue) return attempt.tick();
+    const owed = attempt.owed().map(({ node }) => node);
+    this.#membership.didNotAnswer(owed);
+    this.#abandon('overdue', owed[0], backoff.overdue + this.#context.random.integer(61));
   }
 
   /** It is gone, has restarted, is leaving, or has told since the attempt began that it does not hear us. */
@@ -149,8 +152,6 @@ export class Initiator {
     if (attempt.phase !== 'done') return;
     this.attempt = undefined;
     this.#outbox.toAll({ type: 'activation', view: tag });
-    // Now, not behind what this node has to save for the new view: so that all members save at the same time.
-    this.#outbox.flush();
     this.#membership.loopback.push({ type: 'activation', view: tag });
   }
 }

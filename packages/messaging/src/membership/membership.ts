@@ -8,7 +8,7 @@
  *
  * Where the protocol's rules come from, and the pitfalls behind them: DESIGN.md.
  */
-import type { NodeId } from '@systole/kernel';
+import type { NodeId, QuorumMemory } from '@systole/kernel';
 import { type EngineContext, never, readsPatience } from '../context/engine-context.ts';
 import type { FragmentSizes } from '../order/fragment-size.ts';
 import { FlapDamping } from './flap-damping.ts';
@@ -19,6 +19,8 @@ import { Initiator } from './initiator.ts';
 import { numberMax, sequenceCeiling } from '../wire/limits.ts';
 import type { Links } from '../transport/links.ts';
 import { ProposalCheck } from './proposal-check.ts';
+import { RestartFloor } from './restart-floor.ts';
+import { StalledChange } from './stalled-change.ts';
 import type { Order } from '../order/order.ts';
 import type { Outbox } from '../transport/outbox.ts';
 import type { WaitingForName } from '../transport/waiting-for-name.ts';
@@ -41,6 +43,8 @@ export class Membership {
   readonly #evaluation: Evaluation;
   readonly #currentView: CurrentView;
   readonly #acceptor: Acceptor;
+  readonly #restartFloor: RestartFloor;
+  readonly #stalledChange: StalledChange;
   /** Frames of this node to itself: an initiator takes part in its attempt like any other member. */
   readonly loopback: Frame[] = [];
   highestNumber: number;
@@ -80,6 +84,8 @@ export class Membership {
     this.#damping = new FlapDamping(context);
     this.#departures = new Departures(peers, this.#damping);
     this.highestNumber = highestNumber + 1;
+    this.#restartFloor = new RestartFloor(context, peers, quorum, highestNumber);
+    this.#stalledChange = new StalledChange(context);
     this.#currentView = new CurrentView(
       context,
       links,
@@ -200,6 +206,13 @@ export class Membership {
     if (number > this.highestNumber && number <= numberMax) this.highestNumber = number;
   }
 
+  /** Returns the number that a view of these nodes must exceed (`restart-floor.ts`), and makes later attempts do so. */
+  applyRestartFloor(nodes: readonly NodeId[], memories?: readonly QuorumMemory[]): number {
+    const floor = this.#restartFloor.forView(nodes, memories);
+    this.learnNumber(floor);
+    return floor;
+  }
+
   /** A proven peer's heartbeat. */
   heartbeat(peer: Peer, frame: HeartbeatFrame): void {
     this.learnNumber(Math.max(frame.highestNumber, frame.view.number));
@@ -236,6 +249,7 @@ export class Membership {
     this.initiator.attempt?.shift(gap);
     if (this.acceptedAttempt !== undefined) this.acceptedAttempt.since += gap;
     this.judgeFrom = this.#context.now + this.#context.timing.heartbeatMs;
+    this.#stalledChange.paused(gap);
     this.#evaluation.restart();
     this.scheduleEvaluation();
   }
@@ -244,12 +258,29 @@ export class Membership {
     this.initiator.checkDeadlines();
     this.#acceptor.checkDeadlines();
     this.#checkJoinTimeout();
+    this.#checkStalledChange();
     if (this.#dirty || this.#context.now >= this.#evaluateAt) this.#evaluate();
   }
 
-  #checkJoinTimeout(): void {
-    if (this.isVisible || this.frozen || this.acceptedAttempt !== undefined || this.#context.now < this.#joinUntil)
+  get #isJoining(): boolean {
+    return !this.isVisible && !this.frozen && this.acceptedAttempt === undefined && this.initiator.attempt === undefined;
+  }
+
+  #initiate(nodes: readonly NodeId[]): void {
+    this.applyRestartFloor(nodes);
+    this.initiator.initiate(nodes, this.#acceptor.number);
+  }
+
+  /** Leaves a membership change that does not finish, for a view of this node alone. */
+  #checkStalledChange(): void {
+    const isChanging = this.frozen || (this.isVisible && !this.active);
+    if (!this.#stalledChange.hasTimedOut(isChanging && !this.isLeaving && this.#context.nameTakenUntil === undefined))
       return;
+    this.#initiate([this.#context.self]);
+  }
+
+  #checkJoinTimeout(): void {
+    if (!this.#isJoining || this.#context.now < this.#joinUntil) return;
     if (this.#context.nameTakenUntil !== undefined || this.#waitingForName.isInDoubt) {
       this.#joinExtended = this.#context.now + 20;
       return;
@@ -259,6 +290,7 @@ export class Membership {
       this.#joinExtended = this.#context.now + 20;
       return;
     }
+    if (this.applyRestartFloor([this.#context.self]) > 0) return this.#initiate([this.#context.self]);
     this.#currentView.show([]);
     this.activate();
   }
@@ -268,6 +300,12 @@ export class Membership {
     const { acceptedAttempt } = this;
     if (acceptedAttempt !== undefined && sameTag(acceptedAttempt.tag, tag)) this.#acceptor.acceptedAttempt = undefined;
     this.wantAnother();
+  }
+
+  /** A node that keeps a membership change from finishing is left out, before the time limit stops everybody's services. */
+  didNotAnswer(nodes: readonly NodeId[]): void {
+    if (!this.#stalledChange.isHalfOver) return;
+    for (const node of nodes) if (node !== this.#context.self) this.#damping.evict(node);
   }
 
   /** See `flap-damping.ts`. */
@@ -301,14 +339,14 @@ export class Membership {
     this.#dirty = false;
     this.#lookAgain(this.#context.now + this.#context.timing.heartbeatMs);
     if (this.initiator.attempt !== undefined || this.acceptedAttempt !== undefined || this.isLeaving) return;
-    if (this.#context.nameTakenUntil !== undefined) return;
+    if (this.#context.nameTakenUntil !== undefined || this.#stalledChange.isIsolated) return;
     if (this.isHolding) return this.#lookAgain(Math.max(this.judgeFrom, this.#context.now + 10));
     if (this.#context.now < this.initiator.backoffUntil) return this.#lookAgain(this.initiator.backoffUntil);
     this.#considerLaggards();
     if (this.order.log.received >= sequenceCeiling) this.needChange = true;
 
     const decision = this.#evaluation.decide();
-    if (decision.type === 'initiate') this.initiator.initiate(decision.nodes, this.#acceptor.number);
+    if (decision.type === 'initiate') this.#initiate(decision.nodes);
     else this.#lookAgain(decision.lookAgainAt);
   }
 
@@ -327,6 +365,7 @@ export class Membership {
   // ------------------------------------------------------------ from view to view
 
   proposal(from: NodeId, fromIncarnation: number, frame: ProposalFrame): void {
+    if (from !== this.#context.self && this.#stalledChange.isIsolated) return;
     this.#acceptor.proposal(from, fromIncarnation, frame);
   }
 
@@ -359,6 +398,7 @@ export class Membership {
   activate(): void {
     if (this.active || this.frozen) return;
     this.#acceptor.acceptedAttempt = undefined;
+    this.#stalledChange.finished();
     this.#currentView.activate();
     this.wantHeartbeat = true;
     this.scheduleEvaluation();
@@ -387,7 +427,7 @@ export class Membership {
     if (this.initiator.attempt !== undefined) next = Math.min(next, this.initiator.attempt.nextDeadline());
     if (this.acceptedAttempt !== undefined)
       next = Math.min(next, this.acceptedAttempt.nextDeadline(this.initiator.attempt === undefined));
-    if (!this.isVisible && !this.frozen && this.acceptedAttempt === undefined)
+    if (this.#isJoining)
       next = Math.min(next, Math.max(this.#joinUntil, this.#joinExtended));
     return Math.max(next, this.#context.now);
   }

@@ -3,7 +3,8 @@
  * in sequence, acknowledges.
  *
  * Delivery stops at a safe entry until all members have it (stable), at a durable one also until members with a quorum
- * of the votes have it on disk (durable); nothing ever overtakes.
+ * of the votes have it on disk (durable); nothing ever overtakes. Slow disks must not hold up the orders of a failover, so
+ * after `diskWaitMs` a durable entry is delivered as *unconfirmed*, and the effect `durable` follows when the disks have it.
  *
  * Frozen (from the promise to the next view's installation) nothing moves, on any path: not by ordered entries, not by
  * marks that heartbeats carry. Only the recovery of the promised attempt may add entries, and only up to its cut. A
@@ -24,14 +25,17 @@ const gapFirstMs = 3;
 const gapAgainMs = 15;
 /** A receipt goes out, unasked, after so many entries. */
 const receiptEntries = 64;
+/** How long a stable entry may hold up later ones while it waits for the disks. */
+const diskWaitMs = 500;
 
 /** What the engine does with entries that are the protocol's own. */
 export interface OrderHooks {
   /** A departure was delivered: its origin leaves. */
   readonly departed: (rank: number) => void;
-  /** A change of the quorum's base was received: true while receipts must wait for it to be saved. */
+  /** A change of the quorum's base was received. Answer with `persisted` when it is on disk. */
   readonly baseChangeReceived: (body: Uint8Array, sequence: number) => void;
-  readonly baseChangeDelivered: (body: Uint8Array, transitional: boolean) => void;
+  /** It is on the disks of a quorum. If the view ends first, it stays pending and the next view finds it in the reports. */
+  readonly baseChangeChosen: (body: Uint8Array) => void;
 }
 
 export class Order {
@@ -53,8 +57,13 @@ export class Order {
   /** Durable entries not yet on this node's disk, in order. */
   #unstored: number[] = [];
   diskFailed = false;
-  /** Base changes received whose memory is not saved yet: receipts stop before the first. */
-  readonly #unsaved: number[] = [];
+  /** Since when delivery has waited for nothing but the disks. */
+  #waitsForDisksSince = forever;
+  /** The last entry that was delivered before it was durable, and the durable mark as the application knows it. */
+  #lastUnconfirmed = 0;
+  #confirmed = 0;
+  /** Delivered changes of the base that are not durable yet. */
+  #baseChanges: { readonly sequence: number; readonly body: Uint8Array }[] = [];
   #lastWaiting = 0;
   #lastDurable = 0;
   #gapSince = forever;
@@ -79,16 +88,10 @@ export class Order {
     return this.rank === 0;
   }
 
-  /** How far receipts may go: all that is held, short of a base change that is not saved. */
-  get acknowledged(): number {
-    const first = this.#unsaved[0];
-    return first === undefined ? this.log.received : Math.min(this.log.received, first - 1);
-  }
-
   /** Everything durable up to here is on this node's disk. */
   get ownDurable(): number {
     const first = this.#unstored[0];
-    return Math.min(this.acknowledged, first === undefined ? this.log.received : first - 1);
+    return first === undefined ? this.log.received : first - 1;
   }
 
   /** The last safe or durable entry held: while delivery has not passed it, members wait for receipts. */
@@ -155,7 +158,7 @@ export class Order {
       entry.message = joined;
       if (joined === undefined) continue;
       if (entry.kind === 'baseChange') {
-        this.#unsaved.push(sequence);
+        this.#unstored.push(sequence);
         this.#hooks.baseChangeReceived(joined, sequence);
       } else if (entry.service === 'durable') {
         this.#unstored.push(sequence);
@@ -172,11 +175,6 @@ export class Order {
       this.#gapSince = forever;
       this.#gapAsks = 0;
     } else if (this.#gapSince === forever) this.#gapSince = this.#context.now;
-  }
-
-  /** The memory that a base change asked for is on disk. */
-  baseChangeSaved(sequence: number): void {
-    while (this.#unsaved.length > 0 && (this.#unsaved[0] as number) <= sequence) this.#unsaved.shift();
   }
 
   /**
@@ -212,12 +210,32 @@ export class Order {
     if (this.frozen || !this.active) return;
     this.#deliveriesLeft = deliveriesPerStep;
     this.#deliverUpTo(this.log.received, false);
+    this.#confirm();
+    const isWaiting = this.delivered < Math.min(this.stable, this.log.received) && !this.hasMore;
+    this.#waitsForDisksSince = isWaiting ? Math.min(this.#waitsForDisksSince, this.#context.now) : forever;
     this.log.forget(Math.min(this.stable, this.delivered));
   }
 
   #mayDeliver(entry: LogEntry, sequence: number): boolean {
     if (entry.service === 'agreed' || !entry.last) return true;
-    return sequence <= this.stable && (entry.service === 'safe' || sequence <= this.durable);
+    return sequence <= this.stable && (entry.service === 'safe' || sequence <= this.durable || this.#areDisksLate);
+  }
+
+  /** While one entry is unconfirmed, later ones do not wait again. */
+  get #areDisksLate(): boolean {
+    if (this.frozen) return false;
+    return this.#lastUnconfirmed > this.durable || this.#context.now >= this.#waitsForDisksSince + diskWaitMs;
+  }
+
+  /** Reports the unconfirmed entries that have become durable. */
+  #confirm(): void {
+    if (this.#confirmed >= Math.min(this.#lastUnconfirmed, this.durable)) return;
+    const sequence = this.durable;
+    this.#confirmed = sequence;
+    const chosen = this.#baseChanges.filter((change) => change.sequence <= sequence);
+    this.#baseChanges = this.#baseChanges.filter((change) => change.sequence > sequence);
+    for (const { body } of chosen) this.#hooks.baseChangeChosen(body);
+    this.#context.emit({ type: 'durable', view: this.view.tag, sequence });
   }
 
   #deliverUpTo(last: number, transitional: boolean): void {
@@ -238,7 +256,16 @@ export class Order {
     }
     if (entry.message === undefined) return; // cut short by the beginning of another: cannot be from a correct origin
     if (entry.kind === 'departure') return this.#hooks.departed(entry.rank);
-    if (entry.kind === 'baseChange') return this.#hooks.baseChangeDelivered(entry.message, transitional);
+    const isUnconfirmed = !transitional && entry.service === 'durable' && sequence > this.durable;
+    if (isUnconfirmed) {
+      if (this.#lastUnconfirmed <= this.#confirmed) this.#confirmed = this.durable;
+      this.#lastUnconfirmed = sequence;
+    }
+    if (entry.kind === 'baseChange') {
+      if (isUnconfirmed) this.#baseChanges.push({ sequence, body: entry.message });
+      else if (!transitional) this.#hooks.baseChangeChosen(entry.message);
+      return;
+    }
     this.#deliveriesLeft -= 1;
     this.#context.counters.add('messagesDelivered');
     this.#context.emit({
@@ -249,6 +276,7 @@ export class Order {
       service: entry.service,
       body: entry.message,
       transitional,
+      ...(isUnconfirmed ? { isUnconfirmed } : {}),
       ...(handle === undefined ? {} : { handle }),
     });
     if (handle !== undefined) this.#context.emit({ type: 'accepted', handle });
@@ -346,7 +374,7 @@ export class Order {
   /** A receipt to the sequencer where members wait for it, or much has come. Heartbeats carry the same marks. */
   sendReceipt(): void {
     if (this.frozen || !this.active || this.isSequencer) return;
-    const received = this.acknowledged;
+    const { received } = this.log;
     const durable = this.ownDurable;
     const advanced = received > this.#receiptReceived || durable > this.#receiptDurable;
     const waiting = this.#lastWaiting > this.#receiptReceived || this.#lastWaiting > this.#receiptDurable;
@@ -365,7 +393,8 @@ export class Order {
   nextDeadline(): number {
     if (this.frozen || !this.active) return forever;
     if (this.hasMore) return this.#context.now;
-    if (this.#gapSince === forever) return forever;
-    return this.#gapAsks === 0 ? this.#gapSince + gapFirstMs : this.#gapAskedAt + gapAgainMs;
+    const disksLateAt = Math.min(forever, this.#waitsForDisksSince + diskWaitMs);
+    if (this.#gapSince === forever) return disksLateAt;
+    return Math.min(disksLateAt, this.#gapAsks === 0 ? this.#gapSince + gapFirstMs : this.#gapAskedAt + gapAgainMs);
   }
 }

@@ -147,7 +147,7 @@ export class Sequencer {
 
   #mark(): void {
     const order = this.#order;
-    this.receipt(0, order.acknowledged, order.ownDurable);
+    this.receipt(0, order.log.received, order.ownDurable);
     let stable = forever;
     for (const { received } of this.#receipts) if (received < stable) stable = received;
     if (stable > order.stable) order.stable = stable;

@@ -102,6 +102,8 @@ export class Peer {
   arrivedAt = never;
   /** When the newest of our heartbeats that it echoed was sent. */
   echoedSentAt = never;
+  /** This incarnation has reported a quorate view, so it knows the numbers of all earlier ones. */
+  hasBeenQuorate = false;
   /** Its latest heartbeat lists us as heard. */
   listsMe = false;
   /** Send time of our newest heartbeat that it echoed while in our present view, active and not promised. */
@@ -150,6 +152,7 @@ export class Peer {
     this.arrivedAt = never;
     this.echoedSentAt = never;
     this.listsMe = false;
+    this.hasBeenQuorate = false;
     this.confirmedAt = never;
     this.cannotHear.clear();
     this.wallOffset = undefined;

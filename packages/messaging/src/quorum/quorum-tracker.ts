@@ -7,13 +7,15 @@
  * hence the old side is `uncertain` at the latest a lease after that promise, on its own clock, and the new side knows
  * from when on it is alone: `exclusiveAfterMs`.
  *
- * What the decision asks to be remembered is on disk before `held` is said.
+ * The memory is saved in the background. A node's vote counts, here and at its peers, while the record on its disk covers the
+ * view (`saved-record.ts`).
  */
 import type { NodeId, QuorumMemory, QuorumReport } from '@systole/kernel';
 import { type EngineContext, forever, never } from '../context/engine-context.ts';
 import type { Peer, Peers } from '../peers/peers.ts';
 import type { Decision } from '../context/quorum-policy.ts';
-import type { EngineInput, QuorumState } from '../context/contract.ts';
+import type { EngineInput, QuorumState, StateRecord } from '../context/contract.ts';
+import type { SavedRecordTracker } from './saved-record.ts';
 import type { View, ViewTag } from '../view/view.ts';
 import { noView, sameTag } from '../view/view-tag.ts';
 
@@ -31,17 +33,18 @@ const deviceWaitMs = 2000;
 export class QuorumTracker {
   readonly #context: EngineContext;
   readonly #peers: Peers;
-  readonly #save: (memory: QuorumMemory, done: () => void) => void;
-  /** What is on disk. */
+  readonly #saved: SavedRecordTracker;
+  readonly #recordOf: (memory: QuorumMemory) => StateRecord;
+  /** The disk may still have an older one. */
   memory: QuorumMemory;
-  /** What is on its way to disk; the newest change builds on it. */
-  #wanted: QuorumMemory;
+  /** This run of the engine has been in a view with enough votes. */
+  hasBeenQuorate = false;
   #reports: readonly QuorumReport[] = [];
   #view: View | undefined;
   #activeSince = never;
   decision: Decision | undefined;
-  /** What `held` waits for to be on disk; everything saved after it contains it. */
-  #awaited: QuorumMemory | undefined;
+  /** Quorum has been uncertain for too long, and counts as lost until it is held again. */
+  #hasTimedOut = false;
   #frozen = false;
   #state: QuorumState;
   #deviceUntil = never;
@@ -62,13 +65,14 @@ export class QuorumTracker {
     context: EngineContext,
     peers: Peers,
     memory: QuorumMemory,
-    save: (memory: QuorumMemory, done: () => void) => void,
+    saved: SavedRecordTracker,
+    recordOf: (memory: QuorumMemory) => StateRecord,
   ) {
     this.#context = context;
     this.#peers = peers;
-    this.#save = save;
+    this.#saved = saved;
+    this.#recordOf = recordOf;
     this.memory = memory;
-    this.#wanted = memory;
     this.#state = {
       state: 'lost',
       view: noView,
@@ -96,6 +100,11 @@ export class QuorumTracker {
   /** The view may act by its votes; lease and disk apart. */
   get isViewQuorate(): boolean {
     return this.#view !== undefined && !this.#frozen && this.decision?.ok === true;
+  }
+
+  /** This node confirms the view, to itself and in its heartbeats. */
+  get isVoteCounted(): boolean {
+    return this.#view === undefined || this.#saved.covers(this.#view.tag.number, this.memory);
   }
 
   deviceLeaseMs(): number {
@@ -129,7 +138,8 @@ export class QuorumTracker {
 
   /** A device must not count this node among those that have the state of this view. */
   isUnstored(view: ViewTag): boolean {
-    return this.memory.base.deviceVotes > 0 && !sameTag(view, this.#storedView);
+    if (this.memory.base.deviceVotes === 0) return false;
+    return !sameTag(view, this.#storedView) || this.#saved.lineage < view.number;
   }
 
   /** The members that a device may count so: none before this node is one of them, since earlier releases never say no. */
@@ -182,70 +192,48 @@ export class QuorumTracker {
       view: this.#view,
       self: this.#context.self,
       reports: this.#reports,
-      memory: this.#wanted,
+      memory: this.memory,
       ...(this.#newestOn === undefined ? {} : { newestOn: this.#newestOn }),
     };
     const decision = this.#context.policy.decide({ ...input, deviceGranted: this.#deviceGranted });
     this.decision = decision;
+    this.hasBeenQuorate ||= decision.ok;
     const isOtherwiseOk = (): boolean =>
       this.#context.policy.decide({ ...input, deviceGranted: !this.#decidedWithDevice }).ok;
     this.#isDeviceNeeded = decision.ok === this.#decidedWithDevice && decision.ok !== isOtherwiseOk();
-    this.#remember(decision.memory);
+    this.change(decision.memory);
     this.evaluate();
   }
 
-  /** Saves what the decision asks to remember, if it is new; `held` waits until it is on disk. */
-  #remember(memory: QuorumMemory): void {
-    const text = JSON.stringify(memory);
-    this.#awaited = undefined;
-    if (text === JSON.stringify(this.memory)) return;
-    if (text !== JSON.stringify(this.#wanted)) this.change(memory, () => undefined);
-    this.#awaited = this.#wanted;
-  }
-
-  /** Makes `memory` this node's, on disk; then calls `done`. Later changes build on it, and are saved after it. */
-  change(memory: QuorumMemory, done: () => void): void {
-    this.#wanted = memory;
-    this.#save(memory, () => {
-      this.memory = memory;
-      if (this.#awaited === memory) this.#awaited = undefined;
-      done();
-      this.evaluate();
-    });
-  }
-
-  /** What the next change should build on. */
-  get newest(): QuorumMemory {
-    return this.#wanted;
+  /** Makes `memory` this node's immediately, and saves it if it is new. `done` is called when it is on disk. */
+  change(memory: QuorumMemory, done?: () => void): void {
+    if (done === undefined && JSON.stringify(memory) === JSON.stringify(this.memory)) return;
+    this.memory = memory;
+    this.#saved.save(this.#recordOf(memory), done);
   }
 
   /** The operator's word, or a base that moved on: decided again with it in place of what this node reported. */
-  replaceMemory(memory: QuorumMemory, done: () => void): void {
-    this.change(memory, () => {
-      this.#reports = this.#reports.map((report) =>
-        report.node === this.#context.self ? { ...report, memory } : report,
-      );
-      if (!this.#frozen) this.#decide();
-      done();
-    });
+  replaceMemory(memory: QuorumMemory): void {
+    this.change(memory);
+    this.#reports = this.#reports.map((report) => (report.node === this.#context.self ? { ...report, memory } : report));
+    if (!this.#frozen) this.#decide();
   }
 
   /** Something was promised in this node's name that it does not know of. */
-  forgets(done: () => void): void {
-    if (this.#wanted.hasForgotten === true) return;
-    this.change({ ...this.#wanted, hasForgotten: true }, done);
+  forgets(): void {
+    this.change({ ...this.memory, hasForgotten: true });
   }
 
   /** The state of this view is on disk: what this node had forgotten it has again. */
   remembers(view: ViewTag): void {
     this.#storedView = view;
-    const { hasForgotten, ...memory } = this.#wanted;
-    if (hasForgotten === true) this.change(memory, () => undefined);
+    const { hasForgotten, ...memory } = this.memory;
+    if (hasForgotten === true) this.change(memory);
   }
 
   /** The base moved on by an ordered change: every member replaces it at the same place of the order. */
   rebase(memory: QuorumMemory): void {
-    this.change(memory, () => undefined);
+    this.change(memory);
     this.#reports = this.#reports.map((report) => {
       const { pending: _settled, ...kept } = report.memory;
       const pending = memory.pending === undefined ? {} : { pending: memory.pending };
@@ -291,9 +279,10 @@ export class QuorumTracker {
   /** The nodes whose confirmation is younger than the lease, ascending; notes when the next of them runs out. */
   #leaseNodes(view: View): number[] {
     const nodes: number[] = [];
+    const ownAt = this.isVoteCounted ? forever : never;
     this.#leaseEnds = forever;
     for (const { node } of view.members) {
-      const at = node === this.#context.self ? forever : (this.#peers.get(node)?.confirmedAt ?? never);
+      const at = node === this.#context.self ? ownAt : (this.#peers.get(node)?.confirmedAt ?? never);
       if (this.#context.now - at > this.#context.timing.leaseMs) continue;
       nodes.push(node);
       if (at !== forever) this.#leaseEnds = Math.min(this.#leaseEnds, at + this.#context.timing.leaseMs + 1);
@@ -324,7 +313,7 @@ export class QuorumTracker {
 
   /** Brings the state up to now, if anything can have changed since the last time. */
   refresh(): void {
-    if (this.#isStale || this.#context.now >= this.#leaseEnds) this.evaluate();
+    if (this.#isStale || this.#context.now >= this.nextDeadline()) this.evaluate();
   }
 
   /** Brings the state up to now. */
@@ -339,8 +328,8 @@ export class QuorumTracker {
     }
     if (this.#frozen) {
       this.#leaseEnds = forever;
-      const state = this.#state.state === 'lost' ? 'lost' : 'uncertain';
-      return this.#become(state, view, 'the membership is changing');
+      if (this.#state.state === 'lost') return this.#become('lost', view, 'the membership is changing');
+      return this.#becomeUncertain(view, 'the membership is changing');
     }
     if (decision === undefined) return;
     if (this.#decidedWithDevice !== this.#deviceGranted) return this.#decide();
@@ -349,16 +338,28 @@ export class QuorumTracker {
       const waitsUntil = this.#activeSince + deviceWaitMs;
       if (this.#isDeviceNeeded && this.#context.now < waitsUntil) {
         this.#leaseEnds = Math.min(this.#leaseEnds, waitsUntil);
-        return this.#become('uncertain', view, `${decision.reason}; waiting for the device`);
+        return this.#becomeUncertain(view, `${decision.reason}; waiting for the device`);
       }
       return this.#become('lost', view, decision.reason);
     }
     const nodes = this.#leaseNodes(view);
     if (!this.#context.policy.enough(nodes, this.memory, this.#deviceGranted, decision)) {
-      return this.#become('uncertain', view, `${decision.reason}; waiting for the members' confirmation`);
+      const awaited = this.isVoteCounted ? "the members' confirmation" : 'the disk';
+      return this.#becomeUncertain(view, `${decision.reason}; waiting for ${awaited}`);
     }
-    if (this.#awaited !== undefined) return this.#become('uncertain', view, `${decision.reason}; waiting for the disk`);
+    this.#hasTimedOut = false;
     this.#become('held', view, decision.reason);
+  }
+
+  get #uncertainUntil(): number {
+    return this.#state.state === 'uncertain' ? this.#state.since + this.#context.timing.uncertainMs : forever;
+  }
+
+  /** Services keep running while quorum is uncertain, so that state has a time limit. Then `no-quorum-policy` applies. */
+  #becomeUncertain(view: View, reason: string): void {
+    this.#hasTimedOut ||= this.#context.now >= this.#uncertainUntil;
+    if (!this.#hasTimedOut) return this.#become('uncertain', view, reason);
+    this.#become('lost', view, `${reason}; timed out after ${this.#context.timing.uncertainMs / 1000} s`);
   }
 
   #become(state: QuorumState['state'], view: View, reason: string): void {
@@ -379,6 +380,6 @@ export class QuorumTracker {
   }
 
   nextDeadline(): number {
-    return this.#leaseEnds;
+    return Math.min(this.#leaseEnds, this.#uncertainUntil);
   }
 }

@@ -187,6 +187,7 @@ export class Links {
         if (link.up && !this.#recent(link)) {
           link.up = false;
           link.echoes = 0;
+          link.probesLost = 0;
           this.#context.report('peerLinkDown', { peer: peer.node, link: id });
         }
         if (mode !== 'auto') continue;
@@ -354,6 +355,7 @@ export class Links {
         const quickMs = Math.max(doubtProbeMs, 2 * (link.rtt ?? 0));
         const wait = link.reduced ? reducedRetryMs : isDoubted ? quickMs : unanswered ? 200 : probeMs;
         if (now - link.probeSentAt < wait) continue;
+        if (unanswered && !smallPacketsPassed(peer, link)) continue;
         if (unanswered && link.probesLost >= 3 && !link.reduced) {
           link.reduced = true;
           link.reducedAt = now;
@@ -382,3 +384,7 @@ export class Links {
     link.rtt = link.rtt === undefined ? rttMs : link.rtt + (rttMs - link.rtt) / 8;
   }
 }
+
+/** Heartbeats went both ways after the last probe. Otherwise the path or the peer is down, which says nothing about the MTU. */
+const smallPacketsPassed = (peer: Peer, link: PeerLink): boolean =>
+  Math.min(peer.echoedSentAt, Math.max(link.lastMulticast, link.lastUnicast)) > link.probeSentAt;

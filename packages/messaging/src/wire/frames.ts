@@ -45,6 +45,7 @@ export interface HeartbeatFrame {
   readonly leaving: boolean;
   readonly diskFailed: boolean;
   readonly applicationStalled: boolean;
+  /** The sender does not confirm this view: it has promised to another, or its vote still waits for its disk. */
   readonly promised: boolean;
   /** There is a quorum device, and the application's state of this view is not on the sender's disk yet. */
   readonly unstored: boolean;

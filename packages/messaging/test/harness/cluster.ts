@@ -7,6 +7,7 @@ import type { Configuration, LinkConfiguration } from '../../src/context/configu
 import { protocolRange, timingProfiles } from '../../src/context/configuration.ts';
 import { createEngine } from '../../src/engine.ts';
 import { majorityPolicy } from '../../src/quorum/majority-policy.ts';
+import { reservedViews } from '../../src/quorum/saved-record.ts';
 import type { QuorumPolicy } from '../../src/context/quorum-policy.ts';
 import { canWait } from '../../src/wire/packet.ts';
 import { type ClusterKey, identitySeal, type Seal } from '../../src/wire/seal.ts';
@@ -131,6 +132,7 @@ export interface Delivery {
   readonly origin: NodeId;
   readonly text: string;
   readonly transitional: boolean;
+  readonly isUnconfirmed?: true;
 }
 
 /** One machine: its disk outlives its engines. */
@@ -143,7 +145,9 @@ export class Machine {
   inbox: (() => void)[] = [];
   /** Datagrams that can wait, and since when they do: read before anything else is done. */
   kept: { readonly since: number; readonly datagram: Extract<EngineInput, { type: 'datagram' }> }[] = [];
-  held: EngineEffect[] | undefined;
+  /** Saves take so long, one after the other; `Infinity`: they never finish. Absent: as the cluster's options say. */
+  saveMs: number | undefined;
+  savesDoneAt = 0;
   wakeAt = Number.MAX_SAFE_INTEGER;
   generation = 0;
   sameInstant = 0;
@@ -266,7 +270,7 @@ export class Cluster {
     machine.active = false;
     machine.quorum = 'lost';
     machine.handles = new Map();
-    machine.held = undefined;
+    machine.savesDoneAt = 0;
     machine.inbox = [];
     machine.kept = [];
     machine.pausedUntil = -1;
@@ -337,9 +341,7 @@ export class Cluster {
     const body = Buffer.alloc(Math.max(size, 24), 46);
     body.write(`m${id}.${machine.generation}.${handle};`, 'latin1');
     machine.handles.set(handle, body);
-    // While a save holds its effects back, the application still sees the view before the engine's.
-    const tag = machine.held === undefined ? machine.view?.tag : machine.engine.status(this.now as Instant).view.tag;
-    this.laws.submitted(machine.runKey, body, tag);
+    this.laws.submitted(machine.runKey, body, machine.view?.tag);
     this.input(machine, { type: 'submit', handle, service, body });
     return handle;
   }
@@ -379,26 +381,15 @@ export class Cluster {
   }
 
   #effect(machine: Machine, effect: EngineEffect): void {
-    if (machine.held !== undefined) {
-      machine.held.push(effect);
-      return;
-    }
-    if (effect.type === 'save') {
-      machine.held = [];
-      const { generation } = machine;
-      this.at(this.now + this.random.integer((this.options.saveMs ?? 2) + 1), () => {
-        if (machine.generation !== generation) return;
-        machine.saved = effect.record;
-        this.whenAwake(machine, () => {
-          const held = machine.held ?? [];
-          machine.held = undefined;
-          for (const later of held) this.#effect(machine, later);
-          this.input(machine, { type: 'saved', token: effect.token });
-        });
-      });
-      return;
-    }
-    this.#carryOut(machine, effect);
+    if (effect.type !== 'save') return this.#carryOut(machine, effect);
+    const { generation, saveMs = this.random.integer((this.options.saveMs ?? 2) + 1) } = machine;
+    if (saveMs === Infinity) return;
+    machine.savesDoneAt = Math.max(machine.savesDoneAt, this.now) + saveMs;
+    this.at(machine.savesDoneAt, () => {
+      if (machine.generation !== generation) return;
+      machine.saved = effect.record;
+      this.whenAwake(machine, () => this.input(machine, { type: 'saved', token: effect.token }));
+    });
   }
 
   /** Runs it, if the machine's engine is there; as soon as the machine is awake. */
@@ -430,11 +421,7 @@ export class Cluster {
         });
         break;
       case 'quorum':
-        if (effect.state.state === 'held' && machine.saved?.quorum.lineage !== effect.state.view.number) {
-          throw new LawBroken(
-            `quorum: ${machine.id} holds quorum in ${effect.state.view.number} with ${machine.saved?.quorum.lineage} on disk`,
-          );
-        }
+        if (effect.state.state === 'held') this.#checkReserved(machine, effect.state.view.number);
         machine.quorum = effect.state.state;
         machine.quorums.push({ at: this.now, ...effect.state });
         break;
@@ -446,6 +433,7 @@ export class Cluster {
           origin: effect.origin,
           text: Buffer.from(effect.body.subarray(0, 24)).toString('latin1'),
           transitional: effect.transitional,
+          ...(effect.isUnconfirmed === true ? { isUnconfirmed: true } : {}),
         });
         break;
       case 'accepted':
@@ -493,6 +481,21 @@ export class Cluster {
       default:
         break;
     }
+  }
+
+  /** A view holds quorum only if the records of a quorum of its members reserve its number. */
+  #checkReserved({ id, view, engine }: Machine, number: number): void {
+    if (this.options.policy !== undefined || view === undefined) return;
+    const machines = [...this.machines.values()];
+    const reserving = view.members.filter(({ node }) =>
+      machines.some(
+        ({ configuration, saved }) =>
+          configuration.self === node && saved !== undefined && saved.highestNumber + reservedViews >= number,
+      ),
+    );
+    const needed = engine?.status(this.now as Instant).quorum.decision?.needed ?? 0;
+    if (reserving.length < needed)
+      throw new LawBroken(`quorum: ${id} holds quorum in ${number}, which only ${reserving.length} disks reserve`);
   }
 
   #transmit(machine: Machine, datagram: Transmission): void {

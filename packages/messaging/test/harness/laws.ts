@@ -63,6 +63,7 @@ export class Laws {
   readonly #runs = new Map<string, NodeRun>();
   readonly #messages = new Map<string, Submitted>();
   readonly #persisted = new Map<string, Set<NodeId>>();
+  readonly #unconfirmed: { readonly run: string; readonly view: string; readonly sequence: number }[] = [];
   /** By run. */
   readonly #held = new Map<string, Held>();
   readonly #activeAt = new Map<string, number>();
@@ -128,6 +129,7 @@ export class Laws {
       if (keyOf(effect.view) !== keyOf((state.view as View).tag)) this.#fail('G4', `${run} ends a view it is not in`);
       state.survivors = effect.survivors;
     } else if (effect.type === 'deliver') this.#deliver(state, effect);
+    else if (effect.type === 'durable') this.#confirmed(run, keyOf(effect.view), effect.sequence);
     else if (effect.type === 'quorum') {
       const { state: held, view, exclusiveAfterMs = Number.POSITIVE_INFINITY } = effect.state;
       const activeAt = this.#activeAt.get(`${run}:${keyOf(view)}`) ?? now;
@@ -249,9 +251,18 @@ export class Laws {
         this.#fail('G6', `safe ${effect.sequence} of ${key} delivered, ${other} left at ${exit.last}`);
     }
     if (effect.service !== 'durable') return;
-    const stored = this.#persisted.get(`${key}:${effect.sequence}`)?.size ?? 0;
-    if (stored < this.#quorum)
-      this.#fail('G7', `durable ${effect.sequence} of ${key} delivered, ${stored} have it on disk`);
+    if (effect.isUnconfirmed === true) this.#unconfirmed.push({ run: run.key, view: key, sequence: effect.sequence });
+    else this.#mustBeStored(key, effect.sequence);
+  }
+
+  #confirmed(run: string, view: string, upTo: number): void {
+    for (const one of this.#unconfirmed)
+      if (one.run === run && one.view === view && one.sequence <= upTo) this.#mustBeStored(view, one.sequence);
+  }
+
+  #mustBeStored(view: string, sequence: number): void {
+    const stored = this.#persisted.get(`${view}:${sequence}`)?.size ?? 0;
+    if (stored < this.#quorum) this.#fail('G7', `${sequence} of ${view} is called durable, ${stored} have it on disk`);
   }
 
   /** At the end of a run: FIFO per origin, and fates. */

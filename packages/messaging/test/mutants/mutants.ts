@@ -50,9 +50,9 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: 'a durable message does not wait for the disks',
-    file: 'order/order.ts',
-    find: "return sequence <= this.stable && (entry.service === 'safe' || sequence <= this.durable);",
-    replace: 'return sequence <= this.stable;',
+    file: 'order/sequencer.ts',
+    find: 'order.durable = Math.max(order.durable, this.#durableMark());',
+    replace: 'order.durable = Math.max(order.stable, this.#durableMark());',
     killedBy: { seeds: 40 },
   },
   {
@@ -163,15 +163,15 @@ export const mutants: readonly Mutant[] = [
   {
     name: 'the disk is not waited for before durability is acknowledged',
     file: 'order/order.ts',
-    find: 'return Math.min(this.acknowledged, first === undefined ? this.log.received : first - 1);',
-    replace: 'return first === -1 ? 0 : this.acknowledged;',
+    find: 'return first === undefined ? this.log.received : first - 1;',
+    replace: 'return first === -1 ? 0 : this.log.received;',
     killedBy: { seeds: 40 },
   },
   {
-    name: 'a change of the base is acknowledged before it is saved',
+    name: 'a change of the base counts as durable before it is saved',
     file: 'order/order.ts',
-    find: 'return first === undefined ? this.log.received : Math.min(this.log.received, first - 1);',
-    replace: 'return first === -1 ? 0 : this.log.received;',
+    find: 'this.#unstored.push(sequence);\n        this.#hooks.baseChangeReceived',
+    replace: 'this.#hooks.baseChangeReceived',
     killedBy: { test: 'quorum-tracker', name: 'before it is saved' },
   },
   {

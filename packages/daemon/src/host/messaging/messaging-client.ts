@@ -181,6 +181,15 @@ export class MessagingClient implements MessagingPort {
   readonly #opening = new Map<number, () => void>();
   #nextOpening = 1;
 
+  /** Fulfilled when the last membership record is on disk or has failed; never, if the disk hangs. */
+  flushRecord(): Promise<void> {
+    if (this.#worker.threadId < 0) return Promise.resolve(); // the thread has died
+    this.#tell({ type: 'flush' });
+    return new Promise((resolve) => {
+      this.#worker.on('message', ({ type }: FromThread) => (type === 'flushed' ? resolve() : undefined));
+    });
+  }
+
   async close(): Promise<void> {
     this.#worker.removeAllListeners();
     await this.#worker.terminate();

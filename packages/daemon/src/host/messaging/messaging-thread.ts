@@ -4,7 +4,7 @@
  *
  * Datagrams are collected while callbacks run and taken together once a turn of the event loop, after the sockets were
  * read; the tick comes last, so that the engine never takes a peer for silent whose datagrams wait unread. Effects are carried out
- * in their order and stop at a membership record until it is on disk: what others rely on must survive us.
+ * in their order. The membership record is saved in the background: nothing on this thread may wait for a disk.
  *
  * While nothing happens this thread wakes for its own heartbeats, and does everything else with every other one: it reads what others
  * sent meanwhile, looks after its links and whether the main thread lives, and tells it how things are. Between them it
@@ -13,7 +13,7 @@
 import { join } from 'node:path';
 import { parentPort, workerData } from 'node:worker_threads';
 import { type Instant, SystoleError } from '@systole/kernel';
-import type { Departure, EngineEffect, EngineInput, StateRecord } from '@systole/messaging';
+import type { Departure, EngineEffect, EngineInput } from '@systole/messaging';
 import { FlightRecorder } from '../../node/messaging/flight-recorder.ts';
 import { Alarm, SleepWatch, systemClock } from '../system/clock.ts';
 import { strongRandom } from '../system/random.ts';
@@ -36,7 +36,7 @@ import { nativeUdp } from '../native/udp.ts';
 import { becomeRealtime } from '../native/realtime.ts';
 import { writeLastRecording, writeRecording } from './recordings.ts';
 import { SlotRecord } from '../storage/slot-record.ts';
-import { membershipFormat } from '../storage/format.ts';
+import { MembershipWriter } from './membership-writer.ts';
 import { LinkMonitor } from './link-monitor.ts';
 import { CorosyncLink } from '../corosync/corosync-link.ts';
 import type { Datagram, LinkSockets, Outgoing } from './udp.ts';
@@ -47,9 +47,6 @@ const backlogAfterMs = 75;
 const readsATurn = 32;
 /** Datagrams waiting for a turn; beyond it the newest are dropped, as a full socket would. */
 const inboxMax = 4096;
-const saveAgainMs = 100;
-/** A disk this slow keeps heartbeats waiting: peers will suspect this node. */
-const slowSaveMs = 150;
 const onTimeMs = 2;
 const statusEveryMs = 500;
 /** The status waits so long for a heartbeat's turn, before this thread wakes for it alone. */
@@ -59,6 +56,8 @@ const lookFurtherEveryMs = 1000;
 /** A recording of a loss holds so much of what followed, and is not made more often than each minute. */
 const recordAfterMs = 3000;
 const recordAgainMs = 60_000;
+/** One for a loss and one for an operator. */
+const recordingsInProgressMax = 2;
 /** In this time an idle node lets go of some 2 MB: pages of the flight recorder, and what datagrams were cut from. */
 const collectEveryMs = 60_000;
 
@@ -72,11 +71,12 @@ type Carrier = Pick<LinkMonitor, 'configure' | 'readAside' | 'send' | 'rejoin'> 
 
 class MessagingLoop {
   readonly #engine: FlightRecorder;
-  readonly #record: SlotRecord;
+  readonly #writer: MembershipWriter;
   readonly #shared: Shared;
   /** The folder that recordings are written to. */
   readonly #recordings: string;
   #recordedAt = -Infinity;
+  #recordingsInProgress = 0;
   readonly #alarm: Alarm;
   #wakeAt = 0;
   /** Absent where it cannot be waited for, or where a device's connection needs its rounds. */
@@ -90,7 +90,6 @@ class MessagingLoop {
   #viewNumber = 0;
   #isScheduled = false;
   #effects: EngineEffect[] = [];
-  #isSaving = false;
   #isBacklogged = false;
   /** Since the last turn, each of one datagram or more. */
   #reads = 0;
@@ -119,7 +118,11 @@ class MessagingLoop {
     this.#engine = engine;
     this.#shared = shared;
     this.#recordings = recordings;
-    this.#record = record;
+    this.#writer = new MembershipWriter(record, {
+      saved: (token) => this.give({ type: 'saved', token }),
+      problem: (text) => tell({ type: 'problem', text }),
+      counters: this.counters,
+    });
     this.#alarm = new Alarm(() => this.#wake());
   }
 
@@ -160,6 +163,9 @@ class MessagingLoop {
           (path) => tell({ type: 'recorded', id: message.id, path }),
           (error: Error) => tell({ type: 'recorded', id: message.id, problem: error.message }),
         );
+        break;
+      case 'flush':
+        void this.#writer.close().then(() => tell({ type: 'flushed' }));
         break;
       case 'reconfigure':
         this.#effects.push(...this.#engine.reconfigure(message.setup, now));
@@ -294,8 +300,16 @@ class MessagingLoop {
   }
 
   /** Writes down what happened lately; answers with the file. */
-  record(reason: string): Promise<string> {
-    return writeRecording(this.#recordings, this.#engine.lines(reason), systemClock.wall());
+  async record(reason: string): Promise<string> {
+    // On a hung disk each recording would occupy another thread of the pool.
+    if (this.#recordingsInProgress >= recordingsInProgressMax)
+      throw new Error(`earlier recordings are still being written to ${this.#recordings}`);
+    this.#recordingsInProgress += 1;
+    try {
+      return await writeRecording(this.#recordings, this.#engine.lines(reason), systemClock.wall());
+    } finally {
+      this.#recordingsInProgress -= 1;
+    }
   }
 
   #noteBacklog(now: Instant): void {
@@ -308,12 +322,10 @@ class MessagingLoop {
     if (isBacklogged) this.schedule();
   }
 
-  /** Carries out what waits, in its order, up to a membership record that is not on disk yet. */
   #carryOut(): void {
     noteLook(this.#shared, Math.min(this.#engine.wakeAt() - systemClock.now(), statusEveryMs));
-    let done = 0;
-    while (done < this.#effects.length && !this.#isSaving) this.#do(this.#effects[done++] as EngineEffect);
-    this.#effects = this.#effects.slice(done);
+    for (const effect of this.#effects) this.#do(effect);
+    this.#effects = [];
     for (const [link, datagrams] of this.#datagrams)
       if (this.#links?.send(link, datagrams) !== true) this.#isIdle = false;
     this.#datagrams.clear();
@@ -342,8 +354,7 @@ class MessagingLoop {
         this.#links?.rejoin(effect.link);
         break;
       case 'save':
-        this.#isSaving = true;
-        void this.#save(effect.token, textOf(effect.record));
+        this.#writer.save(effect.record, effect.token);
         break;
       case 'deliver':
       case 'storeDurable':
@@ -352,40 +363,14 @@ class MessagingLoop {
         this.#outgoing.push({ ...effect, body: new Uint8Array(effect.body) });
         break;
       case 'restart':
-        void this.#record.save(textOf(effect.record)).catch(() => undefined);
+        this.#writer.save(effect.record);
         this.#outgoing.push(effect);
         break;
       default:
         this.#outgoing.push(effect);
     }
   }
-
-  /** Until it is on disk nothing that follows is done. A disk that fails is tried again for as long as that lasts. */
-  async #save(token: number, content: string): Promise<void> {
-    const begin = systemClock.now();
-    try {
-      await this.#record.save(content);
-      const tookMs = systemClock.now() - begin;
-      this.counters.longestSaveMs = Math.max(this.counters.longestSaveMs, tookMs);
-      if (tookMs > slowSaveMs)
-        tell({ type: 'problem', text: `the disk took ${tookMs} ms to keep the membership record` });
-    } catch (error) {
-      this.counters.savesFailed += 1;
-      tell({
-        type: 'problem',
-        text: `could not write the membership record, trying again: ${(error as Error).message}`,
-      });
-      setTimeout(() => void this.#save(token, content), saveAgainMs);
-      return;
-    }
-    this.#isSaving = false;
-    this.#step({ input: { type: 'saved', token } });
-    this.#carryOut();
-    this.schedule();
-  }
 }
-
-const textOf = (record: StateRecord): string => JSON.stringify({ format: membershipFormat, ...record });
 
 /** An address may come later; a port that another program has is a mistake that a person must see. Answers with it. */
 async function openLinks(monitor: LinkMonitor, links: readonly LinkSockets[]): Promise<string | undefined> {

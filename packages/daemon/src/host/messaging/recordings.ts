@@ -5,7 +5,7 @@
  * most of all after a loss, which is when recordings are made.
  */
 import { createWriteStream, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { readdir, unlink } from 'node:fs/promises';
+import { mkdir, readdir, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
@@ -26,7 +26,7 @@ const pathOf = (folder: string, wall: number): string =>
 
 /** Writes a recording and answers with its path. @throws if it cannot be written. */
 export async function writeRecording(folder: string, lines: Iterable<string>, wall: number): Promise<string> {
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  await mkdir(folder, { recursive: true, mode: 0o700 });
   const path = pathOf(folder, wall);
   await pipeline(Readable.from(inParts(lines)), createGzip({ level: 1 }), createWriteStream(path, { mode: 0o600 }));
   await removeOldest(folder);

@@ -33,6 +33,8 @@ export type ToThread =
   | { readonly type: 'reconfigure'; readonly setup: MessagingSetup }
   /** These sockets are to be open, and no others. */
   | { readonly type: 'links'; readonly id: number; readonly links: readonly LinkSockets[] }
+  /** The daemon is stopping: finish the saves of the membership record. */
+  | { readonly type: 'flush' }
   /** Write down what happened lately. */
   | { readonly type: 'record'; readonly id: number };
 
@@ -63,6 +65,7 @@ export type FromThread =
   | { readonly type: 'status'; readonly json: string }
   /** Whether an arbiter knows only an older cluster key. */
   | { readonly type: 'arbiters'; readonly areBehind: boolean }
+  | { readonly type: 'flushed' }
   | { readonly type: 'linksOpen'; readonly id: number }
   /** This machine's address in Corosync's configuration. */
   | { readonly type: 'address'; readonly address: string }

@@ -97,6 +97,11 @@ export function describeMessagingEvent(event: string, fields: Fields, nameOf: (i
       return info(
         `the quorum device has voted for a view ${String(fields['mustExceed'])} before: the same members form one with a higher number`,
       );
+    case 'membershipTimedOut':
+      return {
+        level: 'error',
+        text: `the membership change did not finish within ${seconds(fields['afterMs'])}: this node applies no-quorum-policy on its own and tries again in ${seconds(fields['isolationMs'])}; check the network with "systole net status"`,
+      };
     case 'diskFailed':
       return { level: 'error', text: 'this node cannot store changes: its disk fails or is full' };
     case 'unreliableTooLarge':

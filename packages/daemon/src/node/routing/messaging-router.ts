@@ -94,6 +94,9 @@ export class MessagingRouter {
       case 'deliver':
         this.#delivered(effect);
         break;
+      case 'durable':
+        persistence.unconfirmed.durable({ view: effect.view.number, sequence: effect.sequence });
+        break;
       case 'accepted':
         break; // its delivery has said so
       case 'rejected':
@@ -108,6 +111,7 @@ export class MessagingRouter {
         enqueue({ for: 'keys', input: { type: 'keyInUse', keyId: effect.keyId } });
         break;
       case 'viewEnding':
+        persistence.unconfirmed.viewEnded(effect.view.number);
         this.#tellViewEnded();
         for (const part of ['crm', 'alerts'] as const)
           enqueue({ for: part, input: { type: 'viewEnding', survivors: effect.survivors.map(nameOf) } });
@@ -157,7 +161,8 @@ export class MessagingRouter {
     fencerRouter.membersChanged(members, quorumGrace.isQuorate, this.#heard, crm.cib);
   }
 
-  #delivered({ origin, view, sequence, transitional, handle, body }: Extract<EngineEffect, { type: 'deliver' }>): void {
+  #delivered(delivery: Extract<EngineEffect, { type: 'deliver' }>): void {
+    const { origin, view, sequence, transitional, isUnconfirmed, handle, body } = delivery;
     const { self, requests, nameOf } = this.#parts;
     const { enqueue, report } = this.#context;
     const from = nameOf(origin);
@@ -178,6 +183,7 @@ export class MessagingRouter {
     if (to === 'crm') {
       enqueue({
         for: 'crm',
+        ...(isUnconfirmed === true ? { unconfirmedAt: { view: view.number, sequence } } : {}),
         input: {
           type: 'delivered',
           from,

@@ -12,12 +12,14 @@ import type { NodeEffect, ProcessOwner } from '../context/contract.ts';
 import type { LinksInput } from '../remote/remote-links.ts';
 import type { LocksInput } from '../locks/contract.ts';
 import type { Submission } from './submissions.ts';
+import type { OrderPosition } from './unconfirmed-changes.ts';
 import type { NetworkInput } from '../network/network.ts';
 
 export type RoutedInput =
   /** `view`: a message that means something in that view only. */
   | { readonly for: 'messaging'; readonly input: EngineInput; readonly view?: number }
-  | { readonly for: 'crm'; readonly input: CrmInput }
+  /** `unconfirmedAt`: the input delivers a change that is not on the disks of a quorum yet. */
+  | { readonly for: 'crm'; readonly input: CrmInput; readonly unconfirmedAt?: OrderPosition }
   | { readonly for: 'lrm'; readonly input: LrmInput }
   | { readonly for: 'stonith'; readonly input: StonithInput }
   | { readonly for: 'alerts'; readonly input: AlertsInput }

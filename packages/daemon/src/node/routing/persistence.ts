@@ -7,6 +7,7 @@ import type { EngineEffect, KeyRing, StateRecord } from '@systole/messaging';
 import type { CibFormat, NodeInput } from '../context/contract.ts';
 import { decoded, DurableCib } from '../storage/durable-cib.ts';
 import type { NodeContext } from './node-context.ts';
+import { UnconfirmedChanges } from './unconfirmed-changes.ts';
 
 /** The disk may have room by then. */
 const retryMs = 1000;
@@ -17,6 +18,7 @@ export class Persistence {
   readonly #context: NodeContext;
   readonly #crm: Pick<Controller, 'replica' | 'lineage'>;
   readonly #cib: DurableCib;
+  readonly unconfirmed: UnconfirmedChanges;
   #nextToken = 1;
   /** The token by which messaging knows a save, by ours. */
   readonly #membershipSaves = new Map<number, number>();
@@ -32,6 +34,7 @@ export class Persistence {
       context.emit,
       () => crm.lastCommit,
     );
+    this.unconfirmed = new UnconfirmedChanges(context);
   }
 
   saveMembership(record: StateRecord, messagingToken: number): void {
@@ -96,9 +99,8 @@ export class Persistence {
     }
     const messagingToken = this.#membershipSaves.get(token);
     if (messagingToken !== undefined) {
-      // What is not on disk must not be promised: messaging goes on waiting, and stays uncertain of its quorum.
-      if (!isOk) return;
-      this.#membershipSaves.delete(token);
+      if (!isOk) return; // the host tries again
+      for (const earlier of this.#membershipSaves.keys()) if (earlier <= token) this.#membershipSaves.delete(earlier);
       enqueue({ for: 'messaging', input: { type: 'saved', token: messagingToken } });
       return;
     }

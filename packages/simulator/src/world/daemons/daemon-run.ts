@@ -1,8 +1,8 @@
 /**
  * One run of a node's daemon: the real node, driven as the daemon's host drives it.
  *
- * The host's promises are kept here: datagrams are read before the clock is consulted, effects are carried out in their
- * order, and nothing that comes after a `saveMembership` happens before it is on disk.
+ * The host's promises are kept here: datagrams are read before the clock is consulted, and effects are carried out in their
+ * order.
  */
 import type { NodeEffect, NodeInput, NodeObservation, NodeStart } from '@systole/daemon/node';
 import { type QueueUsage, instant, type Instant } from '@systole/kernel';
@@ -55,7 +55,6 @@ export class DaemonRun {
   #inbox: NodeInput[] = [];
   /** What the kernel keeps until this daemon wakes for something else, and since when. */
   #kept: { readonly since: number; readonly datagram: Extract<NodeInput, { type: 'datagram' }> }[] = [];
-  #held: NodeEffect[] | undefined;
   #wallToldAt = -Infinity;
   #wallAhead: number;
   #connection: DeviceConnection | undefined;
@@ -215,22 +214,8 @@ export class DaemonRun {
 
   #carryOut(effect: NodeEffect): void {
     if (this.isOver) return;
-    // A reset waits for no disk.
-    if (this.#held !== undefined && effect.type !== 'resetSelf') {
-      this.#held.push(effect);
-      return;
-    }
-    if (effect.type !== 'saveMembership') {
-      this.#host.carryOut(effect);
-      return;
-    }
-    this.#held = [];
-    this.#host.saveMembership(effect, () => {
-      if (this.isOver) return;
-      const held = this.#held ?? [];
-      this.#held = undefined;
-      this.give({ type: 'saved', token: effect.token, isOk: true });
-      for (const each of held) this.#carryOut(each);
-    });
+    if (effect.type === 'saveMembership')
+      this.#host.saveMembership(effect, () => this.give({ type: 'saved', token: effect.token, isOk: true }));
+    else this.#host.carryOut(effect);
   }
 }

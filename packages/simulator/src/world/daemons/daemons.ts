@@ -32,6 +32,7 @@ import { between, draw } from '../../determinism/random-choices.ts';
 import type { WorldEvent } from '../../reporting/world-event.ts';
 import { type DaemonHost, DaemonRun, type MakeNode } from './daemon-run.ts';
 import type { RemoteExecutors } from './remote-executors.ts';
+import { MembershipSaves } from './membership-saves.ts';
 import { frozen } from './frozen.ts';
 import { LinkFile } from '../machines/link-file.ts';
 import type { Machine } from '../machines/machine.ts';
@@ -87,8 +88,6 @@ export interface DaemonsParts {
 /** The init system starts a daemon again that did not end in order, and a person one that did, after so long. */
 const RESTART_MIN_MS = 1000;
 const RESTART_MAX_MS = 3000;
-/** A full disk is tried again so often. */
-const SAVE_AGAIN_MS = 200;
 
 export class Daemons {
   readonly #parts: DaemonsParts;
@@ -156,6 +155,8 @@ export class Daemons {
     const number = (this.#started += 1);
     see({ type: 'daemonStarted', machine: machine.id, daemon: number });
     let early: (() => void)[] | undefined = [];
+    const isRunning = (): boolean => this.#running.get(machine.id)?.number === number;
+    const membership = new MembershipSaves(machine, this.#parts.events, isRunning);
     const host: DaemonHost = {
       now: () => machine.monotonic(),
       wall: () => machine.wall(),
@@ -165,7 +166,7 @@ export class Daemons {
         else early?.push(() => host.wake(at));
       },
       carryOut: (effect) => this.#carryOut(machine, number, effect),
-      saveMembership: ({ record }, done) => this.#saveUntilDone(machine, number, record, done),
+      saveMembership: ({ record }, done) => membership.save(record, done),
       failed: (error) => {
         see({ type: 'threw', machine: machine.id, daemon: number, error });
         this.end(machine, 'threw');
@@ -530,17 +531,6 @@ export class Daemons {
       machine.whenAwake(() => {
         if (daemon.isOver || running.scheduled !== scheduleId) return;
         daemon.give({ type: 'scheduled', scheduleId, outcome: schedule(cib, at) });
-      }),
-    );
-  }
-
-  /** The host tries again while the disk is full: without its memory a node may promise nothing. */
-  #saveUntilDone(machine: Machine, number: number, record: StateRecord, done: () => void): void {
-    machine.disk.replace('membership', record, ({ ok }) =>
-      machine.whenAwake(() => {
-        if (this.#running.get(machine.id)?.number !== number) return;
-        if (ok) done();
-        else this.#parts.events.after(SAVE_AGAIN_MS, () => this.#saveUntilDone(machine, number, record, done));
       }),
     );
   }
