@@ -58,8 +58,11 @@ const programs = {
 const daemonOptions =
   '--single-threaded --no-node-snapshot --expose-gc --max-semi-space-size=4 --heap-growing-percent=30';
 
-/** Unless it is told a size, glibc keeps twice as much freed memory as the largest block had: 3 MB after the start. */
-const daemonEnvironment = 'MALLOC_TRIM_THRESHOLD_=131072';
+/**
+ * Unless it is told a size, glibc keeps twice as much freed memory as the largest block had: 3 MB after the start. The thread
+ * pool has room for every write that a hung state disk can block and for every DNS lookup (packages/daemon/DESIGN.md).
+ */
+const daemonEnvironment = 'MALLOC_TRIM_THRESHOLD_=131072 UV_THREADPOOL_SIZE=32';
 
 /** The first line takes one option at most. So a shell reads the second, which for Node says nothing. */
 const startDaemon = `#!/bin/sh\n':' //; ${daemonEnvironment} exec node ${daemonOptions} "$0" "$@"`;

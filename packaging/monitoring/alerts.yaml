@@ -46,6 +46,13 @@ groups:
           summary: 'Cluster {{ $labels.cluster }} could not fence a node: what ran there cannot be recovered'
           description: 'On a node: systole fence history'
 
+      - alert: SystoleStateDisk
+        expr: systole_state_disk_problem == 1
+        labels: { severity: warning }
+        annotations:
+          summary: 'The state disk of {{ $labels.instance }} is {{ $labels.state }}'
+          description: 'On a node: systole status shows the error and what to do'
+
       - alert: SystoleLinkDown
         expr: systole_link_up == 0 or systole_own_link_up == 0
         for: 2m

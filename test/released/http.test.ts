@@ -94,7 +94,13 @@ test('metrics keep their names and labels', async () => {
   const nodes = new VirtualNodes(['n1', 'n2']);
   nodes.run(5000);
   const counters = () => ({ turns: 1 });
-  const text = await ownMetrics({ node: nodes.node('n1'), now: () => instant(6000), counters }).metrics();
+  const text = await ownMetrics({
+    disk: { health: undefined, flushMs: 1 },
+    unresolvedNames: () => 0,
+    node: nodes.node('n1'),
+    now: () => instant(6000),
+    counters,
+  }).metrics();
   const types = [...text.matchAll(/^# TYPE (systole_\w+) (\w+)$/gm)].map(([, name, type]) => [name, type] as const);
   const series = [...text.matchAll(/^(systole_\w+\{.*\}) /gm)].map(([, labels]) => [labels, 'is there'] as const);
   expectKept('metrics', Object.fromEntries([...types, ...series]), 'dashboards and alarms');

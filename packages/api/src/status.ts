@@ -157,6 +157,10 @@ export interface NodeRow {
   readonly health?: 'yellow' | 'red';
   /** Why it cannot keep a change of the configuration: its disk is full, or fails. */
   readonly diskProblem?: string;
+  /** What is wrong with its state disk; absent while it is healthy. */
+  readonly disk?: { readonly state: 'slow' | 'hung' | 'failed' | 'full'; readonly description: string };
+  /** The host names that it cannot resolve, each with the error. */
+  readonly dnsProblem?: string;
   /** Why its watchdog cannot be relied on, though `fencing-watchdog-timeout` does. */
   readonly watchdogProblem?: string;
   /** It runs, and is kept out for so long, since it was lost too often. */

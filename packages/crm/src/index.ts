@@ -27,3 +27,4 @@ export { lastFailureId } from './status/operations.ts';
 export { holderOf, type RemoteTerm, remoteTerm } from './status/remote-nodes.ts';
 export { notedCopies } from './status/second-copies.ts';
 export { isUnguarded, mayLeaveServices, nodesAtRest } from './status/unguarded.ts';
+export { type DiskHealth, diskHealthAttribute, formatDiskHealth, parseDiskHealth } from './status/disk-health.ts';

@@ -34,7 +34,9 @@ import { Passwords } from './host/console/passwords.ts';
 import { Daemon } from './host/daemon.ts';
 import { collect } from './host/cluster-query/collector.ts';
 import { inputFolder } from './host/policy/policy-inputs.ts';
-import { watchDisk } from './host/storage/disk-watch.ts';
+import { HealthReporter } from './host/health-reporter.ts';
+import { ClusterNames } from './host/names/cluster-names.ts';
+import { DiskWatch } from './host/storage/disk-watch.ts';
 import { NodeHistory } from './host/storage/node-history.ts';
 import { MemberNote } from './host/storage/member-note.ts';
 import { RecordStore } from './host/storage/record-store.ts';
@@ -67,7 +69,7 @@ import { configuredPrimitives } from './status/configured-resources.ts';
 import { memberNames, nodeAddresses } from './status/membership.ts';
 import { Answers } from './host/answers/answers.ts';
 import { SharedStatus } from './status/shared-status.ts';
-import { diskProblemAttribute, diskProblemOf, quorumOn } from './status/disk-problems.ts';
+import { quorumOn } from './status/disk-problems.ts';
 import { createClusterMetrics } from './http/cluster-metrics.ts';
 import { createConsoleApp } from './http/console-app.ts';
 import { SignIn } from './http/passes/sign-in.ts';
@@ -159,6 +161,7 @@ async function run(configuration: DaemonConfiguration, path: string): Promise<nu
   );
   const known = await readStoredState({ folder: configuration.state, store, note, complain });
   const knownConsoles = await readKnownConsoles(store, systemClock.wall(), log);
+  const hostNames = await ClusterNames.open(configuration, store, log);
   const memory = MemoryFolder.open(resolve(path));
   const previousRun = new PreviousRun(configuration.run, memory?.path);
   const { resources, survivors, problems } = previousRun.read();
@@ -214,6 +217,7 @@ async function run(configuration: DaemonConfiguration, path: string): Promise<nu
     },
     quorumDeviceOptions(configuration, setup.value),
   );
+  hostNames.follow((addresses) => messaging.useAddresses(addresses));
   const { calls: events, problem: whyByLooking } = await kernelEvents();
   if (whyByLooking !== undefined) {
     const text = `a service that dies is noticed up to half a second later: ${whyByLooking}`;
@@ -261,7 +265,13 @@ async function run(configuration: DaemonConfiguration, path: string): Promise<nu
   if (whyByFork !== undefined) {
     log.info({ event: 'daemon.launching' }, `agents are started by copies of the daemon: ${whyByFork}`);
   }
-  const dialer = new RemoteDialer(configuration.wireName, keys, replicas.sockets, (input) => later.daemon?.give(input));
+  const dialer = new RemoteDialer(
+    configuration.wireName,
+    keys,
+    replicas.sockets,
+    (input) => later.daemon?.give(input),
+    hostNames.resolver.lookup,
+  );
   const daemon = new Daemon({
     node,
     clock: systemClock,
@@ -302,8 +312,14 @@ async function run(configuration: DaemonConfiguration, path: string): Promise<nu
   });
   later.daemon = daemon;
   const consolePeers: ConsolePeers = openConsolePeers(daemon, knownConsoles, store, log);
+  const watchNames = (): void => hostNames.watch(node.cib.configuration, networkFile.peerHosts);
+  watchNames();
+  daemon.afterTurn(watchNames);
+  const disk = new DiskWatch({ folder: configuration.state, saveProblem: () => daemon.saveProblem });
   const metrics = ownMetrics({
     node,
+    disk,
+    unresolvedNames: () => hostNames.resolver.problems.length,
     now: () => daemon.now(),
     counters: () => ({ ...daemon.counters, ...messaging.counters }),
   });
@@ -322,6 +338,8 @@ async function run(configuration: DaemonConfiguration, path: string): Promise<nu
     metrics,
     log,
     dialer,
+    disk,
+    hostNames,
   });
   memory?.close();
   return exitCode;
@@ -342,7 +360,11 @@ async function serveAndRun(
     dialer,
     consolePeers,
     answers,
+    disk,
+    hostNames,
   }: {
+    readonly disk: DiskWatch;
+    readonly hostNames: ClusterNames;
     readonly answers: Answers;
     readonly consolePeers: ConsolePeers;
     readonly daemon: Daemon;
@@ -477,23 +499,21 @@ async function serveAndRun(
   // Before anything can run here: a watchdog that cannot be armed keeps the node from starting.
   await selfFencing.begin(node, () => messaging.isQuorumHeldNow());
   const done = daemon.run();
-  const stopDiskWatch = watchDisk({
-    folder: configuration.state,
-    saveProblem: () => daemon.saveProblem,
-    told: () => diskProblemOf(node.cib, self),
-    tell: async (problem) => {
-      const values = { [diskProblemAttribute]: problem ?? null };
-      const { ok } = await daemon.request({ type: 'setAttributes', node: self, values, isPrivate: true });
-      if (!ok) return; // no member yet: at the next look
-      if (problem === undefined) record('node', 'info', 'disk.works', `${self} can keep changes again`, { node: self });
-      else record('node', 'warn', 'disk.full', `${self} cannot keep changes: ${problem}`, { node: self });
-    },
+  const health = new HealthReporter({
+    self,
+    disk,
+    nameProblems: () => hostNames.resolver.problems,
+    cib: () => node.cib,
+    setAttributes: (values) => daemon.request({ type: 'setAttributes', node: self, values, isPrivate: true }),
+    record: (...told) => record('node', ...told),
   });
+  health.start();
   log.info({ event: 'daemon.ready', pid: process.pid }, `${self} of cluster ${cluster} is up`);
   void consoleHost.begin();
   void notify(log, 'READY=1', `STATUS=node ${self} of cluster ${cluster}`);
   const { exitCode, reason, needsWatchdog } = await done;
-  stopDiskWatch();
+  health.stop();
+  hostNames.resolver.close();
   site?.close();
   log[exitCode === 0 ? 'info' : 'error']({ event: 'daemon.stopped', exitCode }, reason);
   if (exitCode !== 0) process.stderr.write(`systoled: ${reason}\n`);
@@ -504,8 +524,8 @@ async function serveAndRun(
   answers.close();
   consoleHost.close();
   consolePeers.close();
+  await daemon.finishSaves(history.close());
   await daemon.close();
-  await history.close();
   return exitCode;
 }
 

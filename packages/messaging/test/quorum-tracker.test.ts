@@ -59,9 +59,7 @@ describe('the base', () => {
     theatre.heldSaves = [];
     theatre.send(2, { type: 'ordered', view, first: 1, stable: 0, durable: 0, entries });
     const marks = (): number[] =>
-      theatre
-        .take()
-        .flatMap((frame) => (frame.type === 'heartbeat' ? [frame.ownDurable] : []));
+      theatre.take().flatMap((frame) => (frame.type === 'heartbeat' ? [frame.ownDurable] : []));
     theatre.run(200);
     expect(new Set(marks())).toEqual(new Set([0]));
     theatre.releaseSaves();

@@ -142,20 +142,3 @@ export function watchdogTroubles({ nodes }: StatusReport, { devicesFor }: Troubl
     };
   });
 }
-
-/** As long as the others can keep changes, nothing is refused. */
-export const fullDiskTroubles = ({ nodes }: StatusReport): readonly Trouble[] =>
-  nodes.flatMap(({ name, diskProblem }): readonly Trouble[] =>
-    diskProblem === undefined
-      ? []
-      : [
-          {
-            code: 'disk.full',
-            level: 'warning',
-            text: `node ${name} cannot keep changes of the configuration: ${diskProblem}`,
-            advice: 'make room there, before other disks are needed',
-            about: { node: name },
-            cures: [],
-          },
-        ],
-  );

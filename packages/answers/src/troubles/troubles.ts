@@ -1,6 +1,7 @@
 /** What is wrong with the cluster by its status, why, and what cures it. */
 import type { StatusReport, Trouble } from '@systole/api';
 import { sh } from '@systole/kernel';
+import { machineTroubles, storageAdvice } from './machine-troubles.ts';
 import { formatSpan, formatTime } from '../text/time.ts';
 import { endMaintenance, startAll, takeBack } from '../drafts/cures.ts';
 import { noFacts, type TroubleFacts } from './facts.ts';
@@ -8,7 +9,7 @@ import { fencingTroubles } from './fencing-troubles.ts';
 import { lockWaits } from './lock-waits.ts';
 import { outdatedTroubles } from './outdated-copies.ts';
 import { listed, told } from './names.ts';
-import { fullDiskTroubles, nameTroubles, nodeTroubles, watchdogTroubles } from './node-troubles.ts';
+import { nameTroubles, nodeTroubles, watchdogTroubles } from './node-troubles.ts';
 import { orderedBy } from './ordered-by.ts';
 import { resourceTroubles } from './resource-troubles.ts';
 
@@ -27,7 +28,7 @@ export function troubles(report: StatusReport, now = Date.now(), facts: TroubleF
     ...modeTroubles(report, facts),
     ...report.nodes.flatMap((node) => [...nameTroubles(node), ...nodeTroubles(node, report, facts)]),
     ...watchdogTroubles(report, facts),
-    ...(report.changesRefused === undefined ? fullDiskTroubles(report) : []),
+    ...machineTroubles(report),
     ...resourceTroubles(report, facts),
     ...moveNotes(report, facts),
     ...linkTroubles(report, facts),
@@ -109,14 +110,15 @@ function certificateTroubles({ node }: StatusReport, { certificateProblem: cause
 }
 
 /** Changes of the configuration that cannot be made, or are not in force. */
-function changeTroubles({ changesRefused, gaveWay }: StatusReport): readonly Trouble[] {
+function changeTroubles(report: StatusReport): readonly Trouble[] {
+  const { changesRefused, gaveWay } = report;
   const found: Trouble[] = [];
   if (changesRefused !== undefined)
     found.push({
       code: 'configuration.refused',
       level: 'error',
       text: `no change of the configuration can be made: ${changesRefused}`,
-      advice: 'make room there: df, du; what runs goes on, and is recovered, as before',
+      advice: storageAdvice(report),
       about: {},
       cures: [],
     });

@@ -4,6 +4,7 @@ import type { AlertEvent } from '../context/alert-event.ts';
 import type { DepartedMember } from '../context/contract.ts';
 import type { ControllerMessage, Position } from '../context/messages.ts';
 import { causeOfLoss } from '../context/reports.ts';
+import { diskHealthAttribute } from './disk-health.ts';
 import { nodeState, transientAttributes } from './node-state.ts';
 
 /**
@@ -40,8 +41,11 @@ export function alertEvents(
       const ended = { kind: 'resource', id, node: from, resource, record, expectedExitCode, hasSucceeded } as const;
       return [ended, ...changedAttributes(before, after, from, { from, position })];
     }
-    case 'attributes':
-      return message.isPrivate === true ? [] : changedAttributes(before, after, message.node, { from, position });
+    case 'attributes': {
+      const changed = changedAttributes(before, after, message.node, { from, position });
+      if (message.isPrivate !== true) return changed;
+      return changed.filter((event) => event.kind === 'attribute' && event.name === diskHealthAttribute);
+    }
     default:
       return [];
   }

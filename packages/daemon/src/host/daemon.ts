@@ -37,6 +37,9 @@ const warmAfterMs = 2000;
 /** After the last change of the CIB, also of what runs where. */
 const restAfterMs = 8000;
 
+/** Two saves of the CIB on a disk whose flushes take 5 s, and a margin. */
+const lastSavesMs = 30_000;
+
 /** How often it is looked whether the last alerts have left. */
 const lookMs = 50;
 
@@ -159,6 +162,15 @@ export class Daemon {
     for (const id of this.#alerts) {
       this.#parts.log.warn({ event: 'alert.failed', process: id }, `${id} was still at work when this node stopped`);
     }
+  }
+
+  /** Once the node has stopped, the next start should find complete records. `journal`: its last lines are being written. */
+  async finishSaves(journal: Promise<void>): Promise<void> {
+    const { messaging, store, log } = this.#parts;
+    const saved = Promise.all([messaging.flushRecord(), store.idle(), journal]).then(() => true);
+    if (await Promise.race([saved, setTimeoutAsync(lastSavesMs, false)])) return;
+    const text = `the state disk has not finished the last writes within ${lastSavesMs / 1000} s; this process exits when it does`;
+    log.error({ event: 'disk.hung' }, text);
   }
 
   async close(): Promise<void> {

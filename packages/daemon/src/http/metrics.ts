@@ -1,18 +1,21 @@
 /** The metrics of this daemon: names, units and what they mean. Values are read when they are asked for. */
 import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import type { ClusterNode } from '../node/index.ts';
+import type { DiskHealth } from '@systole/crm';
 import type { Instant } from '@systole/kernel';
 
 interface Sources {
   readonly node: ClusterNode;
   readonly now: () => Instant;
+  readonly disk: { readonly health: DiskHealth | undefined; readonly flushMs: number };
+  readonly unresolvedNames: () => number;
   readonly counters: () => Readonly<Record<string, number>>;
 }
 
 /** How often the event loop's delay is sampled. The library's own 10 ms wake an idle daemon a hundred times a second. */
 const loopWatchMs = 1000;
 
-export function ownMetrics({ node, now, counters }: Sources): Registry {
+export function ownMetrics({ node, now, disk, unresolvedNames, counters }: Sources): Registry {
   const nameOf = (id: number): string => node.nodeName(id) ?? String(id);
   const registry = new Registry();
   collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: loopWatchMs });
@@ -95,6 +98,11 @@ export function ownMetrics({ node, now, counters }: Sources): Registry {
   gauge('own_link_up', '1 if this node’s end of a link works', ['link'], (one) => {
     for (const { link, up } of messaging().links) one.set({ link: String(link) }, Number(up));
   });
+  gauge('state_disk_problem', '1 if the disk under the state directory is in this state', ['state'], (one) => {
+    for (const state of ['slow', 'hung', 'failed', 'full']) one.set({ state }, Number(disk.health?.state === state));
+  });
+  simple('state_disk_flush_milliseconds', 'duration of the last test write to the state disk', () => disk.flushMs);
+  simple('unresolved_names', 'host names whose last lookup failed', unresolvedNames);
   gauge('host_total', 'what the host has counted', ['counter'], (one) => {
     for (const [counter, value] of Object.entries(counters())) one.set({ counter }, value);
   });

@@ -33,3 +33,4 @@ export {
 } from './quorum/witness-connection.ts';
 export { firstCibRecord, type Found, type KnownAtStart, knownAtStart } from './storage/known-at-start.ts';
 export { decodeSlot, encodeRecord, encodeSlot, newestRecord, newestSlot } from './storage/records.ts';
+export { type AddressTable, NameCache, type NameProblem } from './names/name-cache.ts';

@@ -1,10 +1,10 @@
 /**
- * Nodes that cannot keep a change, since the disk under their state is full or fails. Each tells all others, by an attribute
- * that lasts until it can again or leaves. A change that too few disks could keep must not even be asked for: it would hold up
- * everything that comes after it in the agreed order, a failover too, until there is room.
+ * Nodes that cannot keep a change, since the disk under their state is full, hung or failed. Each tells all others, by an attribute
+ * that lasts until it can again or leaves. A change that too few disks could keep is refused: it could
+ * never be acknowledged.
  */
 import type { Cib } from '@systole/cib';
-import { nodeState, transientAttributes } from '@systole/crm';
+import { type DiskHealth, diskHealthAttribute, nodeState, parseDiskHealth, transientAttributes } from '@systole/crm';
 import type { Instant } from '@systole/kernel';
 import { enoughVotes, quorumOptions } from '@systole/quorum';
 import type { ClusterNode, MessagingSetup } from '../node/index.ts';
@@ -14,6 +14,9 @@ export const diskProblemAttribute = '#disk-problem';
 
 export const diskProblemOf = (cib: Cib, node: string): string | undefined =>
   transientAttributes(nodeState(cib, node)).get(diskProblemAttribute);
+
+export const diskHealthOf = (cib: Cib, node: string): DiskHealth | undefined =>
+  parseDiskHealth(transientAttributes(nodeState(cib, node)).get(diskHealthAttribute));
 
 /** Why a change would not be kept; undefined if it would. `isQuorum`: whether these nodes hold a quorum of the votes. */
 export function whyNotKept(

@@ -5,7 +5,8 @@ import { movingResources, notedCopies, unseenGaveWay } from '@systole/crm';
 import { type ClusterState, readClusterState } from '@systole/pe';
 import { sh } from '@systole/kernel';
 import { alertFailures } from './alert-failures.ts';
-import { changesRefused, diskProblemOf } from './disk-problems.ts';
+import { changesRefused, diskHealthOf, diskProblemOf } from './disk-problems.ts';
+import { nameProblemOf } from './name-problems.ts';
 import { fencingRow, fencingRows } from './fencing-rows.ts';
 import { outdatedCopies } from './outdated-copies.ts';
 import { peerFacts, quorumReport } from './messaging-facts.ts';
@@ -40,8 +41,11 @@ export function readCib(
     cibVersion: `${adminEpoch}.${epoch}.${updates}`,
     ...statusRows(clusterState, dc, (name) => {
       const [disk, watchdog] = [diskProblemOf(cib, name), watchdogProblemOf(cib, name)];
+      const [health, dns] = [diskHealthOf(cib, name), nameProblemOf(cib, name)];
       return {
         ...(disk === undefined ? {} : { diskProblem: disk }),
+        ...(health === undefined ? {} : { disk: health }),
+        ...(dns === undefined ? {} : { dnsProblem: dns }),
         ...(watchdog === undefined ? {} : { watchdogProblem: watchdog }),
       };
     }),

@@ -8,7 +8,7 @@ import { type ClusterState, reportStatus, resourceRows } from '@systole/pe';
 export const statusRows = (
   clusterState: ClusterState,
   dc: string | undefined,
-  problems: (node: string) => Pick<NodeRow, 'diskProblem' | 'watchdogProblem'> = () => ({}),
+  problems: (node: string) => Pick<NodeRow, 'diskProblem' | 'disk' | 'dnsProblem' | 'watchdogProblem'> = () => ({}),
 ): Pick<StatusReport, 'nodes' | 'resources'> => ({
   nodes: reportStatus(clusterState, { isComplete: true }).nodes.map((row) => {
     const node = clusterState.nodeByName.get(row.name);

@@ -1,8 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { expect, test, vi } from 'vitest';
-import { roomProblem, watchDisk } from '../../src/host/storage/disk-watch.ts';
+import { expect, test } from 'vitest';
 import { diskProblemAttribute, quorumOn, whyNotKept } from '../../src/status/disk-problems.ts';
 import { OneNode } from '../http/one-node.ts';
 
@@ -55,45 +51,4 @@ test('a quorum is counted by the votes in force', () => {
   const isQuorum = quorumOn(one.node, { quorum: { voters: [{ node: 1, votes: 1 }] } } as never, () => 3000 as never);
   expect(isQuorum(['n1'])).toBe(true);
   expect(isQuorum([])).toBe(false);
-});
-
-test('a disk with room is no problem, one that cannot be read is', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'room-'));
-  try {
-    expect(await roomProblem(folder)).toBeUndefined();
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
-  expect(await roomProblem(folder)).toContain(`${folder} cannot be read`);
-});
-
-test('all nodes are told of a problem once, and of its end', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'room-'));
-  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
-  const heard: (string | undefined)[] = [];
-  let known: string | undefined;
-  let failing: string | undefined = 'EIO';
-  const stop = watchDisk({
-    folder,
-    saveProblem: () => failing,
-    told: () => known,
-    tell: (problem) => {
-      heard.push(problem);
-      known = problem;
-      return Promise.resolve();
-    },
-  });
-  try {
-    await vi.waitFor(() => expect(heard).toEqual(['EIO']));
-    await vi.advanceTimersByTimeAsync(20_000);
-    failing = undefined;
-    await vi.waitFor(async () => {
-      await vi.advanceTimersByTimeAsync(5000);
-      expect(heard).toEqual(['EIO', undefined]);
-    });
-  } finally {
-    stop();
-    vi.useRealTimers();
-    rmSync(folder, { recursive: true });
-  }
 });

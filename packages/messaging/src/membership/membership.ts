@@ -263,7 +263,9 @@ export class Membership {
   }
 
   get #isJoining(): boolean {
-    return !this.isVisible && !this.frozen && this.acceptedAttempt === undefined && this.initiator.attempt === undefined;
+    return (
+      !this.isVisible && !this.frozen && this.acceptedAttempt === undefined && this.initiator.attempt === undefined
+    );
   }
 
   #initiate(nodes: readonly NodeId[]): void {
@@ -427,8 +429,7 @@ export class Membership {
     if (this.initiator.attempt !== undefined) next = Math.min(next, this.initiator.attempt.nextDeadline());
     if (this.acceptedAttempt !== undefined)
       next = Math.min(next, this.acceptedAttempt.nextDeadline(this.initiator.attempt === undefined));
-    if (this.#isJoining)
-      next = Math.min(next, Math.max(this.#joinUntil, this.#joinExtended));
+    if (this.#isJoining) next = Math.min(next, Math.max(this.#joinUntil, this.#joinExtended));
     return Math.max(next, this.#context.now);
   }
 }

@@ -215,7 +215,9 @@ export class QuorumTracker {
   /** The operator's word, or a base that moved on: decided again with it in place of what this node reported. */
   replaceMemory(memory: QuorumMemory): void {
     this.change(memory);
-    this.#reports = this.#reports.map((report) => (report.node === this.#context.self ? { ...report, memory } : report));
+    this.#reports = this.#reports.map((report) =>
+      report.node === this.#context.self ? { ...report, memory } : report,
+    );
     if (!this.#frozen) this.#decide();
   }
 

@@ -2,7 +2,7 @@
  * Watches one disk, in a thread of its own: a disk that hangs stops this thread and nothing else. A reset message is obeyed
  * here and at once, even where the rest of the daemon hangs.
  */
-import { writeSync } from 'node:fs';
+import { write } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { parentPort, workerData } from 'node:worker_threads';
 import { DiskError, Watcher } from '@systole/stonith/disk';
@@ -18,7 +18,8 @@ const watcher = new Watcher({
   ...options,
   nowMs: monotonicMs,
   reset: (how, from) => {
-    writeSync(2, `systoled: ${from} says "${how}" on ${disk}; this machine goes down\n`);
+    // Not synchronous: a blocked log reader must not delay the reset.
+    write(2, `systoled: ${from} says "${how}" on ${disk}; this machine goes down\n`, () => undefined);
     return resetMachine(how, trigger);
   },
   report: (event) => port.postMessage(event),

@@ -5,7 +5,7 @@
 import { Worker } from 'node:worker_threads';
 import { type Instant, SystoleError } from '@systole/kernel';
 import type { EngineEffect, EngineInput, EngineStatus } from '@systole/messaging';
-import type { MessagingPort, MessagingSetup } from '../../node/index.ts';
+import type { AddressTable, MessagingPort, MessagingSetup } from '../../node/index.ts';
 import type { QuorumDeviceOptions } from '../quorum-device/open-device.ts';
 import { aliveWord, holdsQuorum, makeShared, type Shared } from './shared-state.ts';
 import type {
@@ -180,6 +180,10 @@ export class MessagingClient implements MessagingPort {
 
   readonly #opening = new Map<number, () => void>();
   #nextOpening = 1;
+
+  useAddresses(addresses: AddressTable): void {
+    this.#tell({ type: 'addresses', addresses });
+  }
 
   /** Fulfilled when the last membership record is on disk or has failed; never, if the disk hangs. */
   flushRecord(): Promise<void> {

@@ -36,6 +36,7 @@ import { nativeUdp } from '../native/udp.ts';
 import { becomeRealtime } from '../native/realtime.ts';
 import { writeLastRecording, writeRecording } from './recordings.ts';
 import { SlotRecord } from '../storage/slot-record.ts';
+import { useAddresses } from '../names/known-addresses.ts';
 import { MembershipWriter } from './membership-writer.ts';
 import { LinkMonitor } from './link-monitor.ts';
 import { CorosyncLink } from '../corosync/corosync-link.ts';
@@ -163,6 +164,9 @@ class MessagingLoop {
           (path) => tell({ type: 'recorded', id: message.id, path }),
           (error: Error) => tell({ type: 'recorded', id: message.id, problem: error.message }),
         );
+        break;
+      case 'addresses':
+        useAddresses(message.addresses);
         break;
       case 'flush':
         void this.#writer.close().then(() => tell({ type: 'flushed' }));

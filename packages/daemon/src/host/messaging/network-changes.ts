@@ -1,6 +1,7 @@
 /** Carries out what the cluster has agreed to change about itself: in the node's file, and in messaging's sockets. */
 import type { DaemonConfiguration } from '../../configuration/configuration.ts';
 import type { NetworkChange } from '@systole/api';
+import type { LinkConfiguration } from '@systole/messaging';
 import type { FileStep, NodeInput } from '../../node/index.ts';
 import { isLocalAddress, localAddress } from './link-monitor.ts';
 import { preparedLinks } from './links.ts';
@@ -9,12 +10,17 @@ import type { LinkSockets } from './udp.ts';
 
 type Outcome = Omit<Extract<NodeInput, { type: 'fileChanged' }>, 'type' | 'id' | 'step'>;
 
+const peerHostsOf = (links: readonly LinkConfiguration[]): readonly string[] =>
+  links.flatMap(({ peers = [] }) => peers.map(({ address }) => address.host));
+
 export class NetworkFile {
   readonly #file: NodeFile;
   readonly #useLinks: (links: readonly LinkSockets[]) => Promise<void>;
 
   #clusterName: string;
   #links: readonly LinkSockets[];
+  /** The configured addresses or host names of the other nodes, on all links. */
+  peerHosts: readonly string[];
 
   /** `useLinks` opens and closes sockets; fulfilled when that was tried. */
   constructor(
@@ -24,7 +30,9 @@ export class NetworkFile {
   ) {
     this.#file = new NodeFile(path);
     this.#clusterName = configuration.cluster;
-    this.#links = preparedLinks(configuration).sockets;
+    const { sockets, links } = preparedLinks(configuration);
+    this.#links = sockets;
+    this.peerHosts = peerHostsOf(links);
     this.#useLinks = useLinks;
   }
 
@@ -70,6 +78,7 @@ export class NetworkFile {
   async #use(configuration: DaemonConfiguration): Promise<Outcome> {
     const { sockets, links } = preparedLinks(configuration);
     this.#links = sockets;
+    this.peerHosts = peerHostsOf(links);
     await this.#useLinks(sockets);
     return { messaging: { links, linkMode: configuration.linkMode, timing: configuration.timing } };
   }

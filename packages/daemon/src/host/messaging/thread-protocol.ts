@@ -1,6 +1,7 @@
 /** What the daemon's main thread and messaging's thread say to each other. Plain data. */
 import type { EngineEffect, EngineInput, EngineStatus, SavedRecord } from '@systole/messaging';
 import type { MessagingSetup } from '../../node/context/node-start.ts';
+import type { AddressTable } from '../../node/names/name-cache.ts';
 import type { QuorumDeviceOptions } from '../quorum-device/open-device.ts';
 import type { CorosyncSettings } from '../corosync/corosync-link.ts';
 import type { Shared } from './shared-state.ts';
@@ -33,6 +34,8 @@ export type ToThread =
   | { readonly type: 'reconfigure'; readonly setup: MessagingSetup }
   /** These sockets are to be open, and no others. */
   | { readonly type: 'links'; readonly id: number; readonly links: readonly LinkSockets[] }
+  /** The last good addresses of peers and of the quorum device. */
+  | { readonly type: 'addresses'; readonly addresses: AddressTable }
   /** The daemon is stopping: finish the saves of the membership record. */
   | { readonly type: 'flush' }
   /** Write down what happened lately. */

@@ -10,10 +10,10 @@
  * of sending with its code.
  */
 import { createSocket, type RemoteInfo, type Socket, type SocketOptions } from 'node:dgram';
-import { lookup } from 'node:dns';
 import { once } from 'node:events';
 import { networkInterfaces } from 'node:os';
 import { isIP, isIPv4, isIPv6 } from 'node:net';
+import { knownAddress } from '../names/known-addresses.ts';
 import { batchDatagrams, type NativeUdp, nativeUdp } from '../native/udp.ts';
 
 export interface LinkSockets {
@@ -58,12 +58,8 @@ export interface UdpEvents {
   readonly failed: (link: number, code: string) => void;
 }
 
-/** Where to send is an address nearly always: nothing to look up, and no turn of the event loop to wait for it. */
-const lookUp: SocketOptions['lookup'] = (host, options, callback) => {
-  const family = isIP(host);
-  if (family === 0) lookup(host, options, callback);
-  else callback(null, host, family);
-};
+/** Datagrams go to IP addresses only: nothing to look up, and no turn of the event loop to wait for it. */
+const lookUp: SocketOptions['lookup'] = (host, _options, callback) => callback(null, host, isIP(host));
 
 /** Asked of the kernel for each socket; a backlog of a stalled node must fit. */
 const receiveBufferBytes = 4 * 1024 * 1024;
@@ -79,12 +75,14 @@ interface Bound {
 
 export class Link {
   readonly options: LinkSockets;
+  readonly #family: 4 | 6;
   readonly #own: Bound;
   #listening: { readonly bound: Bound; readonly group: string; readonly via: string } | undefined;
   readonly #events: UdpEvents;
 
   private constructor(options: LinkSockets, own: Bound, events: UdpEvents) {
     this.options = options;
+    this.#family = isIPv6(options.address) ? 6 : 4;
     this.#own = own;
     this.#events = events;
   }
@@ -137,10 +135,11 @@ export class Link {
 
   #sendTo(to: To, datagrams: readonly Uint8Array[]): boolean {
     const { group, link } = this.options;
-    const host = to === 'multicast' ? group : to.host;
+    const host = to === 'multicast' ? group : knownAddress(to.host, this.#family);
     const port = to === 'multicast' ? this.options.port : to.port;
     if (host === undefined) {
-      this.#events.failed(link, 'ENOGROUP');
+      // A name that has never resolved is reported by the resolver, and is no fault of the link.
+      if (to === 'multicast') this.#events.failed(link, 'ENOGROUP');
       return false;
     }
     const { socket, native } = this.#own;

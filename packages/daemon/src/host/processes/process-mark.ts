@@ -106,7 +106,7 @@ export async function markedProcesses(marks: ReadonlyMap<number, number | undefi
     for (const mark of own === undefined ? marksByBirth(marks, stat) : [own]) {
       const others = marked.get(mark) ?? [];
       marked.set(mark, others);
-      others.push({ ...stat, pid, words: commandOf(pid) });
+      others.push({ ...stat, pid, words: stat.state === 'D' ? [] : commandOf(pid) });
     }
   }
   return { marked, lookedAt: pids.length };
@@ -121,6 +121,7 @@ const marksByBirth = (
     ? [...marks].filter(([, begin]) => begin !== undefined && begin <= Number(startTicks)).map(([mark]) => mark)
     : [];
 
+/** Needs a lock on the process's memory, which a process in uninterruptible sleep (state D) may hold indefinitely. */
 function commandOf(pid: number): readonly string[] {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');

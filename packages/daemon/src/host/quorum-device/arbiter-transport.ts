@@ -12,6 +12,7 @@ import {
   type ArbiterConnectionEffect,
   type ArbiterConnectionOptions,
 } from '../../node/quorum/arbiter-connection.ts';
+import { familyOf, knownAddress } from '../names/known-addresses.ts';
 import { Alarm, systemClock } from '../system/clock.ts';
 import type { QuorumDeviceTransport, QuorumDeviceEvents } from './device-transport.ts';
 
@@ -86,10 +87,9 @@ export class ArbiterTransport implements QuorumDeviceTransport {
       if (isSilent === this.#silent.has(arbiter)) continue;
       if (isSilent) {
         this.#silent.add(arbiter);
-        this.#events.told(
-          'wait',
-          `the arbiter at ${host} does not answer: its vote will be missing where it is needed`,
-        );
+        const problem =
+          knownAddress(host, familyOf(host)) === undefined ? 'has no known IP address' : 'does not answer';
+        this.#events.told('wait', `the arbiter at ${host} ${problem}: its vote will be missing where it is needed`);
       } else {
         this.#silent.delete(arbiter);
         this.#events.told('grant', `the arbiter at ${host} answers again`);
@@ -118,8 +118,10 @@ export class ArbiterTransport implements QuorumDeviceTransport {
         continue;
       }
       const to = this.#options.arbiters[effect.arbiter];
+      const address = to && knownAddress(to.host, familyOf(to.host));
       // A lost report is followed by the next within 250 ms.
-      if (to !== undefined) this.#sockets[effect.arbiter]?.send(effect.datagram, to.port, to.host, () => undefined);
+      if (address !== undefined)
+        this.#sockets[effect.arbiter]?.send(effect.datagram, to?.port, address, () => undefined);
     }
     this.#tellWhetherBehind();
     this.#tellOfSilence();

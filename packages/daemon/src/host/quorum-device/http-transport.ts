@@ -1,9 +1,11 @@
 /** A member's way to the witness behind HTTP: the core decides (`@systole/quorum`), here its requests are made. */
 import { readFile } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type DeviceOptions, HttpWitness } from '@systole/quorum';
 import type { NodeId } from '@systole/kernel';
 import type { HttpAnswer, HttpRequest } from '../../node/quorum/witness-connection.ts';
 import type { QuorumDeviceEvents } from './device-transport.ts';
+import { requestWitness, type WitnessResponse } from './http-request.ts';
 import { WitnessTransport } from './witness-transport.ts';
 
 export interface HttpWitnessTransportOptions {
@@ -17,11 +19,12 @@ export interface HttpWitnessTransportOptions {
 
 /** A third of the lease: two more attempts fit into it. */
 const requestMs = 5000;
-/** The object is a few hundred bytes; what is longer is none of ours. */
-const bodyMax = 16_384;
+const tokenWaitMs = 200;
 
 export class HttpWitnessTransport extends WitnessTransport<HttpRequest, HttpAnswer> {
   readonly #options: HttpWitnessTransportOptions;
+  #token: string | undefined;
+  #reading: Promise<string> | undefined;
 
   constructor(options: HttpWitnessTransportOptions, incarnation: number, events: QuorumDeviceEvents) {
     const { cluster, self, device } = options;
@@ -34,41 +37,51 @@ export class HttpWitnessTransport extends WitnessTransport<HttpRequest, HttpAnsw
   }
 
   async #request(request: HttpRequest): Promise<HttpAnswer> {
+    const signal = AbortSignal.timeout(requestMs);
     try {
-      const { url, tokenFile } = this.#options;
-      const token = tokenFile === undefined ? undefined : (await readFile(tokenFile, 'utf8')).trim();
+      const url = new URL(this.#options.url);
+      const token = await this.#readToken();
       const common = token === undefined ? {} : { authorization: `Bearer ${token}` };
-      const signal = AbortSignal.timeout(requestMs);
       if (request.type === 'get') {
-        const response = await fetch(url, { headers: { ...common, 'cache-control': 'no-cache' }, signal });
-        return await readAnswer(response);
+        const headers = { ...common, 'cache-control': 'no-cache' };
+        return readAnswer(await requestWitness(url, { method: 'GET', headers, signal }));
       }
       const condition = request.ifEtag === undefined ? { 'if-none-match': '*' } : { 'if-match': request.ifEtag };
       const headers = { ...common, ...condition, 'content-type': 'application/json' };
-      const response = await fetch(url, { method: 'PUT', headers, body: request.body, signal });
-      return writeAnswer(response);
+      return writeAnswer(await requestWitness(url, { method: 'PUT', headers, body: request.body, signal }));
     } catch (error) {
-      const { cause, message } = error as Error;
-      return { type: 'failed', problem: cause instanceof Error ? cause.message : message };
+      const { message, code } = error as NodeJS.ErrnoException;
+      const problem = signal.aborted ? `timeout after ${requestMs / 1000} s` : message || String(code);
+      return { type: 'failed', problem };
     }
+  }
+
+  /** While the file's disk does not answer, the token that was read last is used. */
+  async #readToken(): Promise<string | undefined> {
+    const { tokenFile } = this.#options;
+    if (tokenFile === undefined) return undefined;
+    this.#reading ??= readFile(tokenFile, 'utf8')
+      .then((text) => (this.#token = text.trim()))
+      .finally(() => (this.#reading = undefined));
+    return this.#token === undefined ? this.#reading : Promise.race([this.#reading, sleep(tokenWaitMs, this.#token)]);
   }
 }
 
-async function readAnswer(response: Response): Promise<HttpAnswer> {
-  const body = await response.text();
-  if (response.status === 404) return { type: 'read', etag: undefined, body: '' };
-  const etag = response.headers.get('etag');
-  if (!response.ok) return { type: 'failed', problem: `GET is answered with ${response.status}` };
+const isOk = (status: number): boolean => status >= 200 && status < 300;
+
+function readAnswer({ status, etag, body }: WitnessResponse): HttpAnswer {
+  if (status === 404) return { type: 'read', etag: undefined, body: '' };
+  if (!isOk(status)) return { type: 'failed', problem: `GET is answered with ${status}` };
   // Without one, or with a weak one, the server cannot compare and swap: two could write at once.
-  if (etag === null || etag.startsWith('W/')) return { type: 'failed', problem: 'the server gives no strong ETag' };
-  return { type: 'read', etag, body: body.slice(0, bodyMax) };
+  if (etag === undefined || etag.startsWith('W/'))
+    return { type: 'failed', problem: 'the server gives no strong ETag' };
+  return { type: 'read', etag, body };
 }
 
-function writeAnswer(response: Response): HttpAnswer {
-  const etag = response.headers.get('etag');
-  if (response.status === 412 || response.status === 409) return { type: 'changed' };
-  if (!response.ok) return { type: 'failed', problem: `PUT is answered with ${response.status}` };
-  return etag === null
+function writeAnswer({ status, etag }: WitnessResponse): HttpAnswer {
+  if (status === 412 || status === 409) return { type: 'changed' };
+  if (!isOk(status)) return { type: 'failed', problem: `PUT is answered with ${status}` };
+  return etag === undefined
     ? { type: 'failed', problem: 'the server gives no ETag for what it stored' }
     : { type: 'written', etag };
 }

@@ -1,5 +1,5 @@
 /** A member's links to remote nodes, as its node asks for them. */
-import type { Socket } from 'node:net';
+import type { LookupFunction, Socket } from 'node:net';
 import { connect } from 'node:tls';
 import type { RemoteReach } from '@systole/api';
 import { isReplicaAddress } from '@systole/cib';
@@ -26,6 +26,7 @@ export class RemoteDialer {
   readonly #cluster: string;
   readonly #replicaSockets: string;
   readonly #give: Give;
+  readonly #lookup: LookupFunction | undefined;
   readonly #links = new Map<number, Link>();
   #keys: readonly ClusterKey[];
   #looks = 0;
@@ -33,7 +34,14 @@ export class RemoteDialer {
   readonly #keyOf = new Map<string, number>();
 
   /** `cluster`: the name by which it is known on the wire. `replicaSockets`: the folder below which replicas listen. */
-  constructor(cluster: string, keys: readonly ClusterKey[], replicaSockets: string, give: Give) {
+  constructor(
+    cluster: string,
+    keys: readonly ClusterKey[],
+    replicaSockets: string,
+    give: Give,
+    lookup?: LookupFunction,
+  ) {
+    this.#lookup = lookup;
     this.#replicaSockets = replicaSockets;
     this.#cluster = cluster;
     this.#keys = keys;
@@ -127,6 +135,7 @@ export class RemoteDialer {
     const socket = connect({
       host: server,
       port,
+      lookup: this.#lookup,
       ...tlsOptions,
       checkServerIdentity: () => undefined, // whoever has the key is the node
       pskCallback: () => ({ psk: secret, identity: identityOf(this.#cluster, node, id) }),

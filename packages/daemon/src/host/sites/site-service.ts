@@ -16,6 +16,7 @@ import { ticketsMax } from '../../agent-commands/tickets.ts';
 import type { SiteSettings } from '../../configuration/configuration.ts';
 import type { ClusterNode, NodeRequest } from '../../node/index.ts';
 import { siteTickets, ticketTimes, withTicketChange } from '../../node/sites/cib-tickets.ts';
+import { familyOf, knownAddress } from '../names/known-addresses.ts';
 import { Alarm, type HostClock } from '../system/clock.ts';
 import { TicketChannel } from './ticket-channel.ts';
 
@@ -186,7 +187,8 @@ export class SiteService {
   #send(to: string, message: TicketMessage): void {
     for (const { host, port } of this.#parts.settings.voters[to] ?? []) {
       const socket = this.#sockets.find((one) => (one.address().family === 'IPv6') === isIPv6(host));
-      socket?.send(this.#channel.seal(message), port, host, () => undefined); // asked again a second later
+      const address = knownAddress(host, familyOf(host));
+      if (address !== undefined) socket?.send(this.#channel.seal(message), port, address, () => undefined); // asked again a second later
     }
   }
 

@@ -1,57 +1,92 @@
-/** Looks whether the disk under the state can take another CIB, before one has to be written there. */
-import { readdir, stat, statfs } from 'node:fs/promises';
+/** Tests the state disk every few seconds with a small flushed write, so that a fault is known before anything depends on it. */
+import { constants } from 'node:fs';
+import { open, readdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import process from 'node:process';
+import type { DiskHealth } from '@systole/crm';
+import { type DiskProbe, DiskVerdict } from '../../node/storage/disk-verdict.ts';
+import { systemClock } from '../system/clock.ts';
+import { errorText } from '../system/error-text.ts';
 
-/** A look costs two system calls and some small ones. */
-const lookMs = 5000;
 /** Beside what the records take now: a configuration may grow, and the journal writes as well. */
 const spareBytes = 256 * 1024;
 
-/** Why the next record would not fit; undefined if it would. */
-export async function roomProblem(folder: string): Promise<string | undefined> {
+/** Whether the next CIB would fit: all its copies are written aside while the old ones still exist. */
+async function hasRoom(folder: string): Promise<boolean> {
+  const { bsize, bfree, bavail } = await statfs(folder);
+  let needed = spareBytes;
+  for (const name of await readdir(folder)) {
+    if (name === 'cib' || name.startsWith('cib.'))
+      needed += (await stat(join(folder, name)).catch(() => undefined))?.size ?? 0;
+  }
+  return (process.getuid?.() === 0 ? bfree : bavail) * bsize >= needed;
+}
+
+/** Overwrites one block in place. Returns how long the write and its flush took. */
+async function timeWrite(folder: string): Promise<number> {
+  const begin = systemClock.now();
+  const file = await open(join(folder, 'disk-probe'), constants.O_WRONLY | constants.O_CREAT, 0o600);
   try {
-    const [{ bsize, bfree, bavail }, records] = await Promise.all([statfs(folder), recordBytes(folder)]);
-    const free = (process.getuid?.() === 0 ? bfree : bavail) * bsize;
-    // Written aside, all copies of it, while the old ones stand.
-    return free < records + spareBytes ? `the disk under ${folder} is full` : undefined;
-  } catch (error) {
-    return `${folder} cannot be read: ${(error as Error).message}`;
+    await file.write(`${systemClock.wall()}\n`, 0);
+    await file.datasync();
+    return systemClock.now() - begin;
+  } finally {
+    await file.close();
   }
 }
 
-async function recordBytes(folder: string): Promise<number> {
-  const names = (await readdir(folder)).filter((name) => name === 'cib' || name.startsWith('cib.'));
-  const sizes = await Promise.all(
-    names.map(async (name) => (await stat(join(folder, name)).catch(() => undefined))?.size),
-  );
-  return sizes.reduce<number>((sum, size = 0) => sum + size, 0);
+export async function probeDisk(folder: string): Promise<DiskProbe> {
+  try {
+    // The write comes first: a read-only file system may well be full too, and freeing space would not help.
+    const tookMs = await timeWrite(folder);
+    return (await hasRoom(folder)) ? { type: 'written', tookMs } : { type: 'full' };
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === 'ENOSPC' || code === 'EDQUOT') return { type: 'full' };
+    return { type: 'failed', error: errorText(error).replace(/, \w+( '.*')?$/u, '') };
+  }
 }
 
 interface DiskWatchParts {
   readonly folder: string;
-  /** What the last attempt to save failed with; undefined once one has gone well. */
+  /** What the last attempt to save a record failed with; undefined once one has succeeded. */
   readonly saveProblem: () => string | undefined;
-  /** As all nodes know it. */
-  readonly told: () => string | undefined;
-  /** Tells all nodes; fulfilled when they know, or when that did not come about. */
-  readonly tell: (problem: string | undefined) => Promise<unknown>;
+  /** Absent: `probeDisk`. */
+  readonly probe?: (folder: string) => Promise<DiskProbe>;
 }
 
-/** @returns how to stop it. */
-export function watchDisk({ folder, saveProblem, told, tell }: DiskWatchParts): () => void {
-  let isBusy = false;
-  const look = async (): Promise<void> => {
-    if (isBusy) return;
-    isBusy = true;
-    try {
-      const problem = (await roomProblem(folder)) ?? saveProblem();
-      if (problem !== told()) await tell(problem);
-    } finally {
-      isBusy = false;
-    }
-  };
-  void look();
-  const timer = setInterval(() => void look(), lookMs);
-  return () => clearInterval(timer);
+export class DiskWatch {
+  readonly #parts: DiskWatchParts;
+  readonly #verdict: DiskVerdict;
+  #probingSince: number | undefined;
+  #lastFlushMs = 0;
+
+  constructor(parts: DiskWatchParts) {
+    this.#parts = parts;
+    this.#verdict = new DiskVerdict(parts.folder);
+  }
+
+  /** Undefined: the disk is healthy. */
+  get health(): DiskHealth | undefined {
+    return this.#verdict.health;
+  }
+
+  /** How long the last test write took, or the current one has taken so far if that is longer. */
+  get flushMs(): number {
+    return Math.max(this.#lastFlushMs, systemClock.now() - (this.#probingSince ?? Infinity));
+  }
+
+  /** Starts a probe, unless the previous one is still running. Fulfilled when `health` is up to date. */
+  async check(): Promise<void> {
+    const { folder, saveProblem, probe = probeDisk } = this.#parts;
+    if (this.#probingSince !== undefined)
+      return this.#verdict.take({ type: 'waiting', forMs: systemClock.now() - this.#probingSince });
+    this.#probingSince = systemClock.now();
+    const result = await probe(folder);
+    this.#probingSince = undefined;
+    if (result.type === 'written') this.#lastFlushMs = result.tookMs;
+    const error = result.type === 'written' ? saveProblem() : undefined;
+    if (error === undefined) this.#verdict.take(result);
+    else this.#verdict.take(/^(ENOSPC|EDQUOT)/u.test(error) ? { type: 'full' } : { type: 'failed', error });
+  }
 }

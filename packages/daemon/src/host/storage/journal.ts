@@ -5,16 +5,8 @@
  *
  * Nothing waits for a line to be on the disk: a power cut may cost the last moments of a story that its peers tell as well.
  */
-import {
-  createReadStream,
-  createWriteStream,
-  mkdirSync,
-  openSync,
-  renameSync,
-  statSync,
-  type WriteStream,
-} from 'node:fs';
-import { utimes } from 'node:fs/promises';
+import { createReadStream, mkdirSync, statSync } from 'node:fs';
+import { appendFile, rename, stat, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { EventRow } from '@systole/api';
@@ -25,16 +17,23 @@ export const journalFileBytes = 4 * 1024 * 1024;
 /** So exactly it is known when a node was last alive, if its machine dies. */
 export const touchEveryMs = 30_000;
 
+/** Events that may wait in memory for a slow or hung disk. */
+const waitingBytesMax = 4 * 1024 * 1024;
+
 const names = ['journal.1.jsonl', 'journal.jsonl'] as const;
 
 export class Journal {
   readonly #folder: string;
   readonly #problem: (error: Error) => void;
   readonly #fileBytes: number;
-  #stream: WriteStream | undefined;
-  /** Files that are full have their last lines still to come. */
-  #ending: Promise<void> = Promise.resolve();
-  #bytes = 0;
+  /** Lines whose write has not begun. */
+  #waiting: string[] = [];
+  #waitingBytes = 0;
+  #writing: Promise<void> | undefined;
+  /** The size of the newer file; undefined until it has been read, and after an error. */
+  #bytes: number | undefined;
+  #isFailing = false;
+  #isTouching = false;
 
   /** `problem` is told when lines cannot be written; events are then lost, and nothing else. */
   constructor(folder: string, problem: (error: Error) => void, fileBytes = journalFileBytes) {
@@ -46,10 +45,11 @@ export class Journal {
 
   append(row: EventRow): void {
     const line = `${JSON.stringify(row)}\n`;
-    if (this.#stream === undefined) this.#openFile();
-    if (this.#bytes + line.length > this.#fileBytes) this.#turnOver();
-    this.#bytes += Buffer.byteLength(line);
-    this.#stream?.write(line);
+    if (this.#waitingBytes > waitingBytesMax)
+      return this.#failed(new Error('the disk does not keep up; events are dropped'));
+    this.#waiting.push(line);
+    this.#waitingBytes += line.length;
+    this.#writing ??= this.#writeWaiting();
   }
 
   /** Events since a time (milliseconds since 1970), oldest first, the newest `max` of them. */
@@ -70,11 +70,15 @@ export class Journal {
 
   /** Says that this node lives, for `lastAlive`. */
   async touch(): Promise<void> {
+    if (this.#isTouching) return; // the disk hangs
+    this.#isTouching = true;
     const now = new Date();
     try {
       await utimes(join(this.#folder, names[1]), now, now);
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') this.#problem(error as Error);
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') this.#failed(error as Error);
+    } finally {
+      this.#isTouching = false;
     }
   }
 
@@ -88,55 +92,47 @@ export class Journal {
   }
 
   /** Fulfilled when all lines are in their files. */
-  close(): Promise<void> {
-    this.#endFile();
-    return this.#ending;
+  async close(): Promise<void> {
+    await this.#writing;
   }
 
-  #endFile(): void {
-    const stream = this.#stream;
-    this.#stream = undefined;
-    if (stream === undefined) return;
-    const ended = new Promise<void>((resolve) => stream.end(() => resolve()));
-    this.#ending = this.#ending.then(() => ended);
+  async #writeWaiting(): Promise<void> {
+    while (this.#waiting.length > 0) {
+      const lines = this.#waiting;
+      this.#waiting = [];
+      this.#waitingBytes = 0;
+      try {
+        await this.#write(lines);
+        this.#isFailing = false;
+      } catch (error) {
+        this.#bytes = undefined; // tried again with the next event: a full disk may have room by then
+        this.#failed(error as Error);
+      }
+    }
+    this.#writing = undefined;
   }
 
-  #openFile(): void {
+  async #write(lines: readonly string[]): Promise<void> {
     const path = join(this.#folder, names[1]);
-    let descriptor: number;
-    try {
-      // At once, so that a file that is renamed a moment later is this one and not its follower.
-      descriptor = openSync(path, 'a', 0o600);
-    } catch (error) {
-      this.#problem(error as Error);
-      return;
+    let bytes = this.#bytes ?? (await stat(path).catch(() => undefined))?.size ?? 0;
+    let text = '';
+    for (const line of lines) {
+      if (bytes + Buffer.byteLength(line) > this.#fileBytes) {
+        await appendFile(path, text, { mode: 0o600 });
+        await rename(path, join(this.#folder, names[0]));
+        [bytes, text] = [0, ''];
+      }
+      bytes += Buffer.byteLength(line);
+      text += line;
     }
-    const stream = createWriteStream(path, { fd: descriptor });
-    stream.on('error', (error) => {
-      // Tried again with the next event: a full disk may have room by then.
-      if (this.#stream === stream) this.#stream = undefined;
-      this.#problem(error);
-    });
-    this.#stream = stream;
-    this.#bytes = sizeOf(path);
+    await appendFile(path, text, { mode: 0o600 });
+    this.#bytes = bytes;
   }
 
-  #turnOver(): void {
-    this.#endFile();
-    try {
-      renameSync(join(this.#folder, names[1]), join(this.#folder, names[0]));
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') this.#problem(error as Error);
-    }
-    this.#openFile();
-  }
-}
-
-function sizeOf(path: string): number {
-  try {
-    return statSync(path).size;
-  } catch {
-    return 0; // not there yet
+  /** Reported once, until a write succeeds again. */
+  #failed(error: Error): void {
+    if (!this.#isFailing) this.#problem(error);
+    this.#isFailing = true;
   }
 }
 

@@ -31,11 +31,13 @@ const folderFormat = 'systole-state/1';
 const formatFile = 'format';
 const aside = '.new';
 
-/** Records by name in one folder. Saves of one name happen one after the other, in the order they were asked for. */
+/** Records by name in one folder. Saves of one name happen one after the other, and one that has to wait is replaced by a newer one. */
 export class RecordStore {
   readonly #folder: string;
   readonly #complain: (text: string) => void;
   readonly #last = new Map<string, Promise<void>>();
+  /** The content of the save that waits for its turn, by name. */
+  readonly #waiting = new Map<string, string>();
   /** Of the newest whole record by name; 0: there is none, or it was not counted. */
   readonly #serials = new Map<string, number>();
   /** Records of which one file is not what was written. */
@@ -64,13 +66,26 @@ export class RecordStore {
     return new RecordStore(folder, complain);
   }
 
-  /** Fulfilled when the record is on disk. @throws if it is not: ENOSPC, EIO, …; then the old record still stands. */
+  /** Fulfilled when this record, or a newer one, is on disk. @throws if it is not: ENOSPC, EIO, …; then the old record still stands. */
   save(name: string, content: string): Promise<void> {
-    const turn = (this.#last.get(name) ?? Promise.resolve())
+    const last = this.#last.get(name) ?? Promise.resolve();
+    const isReplacing = this.#waiting.has(name);
+    this.#waiting.set(name, content);
+    if (isReplacing) return last;
+    const turn = last
       .catch(() => undefined)
-      .then(() => this.#write(name, content));
+      .then(() => {
+        const newest = this.#waiting.get(name) ?? content;
+        this.#waiting.delete(name);
+        return this.#write(name, newest);
+      });
     this.#last.set(name, turn);
     return turn;
+  }
+
+  /** Fulfilled when the saves that were asked for so far have succeeded or failed. */
+  async idle(): Promise<void> {
+    await Promise.allSettled(this.#last.values());
   }
 
   /** @throws SystoleError if a later release has written it. */
@@ -83,7 +98,7 @@ export class RecordStore {
     this.#serials.set(name, newest?.serial ?? 0);
     if (isDamaged) this.#harmed.add(name);
     if (newest !== undefined) {
-      if (isDamaged)
+      if (isDamaged && !(await this.#wasInterrupted(name, newest.serial)))
         this.#complain(`${path} or its copy is damaged, missing or old; the newer is used: look after the disk`);
       return { type: 'present', content: newest.text };
     }
@@ -95,6 +110,12 @@ export class RecordStore {
       message: `${path} and its copy are ${isDamaged ? 'damaged: what is there is not what was written' : 'gone'}`,
       ...(previousRecord === undefined ? {} : { previous: previousRecord.text }),
     };
+  }
+
+  /** The daemon was killed between the renames of a save: the copy's replacement is still there, and the disk is not at fault. */
+  async #wasInterrupted(name: string, serial: number): Promise<boolean> {
+    const bytes = await readDisk(`${this.#paths(name)[1]}${aside}`);
+    return bytes !== undefined && (decodeRecord(bytes)?.serial ?? 0) >= serial;
   }
 
   async #write(name: string, text: string): Promise<void> {

@@ -60,8 +60,8 @@ export class SlotRecord {
   }
 
   async close(): Promise<void> {
-    clearTimeout(this.#following);
     await this.#turn.catch(() => undefined);
+    clearTimeout(this.#following);
     for (const slot of this.#slots) await slot.close();
   }
 

@@ -1,6 +1,7 @@
 /** One JSON line an event to standard output: pino, a stable event name, then the sentence. */
 import { printable, printableJson } from '@systole/kernel';
 import { type DestinationStream, type Logger, type LoggerOptions, pino } from 'pino';
+import { standardOutput } from './log-output.ts';
 
 /** Values under these names never reach the log, at whatever depth agents' parameters put them. */
 const secrets = ['passwd', 'password', 'secret', 'key', 'token', 'login_passwd', 'snmp_community'];
@@ -23,5 +24,11 @@ export function createLogger(level: string, node: string, cluster: string, desti
       streamWrite: printableJson,
     },
   };
-  return destination === undefined ? pino(options) : pino(options, destination);
+  const linesDropped = (count: number): void =>
+    logger.warn(
+      { event: 'log.dropped', count },
+      `${count} log lines were dropped: the log's reader was blocked or failed`,
+    );
+  const logger: Logger = pino(options, destination ?? standardOutput(linesDropped));
+  return logger;
 }

@@ -1,4 +1,5 @@
 /** An event in a few words, for the log. */
+import { diskHealthAttribute, parseDiskHealth } from '@systole/crm';
 import { outcomeInWords } from '@systole/kernel';
 import { maskValue } from '@systole/cib';
 import type { TellableEvent } from './tellable-event.ts';
@@ -20,6 +21,10 @@ export function eventInWords(event: TellableEvent): string {
       return `${operation}${every} of ${event.resource} on ${node}: ${outcomeInWords(event.record)}`;
     }
     case 'attribute':
+      if (event.name === diskHealthAttribute) {
+        const health = parseDiskHealth(event.value);
+        return health === undefined ? `the state disk of ${node} works again` : `${node}: ${health.description}`;
+      }
       return event.value === null
         ? `attribute ${event.name} of ${node} was removed`
         : `attribute ${event.name} of ${node} is ${maskValue(event.name, event.value)}`;

@@ -2,6 +2,7 @@
  * A message to people, from all that has happened since the last one: what, why, and what to do. What went well is told in a
  * line for each node, so that a failover of many resources is read at a glance.
  */
+import { diskHealthAttribute } from '@systole/crm';
 import { type Cib, fencingFailures, whyNotFenced } from '@systole/cib';
 import { leadsToFencing, notedCause } from '@systole/crm';
 import { outcomeInWords, printable, sh } from '@systole/kernel';
@@ -183,6 +184,8 @@ function lineOf(event: TellableEvent, { cib, hasQuorum }: MessageContext): Line 
       };
     }
     case 'attribute':
+      if (event.name === diskHealthAttribute && event.value !== null)
+        return { level: 'warning', text: eventInWords(event), advice: 'what to do: systole status' };
       return { level: 'info', text: eventInWords(event) };
   }
 }

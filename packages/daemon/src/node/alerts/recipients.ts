@@ -1,4 +1,5 @@
 /** Whom alerts tell, and how: each recipient of each alert with the settings that hold for it now. */
+import { diskHealthAttribute } from '@systole/crm';
 import {
   type Alert,
   alertMeta,
@@ -70,6 +71,7 @@ function isSelected({ select }: Alert, event: TellableEvent): boolean {
     case 'resource':
       return resources || !isAny;
     case 'attribute':
+      if (event.name === diskHealthAttribute) return nodes || !isAny;
       return attributes?.length === 0 || attributes?.some(({ name }) => name === event.name) === true;
   }
 }

@@ -31,8 +31,10 @@ test('the next run goes on with the numbers and the events of the previous one',
   before.add(event(2));
   await first.close();
 
-  const after = await EventLog.open(new Journal(folder, fail));
+  const second = new Journal(folder, fail);
+  const after = await EventLog.open(second);
   after.add(event(3));
+  await second.close();
   expect(after.from(0).map(({ number, at }) => [number, at])).toEqual([
     [1, 1],
     [2, 2],

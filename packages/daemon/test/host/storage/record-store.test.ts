@@ -26,6 +26,24 @@ describe('the record store', () => {
     expect(await readdir(join(folder, 'state'))).toEqual(['cib', 'cib.copy', 'cib.previous', 'format']);
   });
 
+  test('writes only the newest of the saves that wait, and is idle after it', async () => {
+    await store.save('cib', 'first');
+    for (const content of ['skipped', 'skipped too', 'newest']) void store.save('cib', content);
+    await store.idle();
+    expect(await readFile(join(folder, 'state', 'cib.previous'), 'utf8')).toMatch(/first$/);
+    expect(await store.load('cib')).toEqual({ type: 'present', content: 'newest' });
+  });
+
+  test('does not blame the disk for a save that was interrupted between its two renames', async () => {
+    const path = join(folder, 'state', 'cib');
+    await store.save('cib', 'old');
+    await store.save('cib', 'new');
+    await copyFile(`${path}.copy`, `${path}.copy.new`);
+    await copyFile(`${path}.previous`, `${path}.copy`);
+    expect(await store.load('cib')).toEqual({ type: 'present', content: 'new' });
+    expect(complaints).toEqual([]);
+  });
+
   test('keeps the old record where the disk has room for a part of the new one only', async () => {
     await store.save('cib', 'old');
     const printed = await shortOfRoom(`

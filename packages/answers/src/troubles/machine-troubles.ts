@@ -1,0 +1,68 @@
+/** Problems that members report about their own machines: the state disk and name resolution. */
+import type { NodeRow, StatusReport, Trouble } from '@systole/api';
+
+type DiskState = NonNullable<NodeRow['disk']>['state'];
+
+const diskAdvice: Readonly<Record<DiskState, (node: string) => string>> = {
+  full: (node) => `free space on ${node} (df, du)`,
+  failed: (node) =>
+    `check the disk and its file system on ${node} (dmesg, findmnt); if the repair needs a reboot, run "systole node standby ${node}" first`,
+  hung: (node) => `check the storage of ${node} (dmesg, iostat -x); thaw a frozen file system with fsfreeze --unfreeze`,
+  slow: (node) => `find the load on ${node} (iostat -x), or move the state directory to a faster disk`,
+};
+
+/** Earlier releases report only that a disk cannot store changes, usually because it is full. */
+const diskOf = ({ disk, diskProblem }: NodeRow): NodeRow['disk'] =>
+  disk ?? (diskProblem === undefined ? undefined : { state: 'full', description: diskProblem });
+
+/** What to do about all the disks that cannot store changes. */
+export function storageAdvice({ nodes }: StatusReport): string {
+  const steps = nodes.flatMap((node) => {
+    const disk = diskOf(node);
+    return disk === undefined || disk.state === 'slow' ? [] : [diskAdvice[disk.state](node.name)];
+  });
+  return [...steps, 'resources keep running and are still recovered'].join('; ');
+}
+
+function diskTrouble(node: NodeRow, { changesRefused }: StatusReport): readonly Trouble[] {
+  const { name } = node;
+  const disk = diskOf(node);
+  if (disk === undefined) return [];
+  const common = { level: 'warning', about: { node: name }, cures: [] } as const;
+  const advice = diskAdvice[disk.state](name);
+  if (disk.state === 'slow') {
+    const text = `node ${name}: ${disk.description}`;
+    return [
+      {
+        ...common,
+        code: 'disk.slow',
+        text,
+        advice: `${advice}; configuration changes may take longer, failover does not`,
+      },
+    ];
+  }
+  const text = `node ${name} cannot store configuration changes: ${disk.description}`;
+  // Then the error about refused changes names the disk and gives this advice.
+  if (disk.state === 'full')
+    return changesRefused === undefined ? [{ ...common, code: 'disk.full', text, advice }] : [];
+  const consequence = `${name} keeps its vote and its resources, but its daemon cannot be restarted until the disk works`;
+  const broken = { ...common, text, advice: `${advice}. ${consequence}` };
+  return [disk.state === 'hung' ? { ...broken, code: 'disk.hung' } : { ...broken, code: 'disk.failed' }];
+}
+
+const nameTrouble = ({ name, dnsProblem }: NodeRow): readonly Trouble[] =>
+  dnsProblem === undefined
+    ? []
+    : [
+        {
+          code: 'dns.failed',
+          level: 'warning',
+          text: `node ${name} cannot resolve ${dnsProblem}`,
+          advice: `check DNS on ${name} (getent hosts NAME, /etc/resolv.conf), or add the name to /etc/hosts`,
+          about: { node: name },
+          cures: [],
+        },
+      ];
+
+export const machineTroubles = (report: StatusReport): readonly Trouble[] =>
+  report.nodes.flatMap((node) => [...diskTrouble(node, report), ...nameTrouble(node)]);

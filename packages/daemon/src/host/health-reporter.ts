@@ -1,0 +1,113 @@
+/**
+ * Reports this node's disk and DNS problems: in its log and history, and in private attributes from which every member builds
+ * `status`, metrics and alerts.
+ */
+import type { Cib } from '@systole/cib';
+import { type DiskHealth, diskHealthAttribute, formatDiskHealth, nodeState, transientAttributes } from '@systole/crm';
+import type { NameProblem } from '../node/index.ts';
+import { diskProblemAttribute } from '../status/disk-problems.ts';
+import { nameProblemAttribute } from '../status/name-problems.ts';
+import type { DiskWatch } from './storage/disk-watch.ts';
+
+const checkEveryMs = 5000;
+/** When DNS is down, all names fail alike. */
+const namesListedMax = 3;
+
+interface HealthReporterParts {
+  readonly self: string;
+  readonly disk: Pick<DiskWatch, 'check' | 'health'>;
+  readonly nameProblems: () => readonly NameProblem[];
+  readonly cib: () => Cib;
+  /** Fulfilled when all members have the attributes, or when that has failed. */
+  readonly setAttributes: (values: Readonly<Record<string, string | null>>) => Promise<unknown>;
+  readonly record: (level: 'info' | 'warn', event: string, text: string, fields: { readonly node: string }) => void;
+}
+
+function describeNames(problems: readonly NameProblem[]): string | undefined {
+  if (problems.length === 0) return undefined;
+  const listed = problems.slice(0, namesListedMax).map(({ name, error, addresses: [address] }) => {
+    const consequence = address === undefined ? 'no address is known' : `using its last address, ${address}`;
+    return `${name} (${error}; ${consequence})`;
+  });
+  const more = problems.length - listed.length;
+  return `${listed.join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+}
+
+export class HealthReporter {
+  readonly #parts: HealthReporterParts;
+  #timer: NodeJS.Timeout | undefined;
+  #isPublishing = false;
+  #disk: DiskHealth | undefined;
+  #failingNames = '';
+  #names: string | undefined;
+
+  constructor(parts: HealthReporterParts) {
+    this.#parts = parts;
+  }
+
+  start(): void {
+    const check = (): void => void this.#parts.disk.check().then(() => this.#report());
+    this.#timer = setInterval(check, checkEveryMs);
+    check();
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+    this.#timer = undefined;
+  }
+
+  async #report(): Promise<void> {
+    if (this.#timer === undefined) return;
+    this.#noteDisk();
+    this.#noteNames();
+    await this.#publish();
+  }
+
+  #noteDisk(): void {
+    const { self, disk, record } = this.#parts;
+    const { health } = disk;
+    if (health === this.#disk) return;
+    this.#disk = health;
+    const about = { node: self };
+    if (health === undefined) record('info', 'disk.works', `the state disk of ${self} works again`, about);
+    else if (health.state === 'slow') record('warn', 'disk.slow', `${self}: ${health.description}`, about);
+    else {
+      const text = `${self} cannot store changes: ${health.description}`;
+      if (health.state === 'full') record('warn', 'disk.full', text, about);
+      else if (health.state === 'hung') record('warn', 'disk.hung', text, about);
+      else record('warn', 'disk.failed', text, about);
+    }
+  }
+
+  /** The error of a name may alternate between a timeout and a refusal: only other names are news. */
+  #noteNames(): void {
+    const { self, nameProblems, record } = this.#parts;
+    const problems = nameProblems();
+    const failing = problems.map(({ name }) => name).join();
+    if (failing === this.#failingNames) return;
+    this.#failingNames = failing;
+    this.#names = describeNames(problems);
+    if (this.#names === undefined) record('info', 'dns.works', `${self} resolves all host names again`, { node: self });
+    else record('warn', 'dns.failed', `${self} cannot resolve ${this.#names}`, { node: self });
+  }
+
+  /** A node that is no member at the moment tries again at the next check. */
+  async #publish(): Promise<void> {
+    const { self, cib, setAttributes } = this.#parts;
+    const disk = this.#disk;
+    const wanted = {
+      [diskHealthAttribute]: disk === undefined ? null : formatDiskHealth(disk),
+      [diskProblemAttribute]: disk === undefined || disk.state === 'slow' ? null : disk.description,
+      [nameProblemAttribute]: this.#names ?? null,
+    };
+    const known = transientAttributes(nodeState(cib(), self));
+    const changed = Object.entries(wanted).filter(([name, value]) => (known.get(name) ?? null) !== value);
+    if (changed.length === 0 || this.#isPublishing) return;
+    this.#isPublishing = true;
+    try {
+      await setAttributes(Object.fromEntries(changed));
+    } finally {
+      this.#isPublishing = false;
+    }
+  }
+}

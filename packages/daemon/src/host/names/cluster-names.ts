@@ -1,0 +1,74 @@
+/** The host names that this node depends on, and their last good addresses in the state directory. */
+import { type Configuration, configuredRemotes } from '@systole/cib';
+import { addressOf, arbiterPort } from '../../configuration/address.ts';
+import type { DaemonConfiguration } from '../../configuration/configuration.ts';
+import type { AddressTable } from '../../node/index.ts';
+import type { RecordStore } from '../storage/record-store.ts';
+import { errorText } from '../system/error-text.ts';
+import type { Logger } from '../system/log.ts';
+import { useAddresses } from './known-addresses.ts';
+import { NameResolver } from './name-resolver.ts';
+
+const recordName = 'addresses';
+const format = 'systole-addresses/1';
+
+/** Arbiters, the HTTP witness and the voters of other sites. */
+function fixedHosts({ quorum, site }: DaemonConfiguration): readonly string[] {
+  const { arbiter = [], http } = quorum.device ?? {};
+  return [
+    ...arbiter.map((text) => addressOf(text, arbiterPort).host),
+    ...(http === undefined ? [] : [new URL(http).hostname.replaceAll(/[[\]]/gu, '')]),
+    ...Object.values(site?.voters ?? {}).flatMap((addresses) => addresses.map(({ host }) => host)),
+  ];
+}
+
+async function loadAddresses(store: RecordStore): Promise<AddressTable> {
+  const loaded = await store.load(recordName);
+  if (loaded.type !== 'present') return {}; // the name server has the same information
+  const record = JSON.parse(loaded.content) as { readonly format: string; readonly addresses: AddressTable };
+  return record.format === format ? record.addresses : {};
+}
+
+export class ClusterNames {
+  readonly resolver: NameResolver;
+  readonly #fixed: readonly string[];
+  #table: AddressTable;
+  #listener: ((table: AddressTable) => void) | undefined;
+  #watchedFor: readonly [Configuration, readonly string[]] | undefined;
+
+  private constructor(configuration: DaemonConfiguration, saved: AddressTable, store: RecordStore, log: Logger) {
+    this.#fixed = fixedHosts(configuration);
+    this.#table = saved;
+    useAddresses(saved);
+    this.resolver = new NameResolver({
+      saved,
+      changed: (addresses) => {
+        this.#table = addresses;
+        useAddresses(addresses);
+        this.#listener?.(addresses);
+        store.save(recordName, JSON.stringify({ format, addresses })).catch((error: unknown) => {
+          log.warn({ event: 'record.failed' }, `could not save the addresses of host names: ${errorText(error)}`);
+        });
+      },
+    });
+  }
+
+  static async open(configuration: DaemonConfiguration, store: RecordStore, log: Logger): Promise<ClusterNames> {
+    return new ClusterNames(configuration, await loadAddresses(store), store, log);
+  }
+
+  /** Calls `listener` now and after every change. */
+  follow(listener: (table: AddressTable) => void): void {
+    this.#listener = listener;
+    listener(this.#table);
+  }
+
+  /** Every member resolves all remote nodes: it may have to take one over. Cheap while the arguments stay the same objects. */
+  watch(configuration: Configuration, peerHosts: readonly string[]): void {
+    const [before, peersBefore] = this.#watchedFor ?? [];
+    if (before?.resources === configuration.resources && peersBefore === peerHosts) return;
+    this.#watchedFor = [configuration, peerHosts];
+    const remotes = [...configuredRemotes(configuration).values()].map(({ server }) => server);
+    this.resolver.watch([...this.#fixed, ...peerHosts, ...remotes]);
+  }
+}

@@ -1,0 +1,41 @@
+/**
+ * Answers name lookups from memory. Each thread has its own copy of the table, which the main thread's `NameResolver` keeps
+ * up to date.
+ */
+import { lookup, type LookupOptions } from 'node:dns';
+import { isIP, type LookupFunction } from 'node:net';
+import type { AddressTable } from '../../node/index.ts';
+
+let table: ReadonlyMap<string, readonly string[]> = new Map();
+
+export function useAddresses(addresses: AddressTable): void {
+  table = new Map(Object.entries(addresses));
+}
+
+/** The family of the socket for a host that has one of its own: names are reached over IPv4. */
+export const familyOf = (host: string): 4 | 6 => (isIP(host) === 6 ? 6 : 4);
+
+/** `host` itself if it is an IP address, else its last good address of this family; undefined if it has never resolved. */
+export const knownAddress = (host: string, family: 4 | 6): string | undefined =>
+  table.get(host)?.find((address) => isIP(address) === family) ?? (isIP(host) === 0 ? undefined : host);
+
+/** Answers a `lookup` of a socket with these addresses. Returns false if none fits. */
+export function answerLookup(
+  addresses: readonly string[],
+  { family: wanted, all }: LookupOptions,
+  callback: Parameters<LookupFunction>[2],
+): boolean {
+  const fitting = addresses
+    .map((address) => ({ address, family: isIP(address) }))
+    .filter(({ family }) => (wanted !== 4 && wanted !== 6) || family === wanted);
+  const [first] = fitting;
+  if (first === undefined) return false;
+  // Sockets expect the answer after `connect` has returned.
+  queueMicrotask(() => (all === true ? callback(null, fitting) : callback(null, first.address, first.family)));
+  return true;
+}
+
+/** For TCP connections: asks the system only for a name that has never resolved. */
+export const lookUpKnownFirst: LookupFunction = (host, options, callback) => {
+  if (!answerLookup(table.get(host) ?? [], options, callback)) lookup(host, options, callback);
+};

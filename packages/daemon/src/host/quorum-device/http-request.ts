@@ -1,0 +1,44 @@
+/** One HTTP request to a witness. Unlike `fetch`, it can use the last good address of the server while DNS is down. */
+import { once } from 'node:events';
+import { type IncomingMessage, request as httpRequest } from 'node:http';
+import { request as httpsRequest } from 'node:https';
+import { lookUpKnownFirst } from '../names/known-addresses.ts';
+
+interface WitnessRequest {
+  readonly method: 'GET' | 'PUT';
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body?: string;
+  readonly signal: AbortSignal;
+}
+
+export interface WitnessResponse {
+  readonly status: number;
+  readonly etag: string | undefined;
+  readonly body: string;
+}
+
+/** The object is a few hundred bytes; what is longer is none of ours. */
+const bodyMax = 16_384;
+const redirectsMax = 5;
+const redirects: ReadonlySet<number> = new Set([301, 302, 307, 308]);
+
+/** @throws if no response arrives before `signal` aborts. */
+export async function requestWitness(url: URL, request: WitnessRequest, redirected = 0): Promise<WitnessResponse> {
+  const { method, headers, body, signal } = request;
+  const send = url.protocol === 'https:' ? httpsRequest : httpRequest;
+  const sent = send(url, { method, headers, signal, lookup: lookUpKnownFirst }).end(body);
+  const [response] = (await once(sent, 'response')) as [IncomingMessage];
+  sent.on('error', (error) => response.destroy(error));
+  let text = '';
+  for await (const part of response.setEncoding('utf8')) text = `${text}${String(part)}`.slice(0, bodyMax);
+  const { statusCode: status = 0, headers: answered } = response;
+  if (!redirects.has(status) || answered.location === undefined || redirected >= redirectsMax)
+    return { status, etag: answered.etag, body: text };
+  const next = new URL(answered.location, url);
+  const { authorization: _forThisOrigin, ...anonymous } = headers;
+  return requestWitness(
+    next,
+    { ...request, headers: next.origin === url.origin ? headers : anonymous },
+    redirected + 1,
+  );
+}
