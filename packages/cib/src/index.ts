@@ -144,8 +144,9 @@ export {
   formatVersion,
 } from './model/version.ts';
 export { type ClusterOptionName, clusterOptions } from './options/cluster-options.ts';
-export { findOption, type OptionDefinition, type OptionTable, type OptionValue } from './options/definition.ts';
+export { findOption, offeredNames, type OptionDefinition, type OptionTable, type OptionValue } from './options/definition.ts';
 export { fenceParameters } from './options/fence-parameters.ts';
+export { withFencingAlias } from './options/fencing-alias.ts';
 export { alertMeta, cloneMeta, nodeAttributes, operationAttributes, resourceMeta } from './options/meta-attributes.ts';
 export { type OptionProblem, optionProblems } from './options/problems.ts';
 export {
@@ -154,9 +155,10 @@ export {
   metaAttribute,
   optionValue,
   OptionValues,
-  readClusterOptions,
+  readClusterOptions, unconditionalValues,
   watchdogTimeoutMs,
 } from './options/read.ts';
+export { type Assignment, withAssignment, withPairsChanged } from './options/write.ts';
 export { addDuration, parseDateTime } from './rules/calendar.ts';
 export { compareValues, compareVersionTexts } from './rules/compare.ts';
 export { specificationProblem } from './rules/date-specification.ts';

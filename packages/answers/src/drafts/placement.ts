@@ -1,5 +1,5 @@
 /** Where a resource is wanted for a while, as constraints: `resource move`, `ban` and `clear`. */
-import { type Constraint, INFINITY, type Rule } from '@systole/cib';
+import { type Constraint, INFINITY, optionValue, resourceMeta, type Rule } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import type { Draft } from '../language/draft.ts';
 import type { Item } from '../language/items.ts';
@@ -96,7 +96,7 @@ function subjectOf(draft: Draft, id: string): Item {
 /** A promotable clone or bundle moves its promoted instance. */
 const roleOf = (item: Item): { readonly role?: 'Promoted' } =>
   (item.kind === 'bundle' && Number(item.value.container['promoted-max'] ?? item.value.container['masters']) > 0) ||
-  (item.kind === 'clone' && /^(?:true|yes|on|y|1)$/i.test(readValue(item, 'meta', 'promotable') ?? ''))
+  (item.kind === 'clone' && optionValue(resourceMeta.promotable, readValue(item, 'meta', 'promotable')))
     ? { role: 'Promoted' }
     : {};
 

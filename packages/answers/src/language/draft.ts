@@ -5,7 +5,7 @@
  * What an edit changes besides what was asked for (a constraint that goes with a resource, a reference that follows a
  * rename) is told in `remarks`, never done silently.
  */
-import { type AttributeSet, type Configuration, type Operation, type Pair, presentOptionName } from '@systole/cib';
+import { type AttributeSet, clusterOptions, type Configuration, type Operation, type Pair, presentOptionName, withPairsChanged } from '@systole/cib';
 import { checkItems } from './checks.ts';
 import { completeIds, forEachId, Namer } from './ids.ts';
 import {
@@ -94,8 +94,10 @@ export class Draft {
   add(item: Item): void {
     refuseImpossibleDates(item);
     const before = this.#store.get(keyOf(item.kind, item.id));
-    if (isOptions(item)) this.#mergeOptions(item);
-    else if (item.kind === 'node') this.#store.put(this.#asNode(item, before), before);
+    if (isOptions(item)) {
+      this.#mergeOptions(item);
+      if (item.id === defaultSetIds[item.kind] && item.value.rule === undefined) this.#replaceOtherValues(item);
+    } else if (item.kind === 'node') this.#store.put(this.#asNode(item, before), before);
     else if (before !== undefined) {
       const what = kindWords[before.kind];
       throw new LanguageProblem(`there is a ${what} "${item.id}" already`, {
@@ -222,6 +224,19 @@ export class Draft {
       ...(comments === undefined ? {} : { comments }),
     };
     this.#store.put({ ...found, value: merged, place: item.place });
+  }
+
+  /** A typed option must take effect, so its value also replaces those in other sets and under its other names. */
+  #replaceOtherValues({ kind, value: { pairs } }: ItemOf<OptionsKind>): void {
+    const table = kind === 'options' ? clusterOptions : undefined;
+    for (const { name, value } of pairs) {
+      if (name === undefined || value === undefined) continue;
+      for (const other of this.items) {
+        if (!isOptions(other) || other.kind !== kind) continue;
+        const [set = other.value] = withPairsChanged([other.value], { name, value, table });
+        if (set !== other.value) this.#store.put({ ...other, value: set });
+      }
+    }
   }
 
   /** Options in a spelling that the cluster does not read any more: `no_quorum_policy`. */

@@ -2,30 +2,21 @@
  * Names and words that are read for the sake of old configurations, replaced by those of today. What the cluster does
  * stays the same. Roles in constraints and operations need none of it: they are read as what they are called now.
  */
-import type { AttributeSet } from '@systole/cib';
+import { type AttributeSet, clusterOptions, type OptionTable, resourceMeta } from '@systole/cib';
 import type { Item } from './items.ts';
 import { mapList, mapSets, type SetKind, withFields } from './walk.ts';
 
-const optionNames: Readonly<Record<string, string>> = {
-  'stonith-enabled': 'fencing-enabled',
-  'stonith-action': 'fencing-action',
-  'stonith-timeout': 'fencing-timeout',
-  'stonith-max-attempts': 'fencing-max-attempts',
-  'stonith-watchdog-timeout': 'fencing-watchdog-timeout',
-  'fence-reaction': 'fencing-reaction',
-  'stop-orphan-resources': 'stop-removed-resources',
-  'stop-orphan-actions': 'cancel-removed-actions',
-};
+const currentNames = (table: OptionTable): Readonly<Record<string, string>> =>
+  Object.fromEntries(
+    Object.entries(table).flatMap(([name, { formerNames = [] }]) => formerNames.map((former) => [former, name])),
+  );
 
-const metaNames: Readonly<Record<string, string>> = {
-  'master-max': 'promoted-max',
-  'master-node-max': 'promoted-node-max',
-};
+const metaNames = currentNames(resourceMeta);
 
 const roles: Readonly<Record<string, string>> = { master: 'Promoted', slave: 'Unpromoted' };
 
 const namesOf: Partial<Readonly<Record<SetKind, Readonly<Record<string, string>>>>> = {
-  options: optionNames,
+  options: currentNames(clusterOptions),
   meta: metaNames,
   resourceDefaults: metaNames,
 };

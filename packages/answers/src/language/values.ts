@@ -1,5 +1,5 @@
 /** One value of an item: read, set, removed. A value goes into all sets that have it and always apply, else into the first of these. */
-import { type AttributeSet, byPrecedence } from '@systole/cib';
+import { type AttributeSet, resourceMeta, unconditionalValues, withAssignment } from '@systole/cib';
 import type { Item } from './items.ts';
 
 export type ValueField = 'meta' | 'parameters' | 'utilization' | 'attributes';
@@ -25,39 +25,15 @@ export const readValue = (item: Item, field: ValueField, name: string): string |
   readValues(item, field).get(name);
 
 /** All values that apply always. Of several sets the same one counts as in the policy engine. */
-export function readValues(item: Item, field: ValueField): ReadonlyMap<string, string> {
-  const values = new Map<string, string>();
-  const sets = setsOf(item, field).filter(({ rule }) => rule === undefined);
-  for (const set of byPrecedence(sets)) {
-    for (const { name, value } of set.pairs)
-      if (name !== undefined && value !== undefined && !values.has(name)) values.set(name, value);
-  }
-  return values;
-}
+export const readValues = (item: Item, field: ValueField): ReadonlyMap<string, string> =>
+  unconditionalValues(setsOf(item, field));
 
 /** With the value, or without it if `value` is undefined. */
 export function withValue(item: Item, field: ValueField, name: string, value: string | undefined): Item {
   const sets = setsOf(item, field);
-  const changed = value === undefined ? without(sets, name) : having(sets, name, value);
+  const assigned = withAssignment(sets, { name, value, table: field === 'meta' ? resourceMeta : undefined });
+  const changed = value === undefined ? assigned.filter(isNeeded) : assigned;
   return { ...item, value: { ...(item.value as object), [field]: changed } } as unknown as Item;
 }
 
-const without = (sets: readonly AttributeSet[], name: string): readonly AttributeSet[] =>
-  sets
-    .map((set) => (set.rule === undefined ? { ...set, pairs: set.pairs.filter((pair) => pair.name !== name) } : set))
-    .filter((set) => set.pairs.length > 0 || set.rule !== undefined || set.idRef !== undefined);
-
-function having(sets: readonly AttributeSet[], name: string, value: string): readonly AttributeSet[] {
-  const isThere = (set: AttributeSet): boolean =>
-    set.rule === undefined && set.pairs.some((pair) => pair.name === name);
-  const changed = sets.map((set) =>
-    isThere(set) ? { ...set, pairs: set.pairs.map((pair) => (pair.name === name ? { ...pair, value } : pair)) } : set,
-  );
-  // A set that is another's may have the name, too. Of equal sets the later counts.
-  const from = sets.findLastIndex(({ idRef }) => idRef !== undefined) + 1;
-  if (sets.slice(from).some(isThere)) return changed;
-  const at = sets.findIndex((set, index) => index >= from && set.rule === undefined);
-  const set = sets[at];
-  if (set === undefined) return [...changed, { pairs: [{ name, value }] }];
-  return changed.with(at, { ...set, pairs: [...set.pairs, { name, value }] });
-}
+const isNeeded = ({ pairs, rule, idRef }: AttributeSet): boolean => pairs.length > 0 || rule !== undefined || idRef !== undefined;

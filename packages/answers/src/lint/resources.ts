@@ -1,12 +1,12 @@
 /** Traps in resources: fencing that is missing, agents without monitor, promotable clones. */
 import type { Primitive, Resource } from '@systole/cib';
-import { readOption } from '../language/cluster-options.ts';
+import { clusterOptionsOf } from '../language/cluster-options.ts';
 import type { Item } from '../language/items.ts';
-import { type Finding, isDevice, isNo, isYes, values } from './finding.ts';
+import { type Finding, isDevice, isYes, values } from './finding.ts';
 
 export function fencing(items: readonly Item[], primitives: readonly Primitive[]): readonly Finding[] {
   const devices = primitives.filter((primitive) => isDevice(primitive, items));
-  if (isNo(readOption(items, 'fencing-enabled'))) {
+  if (!clusterOptionsOf(items).get('fencing-enabled')) {
     return [
       {
         level: 'error',
@@ -34,12 +34,11 @@ export function fencing(items: readonly Item[], primitives: readonly Primitive[]
 }
 
 /** The nodes' own watchdogs are a fence device as well. */
-const hasWatchdogs = (items: readonly Item[]): boolean =>
-  ['fencing-watchdog-timeout', 'stonith-watchdog-timeout'].some((name) => /[1-9]/.test(readOption(items, name) ?? ''));
+const hasWatchdogs = (items: readonly Item[]): boolean => clusterOptionsOf(items).get('fencing-watchdog-timeout') !== 0;
 
 export function quorum(items: readonly Item[]): readonly Finding[] {
   const found: Finding[] = [];
-  const policy = readOption(items, 'no-quorum-policy');
+  const policy = clusterOptionsOf(items).get('no-quorum-policy');
   if (policy === 'ignore') {
     found.push({
       level: 'error',
@@ -55,7 +54,7 @@ const migratingMin = 3;
 
 export function migrations(items: readonly Item[], primitives: readonly Primitive[]): readonly Finding[] {
   const migrating = primitives.filter(({ meta }) => isYes(values(meta, 'allow-migrate')));
-  if (migrating.length < migratingMin || Number(readOption(items, 'migration-limit') ?? -1) >= 0) return [];
+  if (migrating.length < migratingMin || clusterOptionsOf(items).get('migration-limit') >= 0) return [];
   return [
     {
       level: 'warning',

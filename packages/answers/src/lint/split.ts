@@ -4,10 +4,9 @@
  */
 import { allPrimitives, type Configuration, isFenceHost, readFenceDelays } from '@systole/cib';
 import type { StatusReport } from '@systole/api';
-import { parseDuration } from '@systole/kernel';
-import { readOption } from '../language/cluster-options.ts';
+import { clusterOptionsOf } from '../language/cluster-options.ts';
 import type { Item } from '../language/items.ts';
-import { type Finding, isDevice, isNo, values } from './finding.ts';
+import { type Finding, isDevice, values } from './finding.ts';
 
 /** How the cluster votes, as its nodes' files say; unknown for a configuration that runs nowhere. */
 export interface QuorumFacts {
@@ -35,12 +34,11 @@ export function split(configuration: Configuration, items: readonly Item[], fact
   const members = configuration.nodes.filter(({ type }) => type === undefined || type === 'member');
   const [one, two] = members.map(({ name }) => name);
   if (members.length !== 2 || one === undefined || two === undefined) return [];
-  if (facts.hasDevice === true || facts.isTwoNode === false || isNo(readOption(items, 'fencing-enabled'))) return [];
+  if (facts.hasDevice === true || facts.isTwoNode === false || !clusterOptionsOf(items).get('fencing-enabled')) return [];
   const devices = fenceDevices(configuration, items);
   if (devices.length === 0) return [];
 
-  const parsed = parseDuration(readOption(items, 'priority-fencing-delay') ?? '0');
-  const priorityMs = parsed.ok ? parsed.value : 0;
+  const priorityMs = clusterOptionsOf(items).get('priority-fencing-delay');
   const candidate = mostImportant(configuration, items);
   const [top, next] = priorities(configuration);
   const hasPriorities = top !== undefined;

@@ -1,8 +1,8 @@
 /** Traps in shared storage: locks that nobody manages, and DRBD that may promote old data. */
 import { type Element, parseTree, type Primitive } from '@systole/cib';
-import { readOption } from '../language/cluster-options.ts';
+import { clusterOptionsOf } from '../language/cluster-options.ts';
 import type { Item } from '../language/items.ts';
-import { type Finding, isNo, isYes, values } from './finding.ts';
+import { type Finding, isYes, values } from './finding.ts';
 
 const warning = (id: string, text: string, advice: string): Finding => ({
   level: 'warning',
@@ -23,11 +23,11 @@ export function sharedLocks(items: readonly Item[], primitives: readonly Primiti
   if (manager === undefined) return primitives.flatMap(withoutManager);
   const { id, parameters } = manager;
   const found: Finding[] = [];
-  if (isNo(readOption(items, 'fencing-enabled')) && !isYes(values(parameters, 'allow_stonith_disabled')))
+  if (!clusterOptionsOf(items).get('fencing-enabled') && !isYes(values(parameters, 'allow_stonith_disabled')))
     found.push(
       warning(id, 'the lock manager does not start while fencing is off', 'set up fencing first: docs/fencing.md'),
     );
-  if ((readOption(items, 'no-quorum-policy') ?? 'stop') === 'stop')
+  if (clusterOptionsOf(items).get('no-quorum-policy') === 'stop')
     found.push(
       warning(
         id,

@@ -1,20 +1,17 @@
 /** Tickets that move by themselves: the site that loses one must have stopped before another starts. */
-import { type Configuration, membersOf, namedResources, type Resource } from '@systole/cib';
-import { formatDuration, parseDuration } from '@systole/kernel';
-import { readOption } from '../language/cluster-options.ts';
+import { clusterOptions, type Configuration, membersOf, namedResources, operationAttributes, optionValue, type Resource, unconditionalValues } from '@systole/cib';
+import { formatDuration, readDuration } from '@systole/kernel';
+import { clusterOptionsOf } from '../language/cluster-options.ts';
 import type { Item } from '../language/items.ts';
-import { type Finding, values } from './finding.ts';
-
-const stopDefault = '20s';
-const afterDefault = '60s';
+import type { Finding } from './finding.ts';
 
 export function tickets(configuration: Configuration, items: readonly Item[]): readonly Finding[] {
-  const automatic = (readOption(items, 'ticket-auto') ?? '').split(/[\s,]+/).filter((id) => id !== '');
-  const written = readOption(items, 'ticket-acquire-after') ?? afterDefault;
-  const after = parseDuration(written);
-  if (!after.ok) return [];
+  const options = clusterOptionsOf(items);
+  const automatic = options.get('ticket-auto').split(/[\s,]+/).filter((id) => id !== '');
+  const afterMs = options.get('ticket-acquire-after');
+  const written = options.written('ticket-acquire-after') ?? clusterOptions['ticket-acquire-after'].default;
   const all = new Map(withMembers(configuration.resources).map((resource) => [resource.id, resource]));
-  const fallback = msOf(values(configuration.operationDefaults, 'timeout')) ?? msOf(stopDefault) ?? 0;
+  const fallback = optionValue(operationAttributes.timeout, unconditionalValues(configuration.operationDefaults).get('timeout'));
   return automatic.flatMap((id): readonly Finding[] => {
     const asking = configuration.constraints.filter((one) => one.kind === 'ticket' && one.ticket === id);
     if (asking.length === 0) {
@@ -26,7 +23,7 @@ export function tickets(configuration: Configuration, items: readonly Item[]): r
       .flatMap((name) => all.get(name) ?? [])
       .map((resource) => ({ resource: resource.id, ms: stopMs(resource, fallback) }))
       .toSorted((a, b) => b.ms - a.ms);
-    if (longest === undefined || longest.ms < after.value) return [];
+    if (longest === undefined || longest.ms < afterMs) return [];
     const { resource, ms } = longest;
     const text = `another site starts what needs ${id} ${written} after this one has lost it, and ${resource} may take ${formatDuration(ms)} to stop here`;
     const enough = formatDuration(ms + 15_000);
@@ -39,10 +36,7 @@ export function tickets(configuration: Configuration, items: readonly Item[]): r
 const withMembers = (resources: readonly Resource[]): readonly Resource[] =>
   resources.flatMap((resource) => [resource, ...withMembers(membersOf(resource))]);
 
-const msOf = (text: string | undefined): number | undefined => {
-  const parsed = parseDuration(text ?? '');
-  return parsed.ok ? parsed.value : undefined;
-};
+const msOf = (text: string | undefined): number | undefined => readDuration(text ?? '')?.ms;
 
 /** What is in a group stops one after the other. */
 function stopMs(resource: Resource, fallback: number): number {

@@ -2,14 +2,11 @@
  * Timeouts that are shorter than the agent advises. A start that is cut off counts as failed, and a stop that is cut off
  * ends in fencing, so these are told; they stay warnings, since the operator may know his service better.
  */
-import type { AgentName, Configuration, Operation, Primitive, Template } from '@systole/cib';
-import { formatDuration, parseDuration } from '@systole/kernel';
+import { type AgentName, type Configuration, type Operation, operationAttributes, optionValue, type Primitive, type Template, unconditionalValues } from '@systole/cib';
+import { formatDuration } from '@systole/kernel';
 import { type AgentDescription, formatAgentName } from '@systole/ra';
 import { fromConfiguration, templatesOf } from '../language/items.ts';
 import type { Finding } from './finding.ts';
-
-/** What holds where nothing is configured. */
-const DEFAULT_TIMEOUT = '20s';
 
 /** Operations that always happen, configured or not. */
 const always = ['start', 'stop'];
@@ -24,7 +21,7 @@ export function lintTimeouts(
   const primitives = items.flatMap((item): readonly (Primitive | Template)[] =>
     item.kind === 'primitive' || item.kind === 'template' ? [item.value] : [],
   );
-  const fallback = pairOf(configuration.operationDefaults, 'timeout') ?? DEFAULT_TIMEOUT;
+  const fallback = pairOf(configuration.operationDefaults, 'timeout') ?? operationAttributes.timeout.default;
   return primitives.flatMap((primitive) => {
     const template = primitive.kind === 'primitive' ? templates.get(primitive.template ?? '') : undefined;
     const agent = primitive.agent ?? template?.agent;
@@ -50,9 +47,9 @@ function findings(
     const { name, role } = operation;
     const written =
       operation.timeout ?? ('meta' in operation ? pairOf(operation.meta as Operation['meta'], 'timeout') : undefined);
-    const timeout = parseDuration(written ?? fallback);
+    const timeout = optionValue(operationAttributes.timeout, written ?? fallback);
     const advised = adviceFor(description, name, role);
-    if (advised === undefined || !timeout.ok || timeout.value >= advised) return [];
+    if (advised === undefined || timeout >= advised) return [];
     const now = written === undefined ? `${fallback}, the default` : written;
     return [
       {
@@ -65,11 +62,7 @@ function findings(
   });
 }
 
-const pairOf = (sets: Configuration['operationDefaults'], name: string): string | undefined =>
-  sets
-    .filter((set) => set.rule === undefined)
-    .flatMap((set) => set.pairs)
-    .find((pair) => pair.name === name)?.value;
+const pairOf = (sets: Configuration['operationDefaults'], name: string): string | undefined => unconditionalValues(sets).get(name);
 
 /** That of the role where the agent has one for it; else the least of that action. */
 function adviceFor(description: AgentDescription, name: string, role: string | undefined): number | undefined {

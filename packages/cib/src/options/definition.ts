@@ -53,3 +53,9 @@ export function optionsByName(table: OptionTable): ReadonlyMap<string, NamedOpti
 
 /** Looks an option up by its current or a former name. Names are case-sensitive. */
 export const findOption = (table: OptionTable, name: string): NamedOption | undefined => optionsByName(table).get(name);
+
+/** The names to offer in help and completion. */
+export const offeredNames = (table: OptionTable): readonly string[] =>
+  Object.entries(table).flatMap(([name, { unsupported, isInternal }]) =>
+    unsupported === undefined && isInternal !== true ? [name] : [],
+  );

@@ -36,6 +36,22 @@ export class OptionValues<Table extends OptionTable> {
   }
 }
 
+/** The values of the sets that have no rule, for callers that know neither the time nor the node that a rule depends on. */
+export function unconditionalValues(sets: readonly AttributeSet[], known = noReferences): ReadonlyMap<string, string> {
+  const always = sets.filter((set) => (set.idRef === undefined ? set : known.set(set.idRef))?.rule === undefined);
+  return valuesOf(always, { now: 0, references: known });
+}
+
+const nothing = (): undefined => undefined;
+const noReferences: References = {
+  set: nothing,
+  pair: nothing,
+  rule: nothing,
+  resourceSet: nothing,
+  operation: nothing,
+  operations: nothing,
+};
+
 /** Thousands of resources share the same few values, so parsed values are cached. */
 const parsedValues = new WeakMap<OptionDefinition, Map<string | undefined, unknown>>();
 const cachedValuesMax = 256;

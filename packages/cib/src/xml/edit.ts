@@ -5,6 +5,7 @@
 import { fail, type Result } from '@systole/kernel';
 import { applyChange, diff } from '../changes/change.ts';
 import type { Cib } from '../model/cib.ts';
+import { withFencingAlias } from '../options/fencing-alias.ts';
 import { treeOf } from './export.ts';
 import { importCib, lossesOf } from './import.ts';
 import type { Element } from './element.ts';
@@ -71,7 +72,7 @@ function editTree(
   warn: Warn | undefined,
   edit: (configuration: Element, root: Element) => XmlEditProblem | undefined,
 ): Result<Cib, XmlEditProblem> {
-  const written = writeXml(treeOf(cib));
+  const written = writeXml(treeOf(withFencingAlias(cib)));
   const tree = parseTree(written);
   const configuration = tree.ok ? tree.value.children.find(({ name }) => name === 'configuration') : undefined;
   if (!tree.ok || configuration === undefined) return unreadable('the CIB has no configuration');

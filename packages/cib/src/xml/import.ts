@@ -8,6 +8,7 @@ import { fail, ok, type Result } from '@systole/kernel';
 import { emptyCib } from '../configuration/empty.ts';
 import type { Cib, CibHeader } from '../model/cib.ts';
 import type { CibVersion } from '../model/version.ts';
+import { withoutFencingAlias } from '../options/fencing-alias.ts';
 import { readConfiguration } from './read-configuration.ts';
 import { readStatus } from './read-status.ts';
 import { maybe, type Mistake, type Note, otherAttributes, Reading, Unreadable } from './reading.ts';
@@ -41,12 +42,12 @@ export function importCib(text: string): Result<Imported, ImportProblem> {
 
 function readCib(reading: Reading, root: Element): Cib {
   if (root.name === 'configuration') {
-    return { ...emptyCib, configuration: readConfiguration(reading, root) };
+    return { ...emptyCib, configuration: withoutFencingAlias(readConfiguration(reading, root)) };
   }
   if (root.name !== 'cib') throw new Unreadable(`expected <cib> or <configuration>, found <${root.name}>`, root.line);
   let { configuration, status } = emptyCib;
   for (const section of root.children) {
-    if (section.name === 'configuration') configuration = readConfiguration(reading, section);
+    if (section.name === 'configuration') configuration = withoutFencingAlias(readConfiguration(reading, section));
     else if (section.name === 'status') status = readStatus(reading, section);
     else reading.unknownChild(root, section);
   }

@@ -1,34 +1,26 @@
 /** Completion of statements of the configuration language: what may stand next, by what stands before. */
-import { cloneShapes, metaShapes, optionShapes, type Shape } from '@systole/answers/lint/known-names';
 import type { Item } from '@systole/answers/language/items';
+import { cloneMeta, clusterOptions, fenceParameters, findOption, offeredNames, operationAttributes, type OptionDefinition, resourceMeta } from '@systole/cib';
 import { filesBeginning } from './complete-files.ts';
 import type { CompletionNames } from './completion-names.ts';
 
 const sections = ['params', 'meta', 'utilization', 'operations', 'op'];
 
-const metaNames = Object.keys(metaShapes);
-const cloneNames = Object.keys(cloneShapes);
+export const optionNames = offeredNames(clusterOptions);
+const cloneNames = offeredNames(cloneMeta);
+export const metaNames = offeredNames(resourceMeta).filter((name) => !cloneNames.includes(name));
+const operationNames = offeredNames(operationAttributes);
 
 /** `NAME=` is followed by what it may be, where that is one of a few words. */
 function values(last: string, word: string, args: readonly string[]): readonly string[] | undefined {
   const at = last.indexOf('=');
   if (at < 1) return undefined;
   const name = last.slice(0, at);
-  const shapes: Readonly<Record<string, Shape>> =
-    word === 'property'
-      ? optionShapes
-      : { ...metaShapes, ...cloneShapes, ...(args.includes('op') ? operationShapes : {}) };
-  const shape = shapes[name];
-  const words = shape === 'boolean' ? ['true', 'false'] : typeof shape === 'string' ? [] : (shape ?? []);
-  return words.map((value) => `${name}=${value}`);
+  const isOperation = word === 'op_defaults' || args.includes('op');
+  const tables = word === 'property' ? [clusterOptions] : [resourceMeta, fenceParameters, ...(isOperation ? [operationAttributes] : [])];
+  const [option] = tables.flatMap((table) => findOption(table, name) ?? []);
+  return (option?.type.choices ?? []).map((value) => `${name}=${value}`);
 }
-
-const operationShapes: Readonly<Record<string, Shape>> = {
-  'on-fail': ['ignore', 'block', 'stop', 'demote', 'restart', 'standby', 'fence', 'restart-container'],
-  role: ['Started', 'Stopped', 'Promoted', 'Unpromoted'],
-  enabled: 'boolean',
-  'record-pending': 'boolean',
-};
 
 export async function languageCandidates(
   word: string,
@@ -81,7 +73,7 @@ export async function languageCandidates(
     case 'rsc_ticket':
       return count < 2 ? [] : [...resources, 'loss-policy='];
     case 'property': {
-      return pairs(Object.keys(optionShapes));
+      return pairs([...optionNames, ...Object.values<OptionDefinition>(clusterOptions).flatMap(({ formerNames = [] }) => formerNames)]);
     }
     case 'rsc_defaults':
       return pairs(metaNames);
@@ -123,7 +115,7 @@ async function inSection(args: readonly string[], names: CompletionNames): Promi
     const at = args.lastIndexOf('op');
     return at === args.length - 1
       ? []
-      : ['interval', 'timeout', 'on-fail', 'role', 'start-delay', 'enabled', 'record-pending'];
+      : operationNames;
   }
   return section === 'params' ? await names.parameters(args[1] ?? '') : [];
 }

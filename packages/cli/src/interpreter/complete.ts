@@ -112,9 +112,9 @@ async function ofKind(
     case 'agent':
       return await names.agents();
     case 'meta':
-      return Object.keys((await import('@systole/answers/lint/known-names')).metaShapes);
+      return (await import('./complete-language.ts')).metaNames;
     case 'option':
-      return (await import('@systole/answers/language/cluster-options')).knownOptions.map(({ name }) => name);
+      return (await import('./complete-language.ts')).optionNames;
     case 'parameter':
       return await parametersOf(args[0] ?? '', names);
     default:

@@ -1,5 +1,5 @@
 /** What a CIB of Pacemaker tells about a takeover, without any machine being asked. */
-import { type Cib, connectedNodes, isBoothTicket, type NodeState, type Rule, ticketExpiry } from '@systole/cib';
+import { type Cib, connectedNodes, isBoothTicket, type NodeState, optionProblems, readClusterOptions, type Rule, ticketExpiry } from '@systole/cib';
 import { readClusterState, resourceRows } from '@systole/pe';
 import { connections } from '@systole/answers/lint/connections';
 import { attributesOf, stateName } from './adoption.ts';
@@ -20,6 +20,7 @@ export const checkCib = (cib: Cib, now: number): readonly TakeoverFinding[] =>
     ...unsettled(cib, now),
     ...expiring(cib, now),
     ...fencing(cib),
+    ...options(cib),
     ...alerts(cib),
     ...leftovers(cib),
     ...carried(cib),
@@ -101,8 +102,14 @@ const expiring = ({ status }: Cib, now: number): readonly TakeoverFinding[] =>
     ];
   });
 
-const optionOf = ({ configuration }: Cib, ...names: readonly string[]): string | undefined =>
-  configuration.options.flatMap(({ pairs }) => pairs).find(({ name }) => names.includes(name ?? ''))?.value;
+/** What Pacemaker acts on and this cluster does not, and values that neither can read. */
+const options = ({ configuration }: Cib): readonly TakeoverFinding[] =>
+  optionProblems(configuration).map(({ kind, id, text, advice }) => ({
+    head: kind === 'unsupported' || kind === 'date-rule' ? 'different' : 'known',
+    ...(id === undefined ? {} : { about: id }),
+    text,
+    cure: advice,
+  }));
 
 function fencing(cib: Cib): readonly TakeoverFinding[] {
   const disks = sbdDevices(cib.configuration).map(({ id, agent }): TakeoverFinding => ({
@@ -111,8 +118,9 @@ function fencing(cib: Cib): readonly TakeoverFinding[] {
     text: `${id} fences by disk through sbd (${agent?.type ?? ''}), whose part systoled takes itself`,
     cure: "name the same disks in each node's file (disks:, watchdog:), and use the agent fence_disk: docs/fencing.md",
   }));
-  const timeout = optionOf(cib, 'stonith-watchdog-timeout', 'fencing-watchdog-timeout');
-  if (disks.length > 0 || timeout === undefined || /^0*[a-z]*$/i.test(timeout)) return disks;
+  const values = readClusterOptions(cib.configuration);
+  if (disks.length > 0 || values.get('fencing-watchdog-timeout') === 0) return disks;
+  const timeout = values.written('fencing-watchdog-timeout') ?? '';
   return [
     {
       head: 'different',

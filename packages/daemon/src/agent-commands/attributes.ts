@@ -6,14 +6,7 @@
  * are other nodes, and one agreed place is the simplest that is right. A change of them is no reason to decide anew: agents
  * write them while they are being promoted, and a transition that such a note ended would never come to its promotion.
  */
-import {
-  type AttributeSet,
-  type Configuration,
-  metaAttribute,
-  nodesOutside,
-  type Pair,
-  readClusterOptions,
-} from '@systole/cib';
+import { type Assignment, type AttributeSet, clusterOptions, type Configuration, metaAttribute, nodesOutside, type Pair, readClusterOptions, references, unconditionalValues, withAssignment } from '@systole/cib';
 import { nodeState, transientAttributes } from '@systole/crm';
 import { parseDuration } from '@systole/kernel';
 import { type Arguments, lastOf, type OptionTable, readArguments, textOf } from './call/arguments.ts';
@@ -165,8 +158,8 @@ function readValue(context: CommandContext, { scope, node, name, set }: Place): 
     ? context.cib.configuration[optionSections[scope].field]
     : ((scope === 'nodes' ? configured?.attributes : configured?.utilization) ?? []);
   const sets = set === undefined ? all : all.filter(({ id }) => id === set);
-  const always = sets.filter(({ rule }) => rule === undefined);
-  return pairsOf([...always, ...sets]).find((pair) => pair.name === name)?.value;
+  const always = unconditionalValues(sets, references(context.cib.configuration)).get(name);
+  return always ?? pairsOf(sets).find((pair) => pair.name === name)?.value;
 }
 
 interface Setting extends Place {
@@ -212,7 +205,7 @@ async function setValue(context: CommandContext, { value, ...place }: Setting): 
     return {
       ...configuration,
       nodes: (isThere ? configuration.nodes : [...configuration.nodes, added]).map((one) =>
-        one.name === node ? { ...one, [kind]: withPair(one[kind], set ?? `${kind}-${one.id}`, name, value) } : one,
+        one.name === node ? { ...one, [kind]: withAssignment(one[kind], { name, value: value ?? undefined }, set ?? `${kind}-${one.id}`) } : one,
       ),
     };
   }
@@ -225,32 +218,16 @@ function withOption(
   value: string | null,
 ): Configuration {
   const { field, set: usual } = optionSections[scope];
-  return { ...configuration, [field]: withPair(configuration[field], set ?? usual, name, value, set !== undefined) };
+  const assignment = { name, value: value ?? undefined, table: scope === 'crm_config' ? clusterOptions : undefined };
+  const sets = configuration[field];
+  return { ...configuration, [field]: set === undefined ? withAssignment(sets, assignment, usual) : inSet(sets, set, assignment) };
 }
 
-/** Sets one pair: where the name stands already, else in the named set, else in the first that always counts or a new one of that id. */
-function withPair(
-  sets: readonly AttributeSet[],
-  id: string,
-  name: string,
-  value: string | null,
-  isExactSet = false,
-): readonly AttributeSet[] {
-  const holds = (set: AttributeSet): boolean => set.pairs.some((pair) => pair.name === name);
-  const home =
-    sets.find((set) => holds(set) && (isExactSet ? set.id === id : set.rule === undefined)) ??
-    sets.find((set) => set.id === id) ??
-    (isExactSet ? undefined : sets.find(({ rule }) => rule === undefined));
-  if (home === undefined) {
-    return value === null ? sets : [...sets, { id, pairs: [{ id: `${id}-${name}`, name, value }] }];
-  }
-  const changed = home.pairs.filter((pair) => value !== null || pair.name !== name);
-  const pairs =
-    value === null
-      ? changed
-      : holds(home)
-        ? changed.map((pair) => (pair.name === name ? { ...pair, value } : pair))
-        : [...changed, { id: `${home.id ?? id}-${name}`, name, value }];
+/** Changes only the set with this id, even if it has a rule, and creates it if it is missing. */
+function inSet(sets: readonly AttributeSet[], id: string, assignment: Assignment): readonly AttributeSet[] {
+  const home = sets.find((set) => set.id === id);
+  if (home === undefined) return [...sets, ...withAssignment([], assignment, id)];
+  const pairs = pairsOf(withAssignment([{ id, pairs: home.pairs }], assignment, id));
   return sets.map((set) => (set === home ? { ...home, pairs } : set));
 }
 

@@ -23,6 +23,7 @@ import {
   type SelectedEdit,
   selectPaths,
   selectXml,
+  withFencingAlias,
   withQuorum,
   type XmlEdit,
   type XmlEditProblem,
@@ -110,8 +111,9 @@ export async function cibadmin(call: AgentCall, live: CommandContext): Promise<C
   const isAll = options.has('deleteAll');
   if (action === undefined && !options.has('patch') && !isAll) {
     const scope = text('scope');
-    if (options.has('nodePath') && path !== undefined) return pathsOf(exportCib(cib), path);
-    return query(exportCib(cib), path ?? (scope === undefined ? undefined : `//${scope}`), options.has('noChildren'));
+    const shown = exportCib(withFencingAlias(cib));
+    if (options.has('nodePath') && path !== undefined) return pathsOf(shown, path);
+    return query(shown, path ?? (scope === undefined ? undefined : `//${scope}`), options.has('noChildren'));
   }
   const isFile = options.has('cibText');
   if (path !== undefined && xml === undefined && (action === 'delete' || isAll)) {

@@ -1,7 +1,8 @@
 /** `crm_resource --wait` and `--restart`: until the cluster has nothing left to do. */
+import { unconditionalValues } from '@systole/cib';
 import { parseDuration } from '@systole/kernel';
 import { type CommandContext, type CommandOutput, exitCodes, failure, success } from './call/command-context.ts';
-import { lineOf, nodesOf, put, setsFor } from './resource-settings.ts';
+import { lineOf, nodesOf, put } from './resource-settings.ts';
 
 /** As long as Pacemaker's program waits where nothing else is said. */
 const waitMs = 3_600_000;
@@ -26,9 +27,7 @@ export async function restart(context: CommandContext, resource: string, timeout
   if (nodesOf(context, resource).length === 0) {
     return failure(exitCodes.error, `${resource} does not run, so there is nothing to restart`);
   }
-  const before = setsFor(configuration, [own], 'meta').flatMap(({ pairs }) => pairs);
-  const isOwn = own.meta.some(({ pairs }) => pairs.some(({ name }) => name === 'target-role'));
-  const role = isOwn ? (before.find(({ name }) => name === 'target-role')?.value ?? null) : null;
+  const role = unconditionalValues(own.meta).get('target-role') ?? null;
   const target = { resource, kind: 'meta', name: 'target-role' } as const;
 
   const stopped = await put(context, { ...target, value: 'Stopped' });

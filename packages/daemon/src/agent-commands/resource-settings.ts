@@ -1,5 +1,5 @@
 /** Resources by name: what they are inside of, where they run, and their parameters, meta attributes and utilization. */
-import { type AttributeSet, type Configuration, membersOf, type Primitive, type Resource } from '@systole/cib';
+import { type AttributeSet, type Configuration, membersOf, OptionValues, type Primitive, references, type Resource, resourceMeta, unconditionalValues, withAssignment } from '@systole/cib';
 import { withoutInstance } from './attributes.ts';
 import {
   changeConfiguration,
@@ -23,15 +23,21 @@ export function lineOf(resources: readonly Resource[], id: string): readonly Res
 }
 
 /**
- * The sets that a value may be in, the one that counts first: the resource's own, its template's, and for meta attributes
- * those of what holds it and the defaults. An agent asks for `notify` in its own name, and it is its clone that has it.
+ * A value as it applies to a resource: from its own sets, its template's, and for meta attributes from those of its parents and
+ * the defaults. An agent asks for `notify` in its own name, and it is its clone that has it. Sets with a rule are a last resort.
  */
-export function setsFor({ resources, resourceDefaults }: Configuration, line: readonly Resource[], kind: Kind): Sets {
+export function valueFor(configuration: Configuration, line: readonly Resource[], kind: Kind, name: string): string | undefined {
   const [own] = line;
-  const template = own?.kind === 'primitive' ? resources.find(({ id }) => id === own.template) : undefined;
-  const all = template === undefined || own === undefined ? line : [own, template, ...line.slice(1)];
-  if (kind === 'meta') return [...all.flatMap(({ meta }) => meta), ...resourceDefaults];
-  return all.slice(0, template === undefined ? 1 : 2).flatMap((one) => (kind in one ? (one as Primitive)[kind] : []));
+  const template = own?.kind === 'primitive' ? configuration.resources.find(({ id }) => id === own.template) : undefined;
+  const setsOf = (one: Resource | undefined): Sets => (one !== undefined && kind in one ? (one as Primitive)[kind] : []);
+  const inherited = kind === 'meta' ? [...line.slice(1).map(setsOf), configuration.resourceDefaults] : [];
+  const levels = [[...setsOf(template), ...setsOf(own)], ...inherited];
+  const known = references(configuration);
+  const table = kind === 'meta' ? resourceMeta : {};
+  return (
+    levels.map((sets) => new OptionValues(table, unconditionalValues(sets, known)).written(name)).find((value) => value !== undefined) ??
+    levels.flat().flatMap(({ pairs }) => pairs).find((pair) => pair.name === name)?.value
+  );
 }
 
 /** Utilization is what agents run uses; meta attributes and parameters may stand at what is around it as well. */
@@ -44,11 +50,9 @@ export async function put(
     const [resource] = lineOf(configuration.resources, withoutInstance(setting.resource));
     if (resource === undefined) return failure(exitCodes.noSuch, `there is no resource ${setting.resource}`);
     if (!(kind in resource)) return failure(exitCodes.usage, `a ${resource.kind} has no ${kind}: ${resource.id}`);
-    const [first = { id: `${resource.id}-${kind}`, pairs: [] }, ...rest] = (resource as Primitive)[kind];
-    const others = first.pairs.filter((pair) => pair.name !== name);
-    const id = first.pairs.find((pair) => pair.name === name)?.id ?? `${first.id ?? resource.id}-${name}`;
-    const pairs = value === null ? others : [...others, { id, name, value }];
-    const changed = { ...resource, [kind]: [{ ...first, pairs }, ...rest] };
+    const assignment = { name, value: value ?? undefined, table: kind === 'meta' ? resourceMeta : undefined };
+    const sets = withAssignment((resource as Primitive)[kind], assignment, `${resource.id}-${kind}`);
+    const changed = { ...resource, [kind]: sets };
     return { ...configuration, resources: configuration.resources.map((one) => replaced(one, changed)) };
   });
 }

@@ -18,7 +18,7 @@ import { agentOf } from './monitor/facts.ts';
 import { digests } from './resource-digests.ts';
 import { clear, move } from './resource-moves.ts';
 import { attributeList, configurationOf, constraintsOf, listResources, locateXml, why } from './resource-queries.ts';
-import { lineOf, nodesOf, put, setsFor } from './resource-settings.ts';
+import { lineOf, nodesOf, put, valueFor } from './resource-settings.ts';
 import { readTimeout, restart, waitUntilIdle } from './resource-restart.ts';
 
 export const resourceOptions: OptionTable = {
@@ -112,9 +112,7 @@ export async function crmResource(call: AgentCall, context: CommandContext): Pro
     const { configuration } = context.cib;
     const line = lineOf(configuration.resources, withoutInstance(resource));
     if (line.length === 0) return failure(exitCodes.noSuch, `there is no resource ${resource}`);
-    const value = setsFor(configuration, line, kind)
-      .flatMap(({ pairs }) => pairs)
-      .find((pair) => pair.name === wanted)?.value;
+    const value = valueFor(configuration, line, kind, wanted);
     if (value === undefined) return failure(exitCodes.noSuch, `${resource} has no ${wanted}`);
     return isXml ? resultXml(call, attributeList(wanted, value)) : success(value);
   }

@@ -1,5 +1,5 @@
 /** Resources as they are configured: the status leaves out clones that run nowhere. */
-import { membersOf, type Resource } from '@systole/cib';
+import { membersOf, optionValue, type Resource, resourceMeta, unconditionalValues } from '@systole/cib';
 
 /** Of everything that can be asked for by name, whatever holds it. */
 export const resourceIds = (resources: readonly Resource[]): readonly string[] =>
@@ -17,8 +17,8 @@ export const configuredPrimitives = (
   isOuterWanted = true,
 ): readonly ConfiguredPrimitive[] =>
   resources.flatMap((resource): readonly ConfiguredPrimitive[] => {
-    const role = resource.meta.flatMap(({ pairs }) => pairs).find(({ name }) => name === 'target-role')?.value;
-    const isWanted = role === undefined ? isOuterWanted : role.toLowerCase() !== 'stopped';
+    const role = unconditionalValues(resource.meta).get('target-role');
+    const isWanted = role === undefined ? isOuterWanted : optionValue(resourceMeta['target-role'], role) !== 'Stopped';
     return resource.kind === 'primitive'
       ? [{ name: resource.id, isWanted }]
       : configuredPrimitives(membersOf(resource), isWanted);

@@ -1,10 +1,9 @@
 /** `cluster rename`, and `cluster diff`, which shows in what the nodes differ. */
+import { clusterOption } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { Draft } from '@systole/answers/language/draft';
 import { table } from '../../render/table.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
-import { readOption } from '@systole/answers/language/cluster-options';
 
 export async function rename(context: Context, [name = '']: readonly string[]): Promise<void> {
   if (!/^[^\s]{1,64}$/.test(name))
@@ -15,7 +14,7 @@ export async function rename(context: Context, [name = '']: readonly string[]): 
   context.renamedTo = name;
   context.answer({ cluster: name, before: cluster }, `the cluster ${cluster} is called ${name} now, on all nodes`);
   // Rules may ask for it, so it is for the operator to say.
-  const option = readOption(new Draft((await context.client.cib()).configuration).items, 'cluster-name');
+  const option = clusterOption((await context.client.cib()).configuration, 'cluster-name');
   if (option !== undefined && option !== name)
     context.remark(
       `the option cluster-name, which rules may refer to, still says ${option}: configure property cluster-name=${name}`,

@@ -3,7 +3,8 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { type Configuration, emptyCib, exportCib, exportConfiguration, secretNamePattern } from '@systole/cib';
+import { clusterOptionsOf } from '@systole/answers/language/cluster-options';
+import { clusterOptions, type Configuration, emptyCib, exportCib, exportConfiguration, findOption, offeredNames, parseBoolean, secretNamePattern } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { type Item, toConfiguration } from '@systole/answers/language/items';
 import { printItems } from '@systole/answers/language/print';
@@ -148,33 +149,34 @@ export async function getProperty(context: Context, args: readonly string[]): Pr
   const isTrue = args.includes('-t') || args.includes('--true');
   const names = args.filter((arg) => !arg.startsWith('-'));
   const session = await openSession(context);
-  const { readOption } = await import('@systole/answers/language/cluster-options');
-  const values = names.map((name) => readOption(session.draft.items, name));
+  const options = clusterOptionsOf(session.draft.items);
+  const values = names.map((name) => options.written(name) ?? findOption(clusterOptions, name)?.default);
   for (const [index, value] of values.entries()) {
     if (value === undefined && !isTrue)
       throw new SystoleError('notFound', `the option ${names[index] ?? ''} is not set, and has no default`);
   }
-  const shown = values.map((value) => (isTrue ? String(/^(?:true|yes|on|y|1)$/i.test(value ?? '')) : (value ?? '')));
+  const shown = values.map((value) => (isTrue ? String(parseBoolean(value ?? '') === true) : (value ?? '')));
   context.answerExactly(Object.fromEntries(names.map((name, index) => [name, shown[index]])), shown.join('\n'));
 }
 
 export async function describeOptions(context: Context, args: readonly string[]): Promise<void> {
   const session = await openSession(context);
-  const { knownOptions, readOption } = await import('@systole/answers/language/cluster-options');
-  const known = knownOptions.filter(
-    ({ name, former }) => args.length === 0 || args.includes(name) || args.includes(former ?? name),
-  );
+  const options = clusterOptionsOf(session.draft.items);
+  const names = offeredNames(clusterOptions);
+  const known = (args.length === 0 ? names : args).flatMap((name) => findOption(clusterOptions, name) ?? []);
   if (known.length === 0) {
     const { didYouMean } = await import('@systole/answers/language/suggest');
-    const names = knownOptions.map(({ name }) => name);
     throw new SystoleError(
       'notFound',
       `nothing is known of the option "${args[0] ?? ''}"${didYouMean(args[0] ?? '', names)}`,
     );
   }
-  const rows = known.map((option) => ({
-    ...option,
-    value: readOption(session.draft.items, option.name) ?? option.fallback,
+  const rows = known.map(({ name, formerNames: [former] = [], default: fallback = '', help, unsupported }) => ({
+    name,
+    ...(former === undefined ? {} : { former }),
+    fallback,
+    meaning: unsupported === undefined ? help : `Not supported: ${unsupported}`,
+    value: options.written(name) ?? fallback,
   }));
   const { table } = await import('../../render/table.ts');
   context.answer(rows, () =>
@@ -182,7 +184,7 @@ export async function describeOptions(context: Context, args: readonly string[])
       rows.map(({ name, value, fallback, meaning }) => [
         name,
         value,
-        value === fallback ? '' : `default ${fallback}`,
+        value === fallback || fallback === '' ? '' : `default ${fallback}`,
         meaning,
       ]),
     ),

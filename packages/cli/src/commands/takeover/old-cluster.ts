@@ -1,7 +1,7 @@
 /** Pacemaker on this machine, while it runs: asked and told by its own tools. */
 import { execFile } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Cib, parseBoolean } from '@systole/cib';
+import { type Cib, clusterOption } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { readCibXml } from '../../shell/cib-xml.ts';
 import { type Adoption, adoptionOf, stateName } from '../../takeover/adoption.ts';
@@ -51,10 +51,7 @@ export async function hasController(): Promise<boolean> {
   return /^crmd\b/m.test(await pacemakers('corosync-cpgtool', '-n'));
 }
 
-const isInMaintenance = ({ configuration }: Cib): boolean =>
-  configuration.options
-    .flatMap(({ pairs }) => pairs)
-    .some(({ name, value }) => name === 'maintenance-mode' && parseBoolean(value ?? '') === true);
+const isInMaintenance = ({ configuration }: Cib): boolean => clusterOption(configuration, 'maintenance-mode');
 
 function openWork(cib: Cib, members: readonly string[]): string | undefined {
   const joined = joinedStates(cib);

@@ -118,11 +118,13 @@ function summaryElements(
     ...(isShown('options')
       ? [
           element('cluster_options', {
+            'fencing-enabled': yes(options.isFencingEnabled),
             'stonith-enabled': yes(options.isFencingEnabled),
             'symmetric-cluster': yes(options.isSymmetric),
             'no-quorum-policy': options.noQuorumPolicy === 'fence' ? 'suicide' : options.noQuorumPolicy,
             'maintenance-mode': yes(options.isMaintenance),
             'stop-all-resources': yes(options.stopsAll),
+            'fencing-timeout-ms': String(options.fencingTimeoutMs),
             'stonith-timeout-ms': String(options.fencingTimeoutMs),
             'priority-fencing-delay-ms': String(options.priorityFencingDelayMs),
           }),
