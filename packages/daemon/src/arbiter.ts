@@ -9,63 +9,19 @@
  */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { readFile } from 'node:fs/promises';
 import { isIPv6 } from 'node:net';
-import { dirname, isAbsolute, join, resolve } from 'node:path';
 import process from 'node:process';
 import { parseArgs } from 'node:util';
 import { arbiterKey } from '@systole/messaging';
-import { Ajv } from 'ajv';
-import { type Static, Type } from 'typebox';
-import { parse } from 'yaml';
 import { ArbiterService } from './host/quorum-device/arbiter-service.ts';
 import { VoterService } from './host/sites/voter-service.ts';
 import { systemClock } from './host/system/clock.ts';
 import { RecordStore } from './host/storage/record-store.ts';
-import { arbiterPort } from './configuration/address.ts';
+import { readArbiterFile } from './configuration/arbiter-file.ts';
 import { keyLines, readKeys } from './configuration/key-file.ts';
 import { createLogger } from './host/system/log.ts';
 import { strongRandom } from './host/system/random.ts';
 import { notifySupervisor } from './host/system/supervisor.ts';
-
-const strict = { additionalProperties: false } as const;
-
-/** The arbiter's own file. */
-const schema = Type.Object(
-  {
-    /** Where the last grants are kept. */
-    state: Type.Optional(Type.String({ minLength: 1 })),
-    /** Where members are heard; every address, and port 5416, unless said otherwise. */
-    address: Type.Optional(Type.String({ minLength: 1 })),
-    port: Type.Optional(Type.Integer({ minimum: 1, maximum: 65_535 })),
-    /** A vote about tickets between sites. */
-    sites: Type.Optional(
-      Type.Object(
-        {
-          /** As the sites' files call it. */
-          name: Type.String({ pattern: '^[A-Za-z0-9_.-]{1,64}$' }),
-          /** The same file as at the sites. */
-          key: Type.String({ minLength: 1 }),
-        },
-        strict,
-      ),
-    ),
-    clusters: Type.Optional(
-      Type.Array(
-        Type.Object(
-          {
-            name: Type.String({ minLength: 1, maxLength: 64 }),
-            /** File with the derived key; `systole-arbiter derive` makes it from the cluster's. */
-            key: Type.String({ minLength: 1 }),
-          },
-          strict,
-        ),
-        { minItems: 1, maxItems: 256 },
-      ),
-    ),
-  },
-  strict,
-);
 
 async function main(): Promise<number> {
   const { values, positionals } = parseArgs({
@@ -74,6 +30,7 @@ async function main(): Promise<number> {
       config: { type: 'string' },
       cluster: { type: 'string' },
       key: { type: 'string' },
+      check: { type: 'boolean' },
       help: { type: 'boolean' },
     },
   });
@@ -83,26 +40,27 @@ async function main(): Promise<number> {
   }
   if (values.config === undefined || values.help === true) {
     process.stderr.write(
-      'usage: systole-arbiter --config FILE\n       systole-arbiter derive --cluster NAME --key FILE\n',
+      'usage: systole-arbiter --config FILE [--check]\n       systole-arbiter derive --cluster NAME --key FILE\n',
     );
     return values.help === true ? 0 : 2;
   }
-  const configuration = await load(values.config);
-  const here = dirname(resolve(values.config));
-  const absolute = (path: string): string => (isAbsolute(path) ? path : join(here, path));
+  const read = readArbiterFile(values.config);
+  if (!read.ok) throw new Error(read.error.join('\n'));
+  const { state, address, port, clusters, sites } = read.value;
+  if (values.check === true) {
+    for (const { key } of sites === undefined ? clusters : [...clusters, sites]) await readKeys(key);
+    return 0;
+  }
   const log = createLogger('info', 'arbiter', 'arbiter');
-  const state = absolute(configuration.state ?? '/var/lib/systole-arbiter');
   const store = await RecordStore.open(state, (text) => log.error({ event: 'record.damaged' }, text));
 
-  const { address = '::', port = arbiterPort, clusters = [], sites } = configuration;
-  if (clusters.length === 0 && sites === undefined) throw new Error(`${values.config}: needs clusters, or sites`);
   const socket = createSocket({ type: isIPv6(address) ? 'udp6' : 'udp4' });
   const services: ArbiterService[] = [];
   for (const cluster of clusters) {
     services.push(
       await ArbiterService.open({
         cluster: cluster.name,
-        keys: await readKeys(absolute(cluster.key)),
+        keys: await readKeys(cluster.key),
         store,
         clock: systemClock,
         random: strongRandom,
@@ -116,7 +74,7 @@ async function main(): Promise<number> {
     sites &&
     (await VoterService.open({
       name: sites.name,
-      keys: await readKeys(absolute(sites.key)),
+      keys: await readKeys(sites.key),
       store,
       clock: systemClock,
       random: strongRandom,
@@ -147,17 +105,6 @@ async function main(): Promise<number> {
 /** The lines of a key file for the arbiter, from the cluster's own. */
 const derived = async (path: string, cluster: string): Promise<readonly string[]> =>
   keyLines((await readKeys(path)).map((key) => arbiterKey(key, cluster)));
-
-/** @throws Error with what is wrong with the file. */
-async function load(path: string): Promise<Static<typeof schema>> {
-  const written: unknown = parse(await readFile(path, 'utf8'));
-  const validate = new Ajv({ allErrors: true }).compile<Static<typeof schema>>(schema);
-  if (validate(written)) return written;
-  const problems = (validate.errors ?? []).map(
-    ({ instancePath, message }) => `${path}: ${instancePath} ${message ?? 'is wrong'}`,
-  );
-  throw new Error(problems.join('\n'));
-}
 
 try {
   process.exitCode = await main();

@@ -20,6 +20,7 @@ import { agentsIn } from '@systole/ra/installed';
 import type { Registry } from 'prom-client';
 import { type DaemonConfiguration, readConfiguration } from './configuration/configuration.ts';
 import { serve } from './http/server.ts';
+import { checkSettings } from './host/check-settings.ts';
 import { nodeConfigurationOf } from './host/node-configuration.ts';
 import { makeWitness } from './host/quorum-device/make-witness.ts';
 import { hasRebooted, rememberBoot } from './host/system/boot.ts';
@@ -108,7 +109,11 @@ async function main(): Promise<number> {
     return values.help === true ? 0 : 2;
   }
   const configuration = load(values.config);
-  if (values.check === true) return 0;
+  if (values.check === true) {
+    const warnings = await checkSettings(configuration, values.config);
+    for (const warning of warnings) process.stderr.write(`systoled: warning: ${warning}\n`);
+    return 0;
+  }
   if (values['make-witness'] === true) return makeWitness(configuration, values.force === true);
   return run(configuration, values.config);
 }
@@ -147,6 +152,7 @@ async function run(configuration: DaemonConfiguration, path: string): Promise<nu
   const cache = module.getCompileCacheDir();
   if (cache !== undefined) process.env['NODE_COMPILE_CACHE'] ??= cache;
   const log = createLogger(configuration.logLevel, self, cluster);
+  for (const warning of configuration.warnings) log.warn({ event: 'daemon.settings' }, warning);
   const { keys, rotation } = await readKeyRing(configuration.key);
   const complain = (text: string): void => log.error({ event: 'record.damaged' }, text);
   const store = await RecordStore.open(configuration.state, complain);

@@ -32,6 +32,7 @@ async function main(): Promise<number> {
   const settings = read.value;
   const { cluster, node, port } = settings;
   const keys = await readKeys(settings.key);
+  for (const warning of settings.warnings ?? []) process.stderr.write(`systole-remote: warning: ${warning}\n`);
   if (values.check === true) return 0;
 
   const log = createLogger(settings.logLevel, node, cluster);

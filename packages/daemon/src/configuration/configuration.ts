@@ -4,29 +4,25 @@
  * YAML, so JSON too. The schema below is the authority; `docs/configuration.md` says the same in prose. Durations are in
  * milliseconds where a number is written and may carry a unit (`10s`) where text is.
  */
-import { dirname, isAbsolute, join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { hostname } from 'node:os';
 import type { ConsoleCeiling, ConsoleSettings, ListenAddress } from '@systole/api';
-import { clusterMembersMax, fail, ok, parseDuration, type Result } from '@systole/kernel';
+import { clusterMembersMax, type Result } from '@systole/kernel';
 import { type Timing, timingProfiles } from '@systole/messaging';
 import { disksMax } from '@systole/stonith';
-import { Ajv, type ErrorObject } from 'ajv';
 import { type Static, Type } from 'typebox';
-import { LineCounter, parseDocument } from 'yaml';
 import { readListenAddress } from './listen-address.ts';
 import { type InputBounds, inputBounds } from '../host/policy/policy-inputs.ts';
 import { addressOf, arbiterPort, type HostAndPort } from './address.ts';
+import { checkHost, checkMulticast, checkPeers } from './check-addresses.ts';
+import { checkNodeNames } from './check-node-names.ts';
+import { clusterName, duration, nodeName, port, readSettings, type SettingsFile, siteName, strict, text } from './settings-file.ts';
 
 /** Sites and arbiters that lend tickets, this site included. */
 export const siteVotersMax = 7;
 
-const strict = { additionalProperties: false } as const;
-const text = Type.String({ minLength: 1, maxLength: 4096 });
-const nodeName = Type.String({ pattern: '^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$', maxLength: 64 });
 /** Also an address. */
-const hostName = Type.String({ pattern: '^[A-Za-z0-9.:_-]{1,253}$' });
-const port = Type.Integer({ minimum: 1, maximum: 65_535 });
-const duration = Type.Union([Type.Integer({ minimum: 0 }), Type.String({ pattern: '^[0-9]+ *(ms|s|sec|m|min|h)?$' })]);
+const hostName = Type.String({ pattern: '^[A-Za-z0-9.:_-]{1,253}$', description: 'a host name or an IP address' });
 
 const link = Type.Object(
   {
@@ -56,9 +52,9 @@ const tieBreaker = Type.Union([Type.Literal('lowest'), Type.Literal('highest'), 
 
 const schema = Type.Object(
   {
-    cluster: Type.String({ minLength: 1, maxLength: 64 }),
+    cluster: clusterName,
     /** The name that datagrams, arbiters and witnesses know the cluster by; `cluster` unless it was renamed. */
-    wire_name: Type.Optional(Type.String({ minLength: 1, maxLength: 64 })),
+    wire_name: Type.Optional(clusterName),
     node: Type.Optional(nodeName),
     nodes: Type.Optional(Type.Array(nodeName, { maxItems: clusterMembersMax })),
     state: Type.Optional(text),
@@ -101,7 +97,7 @@ const schema = Type.Object(
                 /** A disk that all nodes share: a block device. */
                 disk: Type.Optional(text),
                 /** An object on a server that compares and swaps by ETag. */
-                http: Type.Optional(Type.String({ pattern: '^https?://', maxLength: 4096 })),
+                http: Type.Optional(Type.String({ pattern: '^https?://', maxLength: 4096, description: 'an http:// or https:// URL' })),
                 /** File with the token that the server wants. */
                 http_token: Type.Optional(text),
                 algorithm: Type.Optional(Type.Union([Type.Literal('ffsplit'), Type.Literal('last_man_standing')])),
@@ -121,7 +117,7 @@ const schema = Type.Object(
     site: Type.Optional(
       Type.Object(
         {
-          name: Type.String({ pattern: '^[A-Za-z0-9_.-]{1,64}$' }),
+          name: siteName,
           /** One for all sites and their arbiters: `systole site key`. */
           key: Type.Optional(text),
           /** By name, where each other site's nodes, or an arbiter, are: `host` or `host:port`. */
@@ -175,7 +171,7 @@ const schema = Type.Object(
           /** What is answered without a token. */
           open: Type.Optional(Type.Array(Type.Union([Type.Literal('here'), Type.Literal('health')]), { maxItems: 2 })),
           /** SHA-256 of the tokens that are accepted. */
-          tokens: Type.Optional(Type.Array(Type.String({ pattern: '^[0-9a-f]{64}$' }), { maxItems: 8 })),
+          tokens: Type.Optional(Type.Array(Type.String({ pattern: '^[0-9a-f]{64}$', description: 'a SHA-256 digest of 64 hexadecimal digits' }), { maxItems: 8 })),
         },
         strict,
       ),
@@ -229,6 +225,7 @@ const schema = Type.Object(
 export const configurationSchema: object = schema;
 
 type Written = Static<typeof schema>;
+type File = SettingsFile<Written>;
 
 /** A link with its defaults filled in. */
 export interface LinkSettings {
@@ -287,7 +284,8 @@ export interface DaemonConfiguration {
   /** Corosync is in the place of links. */
   readonly isOverCorosync: boolean;
   readonly timing: Timing;
-  readonly quorum: NonNullable<Written['quorum']>;
+  /** As written, with absolute paths, and with the window in milliseconds. */
+  readonly quorum: Omit<NonNullable<Written['quorum']>, 'last_man_standing_window'> & { readonly last_man_standing_window?: number };
   readonly site?: SiteSettings;
   readonly agents: readonly string[];
   readonly socket: string;
@@ -300,73 +298,26 @@ export interface DaemonConfiguration {
   readonly policyInputs: InputBounds;
   readonly logLevel: string;
   readonly messageBytesMax: number;
+  /** What is accepted but probably a mistake, each with its line. */
+  readonly warnings: readonly string[];
 }
-
-const ajv = new Ajv({ allErrors: true });
-const validate = ajv.compile(schema);
 
 /** Reads a file's content; `path` is for messages and for relative paths in it. Fails with every problem at once. */
 export function readConfiguration(content: string, path: string): Result<DaemonConfiguration, readonly string[]> {
-  const lines = new LineCounter();
-  const document = parseDocument(content, { lineCounter: lines });
-  const [broken] = document.errors;
-  if (broken !== undefined) return fail([`${path}:${lines.linePos(broken.pos[0]).line}: ${broken.message}`]);
-  const written: unknown = document.toJS();
-  if (!validate(written)) {
-    const at = (error: ErrorObject): string => {
-      const keys = error.instancePath
-        .split('/')
-        .slice(1)
-        .map((key) => (/^\d+$/.test(key) ? Number(key) : key));
-      const range = (document.getIn(keys, true) as { range?: readonly number[] } | undefined)?.range;
-      return range?.[0] === undefined ? path : `${path}:${lines.linePos(range[0]).line}`;
-    };
-    return fail((validate.errors ?? []).map((error) => `${at(error)}: ${describe(error)}`));
-  }
-  return complete(written, path);
+  const read = readSettings(schema, content, path);
+  return read.ok ? complete(read.value) : read;
 }
 
-function describe({ instancePath, keyword, params, message }: ErrorObject): string {
-  const where = instancePath === '' ? 'the file' : instancePath.slice(1).replaceAll('/', '.');
-  if (keyword === 'additionalProperties') {
-    return `${where} has no setting ${JSON.stringify((params as { additionalProperty: string }).additionalProperty)}`;
-  }
-  return `${where} ${message ?? 'is not valid'}`;
-}
-
-function complete(written: Written, path: string): Result<DaemonConfiguration, readonly string[]> {
-  const problems: string[] = [];
-  const here = dirname(resolve(path));
-  const absolute = (given: string): string => (isAbsolute(given) ? given : join(here, given));
+function complete(file: File): Result<DaemonConfiguration, readonly string[]> {
+  const { written, absolute } = file;
   const node = written.node ?? hostname().replace(/\..*/, '');
   const nodes = [...new Set([...(written.nodes ?? []), node])];
+  checkNodeNames(file, node);
   const run = absolute(written.run ?? '/run/systole');
   const isOverCorosync = written.messaging === 'corosync';
-  if (isOverCorosync && written.links !== undefined)
-    problems.push(`${path}: links are Corosync's own with messaging: corosync: take one of the two out`);
-  if (!isOverCorosync && written.links === undefined)
-    problems.push(`${path}: the file must have links, or messaging: corosync where Corosync is to be used`);
-  const links = (written.links ?? []).map((one, index) => {
-    if ((one.address === undefined) === (one.interface === undefined)) {
-      problems.push(`${path}: links.${index} needs an address or an interface, and not both`);
-    }
-    if (one.multicast === undefined && one.peers === undefined) {
-      problems.push(`${path}: links.${index} needs a multicast group or peers`);
-    }
-    return linkSettings(one, index);
-  });
-  if (new Set(links.map(({ id }) => id)).size !== links.length) problems.push(`${path}: two links have the same id`);
-  const device = written.quorum?.device;
-  const kinds = device && [device.arbiter, device.disk, device.http].filter((kind) => kind !== undefined);
-  if (kinds !== undefined && kinds.length !== 1)
-    problems.push(`${path}: quorum.device is one of arbiter, disk and http, and not several`);
-  const timing = timingOf(written.timing ?? {}, isOverCorosync, path, problems);
-  const seen = consoleConfiguration(written, path, absolute, problems);
-  if (written.site !== undefined && Object.hasOwn(written.site.voters, written.site.name))
-    problems.push(`${path}: site.voters has ${written.site.name}, which is this site: name the others`);
-  if (problems.length > 0) return fail(problems);
   const { group } = written.api ?? {};
-  return ok({
+  const watchdogS = watchdogSeconds(file);
+  return file.result({
     cluster: written.cluster,
     wireName: written.wire_name ?? written.cluster,
     node,
@@ -374,19 +325,19 @@ function complete(written: Written, path: string): Result<DaemonConfiguration, r
     state: absolute(written.state ?? '/var/lib/systole'),
     run,
     key: absolute(written.key ?? '/etc/systole/key'),
-    links,
+    links: linksOf(file, isOverCorosync),
     linkMode: written.link_mode ?? 'passive',
     isOverCorosync,
-    timing,
-    quorum: withAbsolutePaths(written.quorum ?? {}, absolute),
-    ...(written.site === undefined ? {} : { site: siteSettings(written.site, absolute) }),
+    timing: timingOf(file, isOverCorosync),
+    quorum: quorumOf(file),
+    ...(written.site === undefined ? {} : { site: siteSettings(file, written.site) }),
     agents: (written.agents ?? []).map(absolute),
     socket: written.api?.socket === undefined ? join(run, 'systole.sock') : absolute(written.api.socket),
     ...(group === undefined ? {} : { socketGroup: group }),
-    console: seen,
+    console: consoleConfiguration(file),
     isRealtime: written.realtime ?? true,
     ...(written.watchdog === undefined ? {} : { watchdog: written.watchdog }),
-    ...(written.watchdog_timeout === undefined ? {} : { watchdogS: seconds(written.watchdog_timeout) }),
+    ...(watchdogS === undefined ? {} : { watchdogS }),
     ...(written.disks === undefined ? {} : { disks: diskSettings(written.disks) }),
     policyInputs: {
       countMax: written.policy_inputs?.count ?? inputBounds.countMax,
@@ -394,21 +345,37 @@ function complete(written: Written, path: string): Result<DaemonConfiguration, r
     },
     logLevel: (written.log?.level as string | undefined) ?? 'info',
     messageBytesMax: written.message_max ?? 16_777_216,
+    warnings: file.warnings,
   });
 }
 
-function consoleConfiguration(
-  { console: seen = {}, metrics }: Written,
-  path: string,
-  absolute: (path: string) => string,
-  problems: string[],
-): ConsoleConfiguration {
+function linksOf(file: File, isOverCorosync: boolean): readonly LinkSettings[] {
+  const { links: written } = file.written;
+  if (isOverCorosync && written !== undefined)
+    file.refuse(['links'], "are Corosync's own with messaging: corosync: take one of the two out");
+  if (!isOverCorosync && written === undefined)
+    file.refuse([], 'must have links, or messaging: corosync where Corosync is to be used');
+  const links = (written ?? []).map(linkSettings);
+  for (const [index, { id, address, interface: device, multicast, peers }] of links.entries()) {
+    const at = ['links', index];
+    if ((address === undefined) === (device === undefined)) file.refuse(at, 'needs an address or an interface, and not both');
+    if (multicast === undefined && written?.[index]?.peers === undefined) file.refuse(at, 'needs a multicast group or peers');
+    if (links.findIndex((other) => other.id === id) < index) file.refuse(at, `has the same id as an earlier link: ${id}`);
+    checkHost(file, [...at, 'address'], address);
+    checkMulticast(file, [...at, 'multicast'], multicast, address);
+    checkPeers(file, [...at, 'peers'], peers);
+  }
+  return links;
+}
+
+function consoleConfiguration(file: File): ConsoleConfiguration {
+  const { absolute, written: { console: seen = {}, metrics } } = file;
   const { names = [], may = 'operate', certificate, key } = seen;
   if ((certificate === undefined) !== (key === undefined))
-    problems.push(`${path}: console.certificate and console.key go together`);
+    file.refuse(['console', 'certificate'], 'and console.key must be set together');
   const address = (name: string, written: string | number | undefined): ListenAddress | undefined => {
     const read = written === undefined ? undefined : readListenAddress(written);
-    if (read?.ok === false) problems.push(`${path}: ${name} ${read.error}`);
+    if (read?.ok === false) file.refuse(name.split('.'), read.error);
     return read?.ok === true ? read.value : undefined;
   };
   const forPages = address('console.listen', seen.listen);
@@ -426,33 +393,52 @@ function consoleConfiguration(
   };
 }
 
-const siteSettings = (
-  { name, key, voters, port = arbiterPort }: NonNullable<Written['site']>,
-  absolute: (path: string) => string,
-): SiteSettings => ({
-  name,
-  key: absolute(key ?? '/etc/systole/site-key'),
-  voters: Object.fromEntries(
-    Object.entries(voters).map(([voter, hosts]) => [voter, hosts.map((host) => addressOf(host, arbiterPort))]),
-  ),
-  port,
-});
+function siteSettings(file: File, site: NonNullable<Written['site']>): SiteSettings {
+  const { name, key = '/etc/systole/site-key', voters } = site;
+  if (Object.hasOwn(voters, name)) file.refuse(['site', 'voters'], `has ${name}, which is this site: name the others`);
+  for (const [voter, hosts] of Object.entries(voters)) checkPeers(file, ['site', 'voters', voter], hosts);
+  return {
+    name,
+    key: file.absolute(key),
+    voters: Object.fromEntries(
+      Object.entries(voters).map(([voter, hosts]) => [voter, hosts.map((host) => addressOf(host, arbiterPort))]),
+    ),
+    port: site.port ?? arbiterPort,
+  };
+}
 
-/** Watchdogs count whole seconds, one at least. */
-const seconds = (written: string | number): number => Math.max(1, Math.ceil((durationMs(written) ?? 0) / 1000));
+/**
+ * Watchdogs count whole seconds, so a number is seconds here, as in sbd's configuration. Files written for earlier releases
+ * have milliseconds; no watchdog is set to 1000 seconds or more, which tells the two apart.
+ */
+function watchdogSeconds(file: File): number | undefined {
+  const { watchdog_timeout: written } = file.written;
+  if (written === undefined) return undefined;
+  const at = ['watchdog_timeout'];
+  const isSeconds = /^\d{1,3}$/.test(String(written));
+  const ms = isSeconds ? Number(written) * 1000 : file.duration(at, written);
+  if (ms === undefined) return undefined;
+  const seconds = Math.max(1, Math.ceil(ms / 1000));
+  if (seconds * 1000 !== ms || (typeof written === 'number' && !isSeconds))
+    file.warn(at, `is ${written}, which is read as ${seconds} s; write ${seconds}s`);
+  return seconds;
+}
 
 function diskSettings({ devices, start, timeout_action }: NonNullable<Written['disks']>): DiskSettings {
   const action = timeout_action ?? 'reboot';
   return { devices, start: start ?? 'always', timeoutAction: action === 'reboot' ? 'reset' : action };
 }
 
-/** Paths of the device go from the file's folder, as all others. */
-function withAbsolutePaths(
-  quorum: DaemonConfiguration['quorum'],
-  absolute: (path: string) => string,
-): DaemonConfiguration['quorum'] {
+function quorumOf(file: File): DaemonConfiguration['quorum'] {
+  const { absolute } = file;
+  const { last_man_standing_window: window, ...rest } = file.written.quorum ?? {};
+  const windowMs = file.duration(['quorum', 'last_man_standing_window'], window);
+  const quorum = windowMs === undefined ? rest : { ...rest, last_man_standing_window: windowMs };
   const { device } = quorum;
   if (device === undefined) return quorum;
+  if ([device.arbiter, device.disk, device.http].filter((kind) => kind !== undefined).length !== 1)
+    file.refuse(['quorum', 'device'], 'needs exactly one of arbiter, disk and http');
+  checkPeers(file, ['quorum', 'device', 'arbiter'], device.arbiter);
   const { disk, http_token: token } = device;
   return {
     ...quorum,
@@ -481,34 +467,21 @@ function linkSettings(one: Static<typeof link>, index: number): LinkSettings {
   };
 }
 
-function timingOf(
-  written: NonNullable<Written['timing']>,
-  isOverCorosync: boolean,
-  path: string,
-  problems: string[],
-): Timing {
+function timingOf(file: File, isOverCorosync: boolean): Timing {
+  const { timing: written = {} } = file.written;
   const name = written.profile ?? (isOverCorosync ? 'corosync' : 'lan');
   const profile = timingProfiles[name === 'custom' ? 'lan' : name];
-  const ms = (value: string | number | undefined, fallback: number): number => {
-    if (value === undefined) return fallback;
-    if (typeof value === 'number') return value;
-    const parsed = parseDuration(value);
-    return parsed.ok ? parsed.value : fallback;
+  // Nobody waits 100 seconds for a heartbeat: such a number in quotes was meant as milliseconds.
+  const ms = (setting: 'heartbeat' | 'suspect' | 'suspect_max'): number | undefined =>
+    file.duration(['timing', setting], written[setting], 100);
+  const heartbeatMs = ms('heartbeat') ?? profile.heartbeatMs;
+  const suspectMs = ms('suspect') ?? profile.suspectMs;
+  const suspectMaxMs = ms('suspect_max') ?? profile.suspectMaxMs;
+  const atLeast = (setting: string, valueMs: number, minMs: number, what = ''): void => {
+    if (valueMs < minMs) file.refuse(['timing', setting], `is ${valueMs} ms, and must be at least ${minMs} ms${what}`);
   };
-  const timing = {
-    heartbeatMs: ms(written.heartbeat, profile.heartbeatMs),
-    suspectMs: ms(written.suspect, profile.suspectMs),
-    suspectMaxMs: ms(written.suspect_max, profile.suspectMaxMs),
-  };
-  const isSound =
-    timing.heartbeatMs >= 10 && timing.suspectMs >= 3 * timing.heartbeatMs && timing.suspectMaxMs >= timing.suspectMs;
-  if (!isSound) problems.push(`${path}: timing: heartbeat ≥ 10 ms, suspect ≥ 3 heartbeats, suspect_max ≥ suspect`);
-  return timing;
-}
-
-/** Milliseconds of a duration of the file: bare numbers are milliseconds there. */
-export function durationMs(value: string | number | undefined): number | undefined {
-  if (value === undefined || typeof value === 'number') return value;
-  const parsed = parseDuration(value);
-  return parsed.ok ? parsed.value : undefined;
+  atLeast('heartbeat', heartbeatMs, 10);
+  atLeast('suspect', suspectMs, 3 * heartbeatMs, ' (three heartbeats)');
+  atLeast('suspect_max', suspectMaxMs, suspectMs, ' (the value of suspect)');
+  return { heartbeatMs, suspectMs, suspectMaxMs };
 }

@@ -6,7 +6,7 @@ export * from './context/contract.ts';
 export type * from './context/node-start.ts';
 export type * from './locks/contract.ts';
 export type { LockspaceReport } from './routing/locks-router.ts';
-export { allNames, messagingSetup } from './messaging/messaging-setup.ts';
+export { allNames, checkVoters, messagingSetup } from './messaging/messaging-setup.ts';
 export { type Part, partCharactersMax, readClusterQuery } from './routing/cluster-query.ts';
 export { restored } from './storage/durable-cib.ts';
 export { WatchdogFeeder, feedEveryMs, type WatchdogFeederParts } from './quorum/watchdog-feeder.ts';

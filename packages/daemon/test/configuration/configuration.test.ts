@@ -55,16 +55,16 @@ describe('the file of a node', () => {
 
   test('is refused with the line and the setting that nobody knows', () => {
     expect(problems(`${least}tokens: 1000\n`)).toEqual([
-      '/etc/systole/systole.yaml:1: the file has no setting "tokens"',
+      expect.stringMatching(/^\/etc\/systole\/systole\.yaml:6: the file has no setting "tokens"; valid settings are cluster, /),
     ]);
     expect(problems(least.replace('    multicast', '    multicats'))[0]).toMatch(
-      /^\/etc\/systole\/systole\.yaml:4: .*multicats/,
+      /^\/etc\/systole\/systole\.yaml:5: links.0 has no setting "multicats"; did you mean "multicast"/,
     );
   });
 
   test('is refused where a link leads nowhere', () => {
     expect(problems('cluster: demo\nnode: n1\nlinks:\n  - address: 10.0.0.1\n')).toEqual([
-      '/etc/systole/systole.yaml: links.0 needs a multicast group or peers',
+      '/etc/systole/systole.yaml:4: links.0 needs a multicast group or peers',
     ]);
   });
 
@@ -92,7 +92,44 @@ describe('the file of a node', () => {
       ok: true,
       value: { timing: { heartbeatMs: 100, suspectMs: 1000, suspectMaxMs: 3000 } },
     });
-    expect(problems(`${least}timing: { heartbeat: 100, suspect: 150 }\n`)[0]).toMatch(/suspect ≥ 3 heartbeats/);
+    expect(problems(`${least}timing: { heartbeat: 100, suspect: 150 }\n`)[0]).toMatch(/:6: timing.suspect is 150 ms, and must be at least 300 ms/);
+  });
+});
+
+describe('a mistake in the file of a node', () => {
+  test.for([
+    ['timing: { profile: LAN }', 'timing.profile must be lan, wan, fast, or custom, not "LAN"; did you mean lan?'],
+    ['timing: { suspect: 0.5s }', 'fractions are not supported; write 500ms'],
+    ['timing: { suspect: "500" }', 'seconds in quotes but milliseconds without them; add a unit, as in 500ms'],
+    ['quorum:', 'quorum has no value'],
+    ['wire_name: 2024', 'wire_name must be text; put 2024 in quotes'],
+    ['message_max: "65536"', 'remove the quotes'],
+    ['realtime: no', 'realtime must be true or false, not "no"'],
+    ['state: “/var/lib/systole”', 'typographic quotes'],
+    ['nodes: [n1.example.com, n2.example.com]', 'this node is called n1, so it would be counted twice'],
+    ['nodes: [N1, N2]', 'this node is called n1'],
+    [`nodes: [${Array.from({ length: 32 }, (_, index) => `m${index}`).join()}]`, 'at most 32 members'],
+    ['quorum: { votes: { N1: 2 } }', 'quorum.votes.N1 does not name a node; did you mean n1?'],
+    ['quorum: { device: { arbiter: ["10.0.0.9:99999"] } }', 'must be HOST or HOST:PORT'],
+    ['  - { address: 10.0.1.1/24, multicast: 239.1.1.1 }', 'remove /24'],
+    ['  - { address: 10.0.1.256, multicast: 239.1.1.1 }', 'must be an IP address or a host name'],
+    ['  - { address: 10.0.1.1, multicast: 10.0.1.2 }', 'must be a multicast address'],
+    ['  - { address: 10.0.1.1, multicast: "ff05::1" }', 'is an IPv6 address'],
+    ['cluster: again', 'invalid YAML: Map keys must be unique'],
+  ] as const)('%s is reported once, with its line and cause', ([line, cause]) => {
+    expect(problems(`${least}${line}\n`)).toEqual([expect.stringContaining(cause)]);
+    expect(problems(`${least}${line}\n`)[0]).toContain('systole.yaml:6: ');
+  });
+
+  test.for([
+    ['10', 10, 0],
+    ['"10"', 10, 0],
+    ['10s', 10, 0],
+    ['5000', 5, 1],
+    ['1500ms', 2, 1],
+  ] as const)('watchdog_timeout: %s is %i s', ([written, watchdogS, warnings]) => {
+    const read = readConfiguration(`${least}watchdog_timeout: ${written}\n`, 'x');
+    expect(read).toMatchObject({ value: { watchdogS, warnings: { length: warnings } } });
   });
 });
 

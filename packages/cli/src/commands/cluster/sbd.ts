@@ -14,6 +14,7 @@ import { type Document, parseDocument } from 'yaml';
 import { table } from '../../render/table.ts';
 import { type Context, DEFAULT_CONFIG } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
+import { checkNodeFile } from './check-node-file.ts';
 
 const DISKS_MAX = 3;
 /** A disk that takes longer is of no use. */
@@ -205,6 +206,7 @@ export function configure(context: Context, args: readonly string[]): void {
     if (value === '') file.document.deleteIn(place);
     else file.document.setIn(place, value);
   }
+  checkNodeFile(context, file.path, file.document.toString(), readFileSync(file.path, 'utf8'));
   writeNodeFile(context, file);
 }
 

@@ -8,6 +8,7 @@ import { SystoleError } from '@systole/kernel';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
+import { checkNodeFile } from './check-node-file.ts';
 import { isKeyLine, tokenKey } from './key.ts';
 import { networkPreflight, preflight } from './preflight.ts';
 
@@ -194,21 +195,27 @@ async function setUp(context: Context, token: Token, values: InitValues, isJoini
       `${node} is not one of ${nodes.join(', ')}: enter it on a running node, systole configure node ${node}`,
     );
   }
-  writeKey(joinPath(folder, 'key'), token.key);
-  const place = address === undefined ? `interface: ${values.interface ?? ''}` : `address: ${address}`;
+  // Names such as 2024 or true must be quoted, or YAML does not read them as text.
+  const { stringify } = await import('yaml');
+  const scalar = (value: string): string => stringify(value, { lineWidth: 0 }).trimEnd();
+  const list = (items: readonly string[]): string =>
+    stringify(items, { collectionStyle: 'flow', flowCollectionPadding: false, lineWidth: 0 }).trimEnd();
+  const place = address === undefined ? `interface: ${scalar(values.interface ?? '')}` : `address: ${scalar(address)}`;
   const others =
     token.multicast === undefined
-      ? `peers: [${(token.peers ?? []).filter((peer) => peer !== address).join(', ')}]`
-      : `multicast: ${token.multicast}`;
+      ? `peers: ${list((token.peers ?? []).filter((peer) => peer !== address))}`
+      : `multicast: ${scalar(token.multicast)}`;
   const network = isOverCorosync
     ? 'messaging: corosync'
     : `links:\n  - ${place}\n    ${others}\n    port: ${token.port}`;
   const text = `# One node of a Systole cluster. docs/configuration.md explains every field.
-cluster: ${token.cluster}
-${token.wireName === undefined ? '' : `wire_name: ${token.wireName}\n`}node: ${node}
-${nodes.length === 0 ? '' : `nodes: [${nodes.join(', ')}]\n`}key: ${joinPath(folder, 'key')}
+cluster: ${scalar(token.cluster)}
+${token.wireName === undefined ? '' : `wire_name: ${scalar(token.wireName)}\n`}node: ${scalar(node)}
+${nodes.length === 0 ? '' : `nodes: ${list(nodes)}\n`}key: ${scalar(resolve(folder, 'key'))}
 ${network}
 ${token.isTwoNode === true ? 'quorum:\n  two_node: true\n' : ''}`;
+  checkNodeFile(context, file, text);
+  writeKey(joinPath(folder, 'key'), token.key);
   // Left by the daemon of an earlier node on this machine; this node is a new one.
   rmSync(`${file}.member`, { force: true });
   writeFileSync(file, text, { mode: 0o644, flag: 'wx' });

@@ -1,13 +1,13 @@
 /** What the parts of the node have to be told of quorum, made from the node's file. */
 import { type DeviceSettings, quorumOptions, type TieBreaker } from '@systole/quorum';
-import { type DaemonConfiguration, durationMs } from '../../configuration/configuration.ts';
+import type { DaemonConfiguration } from '../../configuration/configuration.ts';
 import { addressOf, arbiterPort } from '../../configuration/address.ts';
 import type { QuorumDeviceOptions } from './open-device.ts';
 import { type MessagingSetup, type NodeConfiguration, NodeIds } from '../../node/index.ts';
 
 export function quorumSettings({ quorum }: DaemonConfiguration): NodeConfiguration['quorum'] {
   const { votes, expected_votes, two_node, wait_for_all, last_man_standing, allow_downscale } = quorum;
-  const windowMs = durationMs(quorum.last_man_standing_window);
+  const windowMs = quorum.last_man_standing_window;
   const tie = quorum.auto_tie_breaker;
   const tieBreaker = Array.isArray(tie) ? NodeIds.of(tie) : undefined;
   const autoTieBreaker =

@@ -1,34 +1,30 @@
 /** The file of a remote node, `remote.yaml`: who it is, its key, and what becomes of its services when nobody is heard. */
-import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { dirname, isAbsolute, join, resolve } from 'node:path';
-import { fail, ok, parseDuration, type Result } from '@systole/kernel';
-import { Ajv } from 'ajv';
-import { type Static, Type } from 'typebox';
-import { LineCounter, parseDocument } from 'yaml';
 import { remotePort } from '@systole/cib';
-
-const text = Type.String({ minLength: 1, maxLength: 4096 });
+import { formatDuration, type Result } from '@systole/kernel';
+import { Type } from 'typebox';
+import { checkHost } from '../../configuration/check-addresses.ts';
+import { clusterName, duration, loadSettings, nodeName, port, strict, text } from '../../configuration/settings-file.ts';
 
 const schema = Type.Object(
   {
     /** The cluster's name, as in the files of its members (`wire_name`, where it was renamed). */
-    cluster: Type.String({ minLength: 1, maxLength: 64 }),
+    cluster: clusterName,
     /** As its connection is called in the cluster; the machine's name unless given. */
-    node: Type.Optional(Type.String({ pattern: '^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$', maxLength: 64 })),
+    node: Type.Optional(nodeName),
     key: Type.Optional(text),
     address: Type.Optional(text),
-    port: Type.Optional(Type.Integer({ minimum: 1, maximum: 65_535 })),
+    port: Type.Optional(port),
     state: Type.Optional(text),
     run: Type.Optional(text),
     /** Where agents of this machine ask the cluster. */
     socket: Type.Optional(text),
     agents: Type.Optional(Type.Array(text, { maxItems: 64 })),
     on_lost: Type.Optional(Type.Enum(['keep', 'stop', 'reset'])),
-    lost_after: Type.Optional(Type.Union([Type.Integer({ minimum: 0 }), text])),
+    lost_after: Type.Optional(duration),
     log: Type.Optional(Type.Enum(['error', 'warn', 'info', 'debug'])),
   },
-  { additionalProperties: false },
+  strict,
 );
 
 export interface RemoteSettings {
@@ -44,6 +40,7 @@ export interface RemoteSettings {
   readonly onLost: 'keep' | 'stop' | 'reset';
   readonly lostAfterMs: number;
   readonly logLevel: 'error' | 'warn' | 'info' | 'debug';
+  readonly warnings?: readonly string[];
 }
 
 /** Less would stop services for a restart of a member's daemon. */
@@ -51,41 +48,15 @@ const lostAfterMinMs = 15_000;
 
 /** All that is wrong, with its lines. */
 export function readRemoteFile(path: string): Result<RemoteSettings, readonly string[]> {
-  let content: string;
-  try {
-    content = readFileSync(path, 'utf8');
-  } catch (error) {
-    return fail([`cannot read ${path}: ${(error as Error).message}`]);
-  }
-  const lines = new LineCounter();
-  const document = parseDocument(content, { lineCounter: lines });
-  const at = (place: readonly string[]): string => {
-    const node = document.getIn(place, true) as { readonly range?: readonly number[] } | undefined;
-    const offset = node?.range?.[0];
-    return offset === undefined ? path : `${path}:${lines.linePos(offset).line}`;
-  };
-  if (document.errors.length > 0)
-    return fail(document.errors.map(({ message }) => `${path}: ${message.split('\n')[0]}`));
-  const written: unknown = document.toJS() ?? {};
-  const validate = new Ajv({ allErrors: true }).compile<Static<typeof schema>>(schema);
-  if (!validate(written)) {
-    return fail(
-      (validate.errors ?? []).map(({ instancePath, message, params }) => {
-        const strange = (params as { additionalProperty?: string }).additionalProperty;
-        if (strange !== undefined)
-          return `${at([strange])}: there is no setting ${strange}; there are ${Object.keys(schema.properties).join(', ')}`;
-        const place = instancePath.split('/').slice(1);
-        return `${at(place)}: ${place.join('.') || 'the file'} ${message ?? 'is wrong'}`;
-      }),
-    );
-  }
-  const { lost_after: lostAfter = 60_000 } = written;
-  const lostAfterMs = typeof lostAfter === 'number' ? ok(lostAfter) : parseDuration(lostAfter);
-  if (!lostAfterMs.ok || lostAfterMs.value < lostAfterMinMs)
-    return fail([`${at(['lost_after'])}: lost_after must be a time of at least ${lostAfterMinMs / 1000}s`]);
-  const here = dirname(resolve(path));
-  const absolute = (name: string): string => (isAbsolute(name) ? name : join(here, name));
-  return ok({
+  const read = loadSettings(schema, path);
+  if (!read.ok) return read;
+  const file = read.value;
+  const { written, absolute } = file;
+  const lostAfterMs = file.duration(['lost_after'], written.lost_after) ?? 60_000;
+  if (lostAfterMs < lostAfterMinMs)
+    file.refuse(['lost_after'], `is ${formatDuration(lostAfterMs)}, and must be at least ${formatDuration(lostAfterMinMs)}`);
+  checkHost(file, ['address'], written.address);
+  return file.result({
     cluster: written.cluster,
     node: written.node ?? hostname().replace(/\..*/, ''),
     key: absolute(written.key ?? 'remote-key'),
@@ -96,7 +67,8 @@ export function readRemoteFile(path: string): Result<RemoteSettings, readonly st
     socket: absolute(written.socket ?? '/run/systole/systole.sock'),
     agents: (written.agents ?? []).map(absolute),
     onLost: written.on_lost ?? 'keep',
-    lostAfterMs: lostAfterMs.value,
+    lostAfterMs,
     logLevel: written.log ?? 'info',
+    warnings: file.warnings,
   });
 }

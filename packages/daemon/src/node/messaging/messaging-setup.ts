@@ -31,14 +31,11 @@ export function messagingSetup(
   names: readonly string[],
   format: CibFormat = cibFormat,
 ): Result<MessagingSetup, string> {
-  const ids = NodeIds.of(names);
-  if (!ids.ok) return ids;
-  const self = ids.value.id(configuration.self);
+  const checked = checkVoters(configuration.quorum, names);
+  if (!checked.ok) return checked;
+  const { ids, quorum } = checked.value;
+  const self = ids.id(configuration.self);
   if (self === undefined) return fail(`${configuration.self} is not one of the nodes`);
-  const { votes = {}, ...settings } = configuration.quorum;
-  const voters = ids.value.names.map((name) => ({ node: ids.value.id(name) ?? 0, votes: votes[name] ?? 1 }));
-  const checked = quorumOptions({ ...settings, voters });
-  if (!checked.ok) return fail(checked.error.join('; '));
   const { protocol } = configuration.messaging;
   const min = Math.max(protocol.min, protocolOf[format]);
   return ok({
@@ -46,10 +43,22 @@ export function messagingSetup(
       ...configuration.messaging,
       protocol: { ...protocol, min },
       self,
-      nodes: ids.value.all,
+      nodes: ids.all,
       revision: 1,
     },
-    quorum: { ...settings, voters },
-    names: ids.value.names.map((name) => [ids.value.id(name) ?? 0, name] as const),
+    quorum,
+    names: ids.names.map((name) => [ids.id(name) ?? 0, name] as const),
   });
+}
+
+/** The part of the setup that can fail because of the settings; `systoled --check` runs it alone. */
+export function checkVoters(
+  { votes = {}, ...settings }: NodeConfiguration['quorum'],
+  names: readonly string[],
+): Result<{ readonly ids: NodeIds; readonly quorum: MessagingSetup['quorum'] }, string> {
+  const ids = NodeIds.of(names);
+  if (!ids.ok) return ids;
+  const voters = ids.value.names.map((name) => ({ node: ids.value.id(name) ?? 0, votes: votes[name] ?? 1 }));
+  const checked = quorumOptions({ ...settings, voters });
+  return checked.ok ? ok({ ids: ids.value, quorum: { ...settings, voters } }) : fail(checked.error.join('; '));
 }

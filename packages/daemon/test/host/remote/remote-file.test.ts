@@ -33,13 +33,13 @@ test('folders with agents are found from the file, as all that it names', () => 
 
 test('all that is wrong is told at once, with its lines', () => {
   expect(read('cluster: web\nport: many\ncolour: red\non_lost: panic\n')).toEqual([
-    expect.stringMatching(/^remote\.yaml:3: there is no setting colour; there are cluster, node, /),
     expect.stringMatching(/^remote\.yaml:2: port /),
+    expect.stringMatching(/^remote\.yaml:3: the file has no setting "colour"; valid settings are cluster, node, /),
     expect.stringMatching(/^remote\.yaml:4: on_lost /),
   ]);
-  expect(read('node: r1\n')).toEqual([expect.stringContaining("required property 'cluster'")]);
+  expect(read('node: r1\n')).toEqual([expect.stringContaining('missing the required setting "cluster"')]);
 });
 
 test('services are not stopped for a restart of a daemon', () => {
-  expect(read('cluster: web\nlost_after: 5s\n')).toEqual(['remote.yaml:2: lost_after must be a time of at least 15s']);
+  expect(read('cluster: web\nlost_after: 5s\n')).toEqual(['remote.yaml:2: lost_after is 5s, and must be at least 15s']);
 });
