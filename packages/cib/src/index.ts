@@ -53,7 +53,6 @@ export {
   withFact,
   withoutFacts,
 } from './configuration/facts.ts';
-export { ticketTimeBounds } from './configuration/ticket-times.ts';
 export { readFenceDelays } from './configuration/fence-delays.ts';
 export {
   type ConfigurationCause,

@@ -1,6 +1,6 @@
 /** What a check finds, and what several checks need. */
 import type { Finding } from '@systole/api';
-import type { AttributeSet, Primitive } from '@systole/cib';
+import { type AttributeSet, parseBoolean, type Primitive, unconditionalValues } from '@systole/cib';
 import type { Item } from '../language/items.ts';
 
 export type { Finding };
@@ -21,14 +21,14 @@ export function addedFindings<T extends Finding>(before: readonly Finding[], aft
   return after.filter(({ text }) => !known.has(text));
 }
 
-/** As the cluster reads an option that is on by default: what is neither yes nor no leaves it on. */
-export const isNo = (text: string | undefined): boolean => /^(?:false|no|off|n|0)$/i.test(text ?? '');
-export const isYes = (text: string | undefined): boolean => /^(?:true|yes|on|y|1)$/i.test(text ?? '');
+export const isNo = (text: string | undefined): boolean => parseBoolean(text ?? '') === false;
+export const isYes = (text: string | undefined): boolean => parseBoolean(text ?? '') === true;
 
 export const isDevice = (primitive: Primitive, items: readonly Item[]): boolean => {
   const template = items.find((item) => item.kind === 'template' && item.id === primitive.template);
   return (primitive.agent ?? (template?.kind === 'template' ? template.value.agent : undefined))?.class === 'stonith';
 };
 
+/** The value that always applies; failing that, the first that a rule gives. */
 export const values = (sets: readonly AttributeSet[], name: string): string | undefined =>
-  sets.flatMap((set) => set.pairs).find((pair) => pair.name === name)?.value;
+ unconditionalValues(sets).get(name) ??  sets.flatMap((set) => set.pairs).find((pair) => pair.name === name)?.value;

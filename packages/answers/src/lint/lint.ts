@@ -2,13 +2,12 @@
  * Known traps in a configuration: what is valid and still does harm. Each finding says what may happen, and what to do.
  * Only the configuration is looked at and, where a cluster runs it, how that votes.
  */
-import { allPrimitives, type Configuration, parseXPath } from '@systole/cib';
-import { readOption } from '../language/cluster-options.ts';
+import { allPrimitives, clusterOption, type Configuration, metaAttribute, parseXPath, unconditionalValues } from '@systole/cib';
 import { problemsOf } from '../language/checks.ts';
 import { type Item, fromConfiguration, isOptions } from '../language/items.ts';
 import { connections } from './connections.ts';
 import { constraints } from './constraints.ts';
-import { addedFindings, type Finding, isYes, values } from './finding.ts';
+import { addedFindings, type Finding } from './finding.ts';
 import { probes } from './probes.ts';
 import { fencing, migrations, monitors, promotable, quorum } from './resources.ts';
 import { configurationViolations } from './rules.ts';
@@ -87,7 +86,7 @@ function leftovers(configuration: Configuration, items: readonly Item[]): readon
         advice: `systole resource clear ${resource}`,
       });
   }
-  if (isYes(readOption(items, 'maintenance-mode')))
+  if (clusterOption(configuration, 'maintenance-mode'))
     found.push({
       level: 'warning',
       text: 'the whole cluster is in maintenance: nothing is recovered',
@@ -95,15 +94,15 @@ function leftovers(configuration: Configuration, items: readonly Item[]): readon
     });
   for (const item of items) {
     if (isOptions(item) || item.kind === 'constraint' || !('meta' in item.value)) continue;
-    const { meta } = item.value;
-    if (values(meta, 'target-role')?.toLowerCase() === 'stopped')
+    const meta = unconditionalValues(item.value.meta);
+    if (metaAttribute(meta, 'target-role') === 'Stopped')
       found.push({
         level: 'warning',
         id: item.id,
         text: `${item.id} is stopped on purpose`,
         advice: `systole resource start ${item.id}`,
       });
-    if (values(meta, 'is-managed')?.toLowerCase() === 'false')
+    if (!metaAttribute(meta, 'is-managed'))
       found.push({
         level: 'warning',
         id: item.id,

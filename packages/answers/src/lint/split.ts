@@ -2,7 +2,7 @@
  * Two nodes that lose contact, each of which may fence the other: exactly one must survive, the one with the important
  * services. The node that fences first survives, so the fencing of that one is delayed, by more than a device may take.
  */
-import { allPrimitives, type Configuration, isFenceHost, readFenceDelays } from '@systole/cib';
+import { allPrimitives, type Configuration, isFenceHost, optionValue, readFenceDelays, resourceMeta } from '@systole/cib';
 import type { StatusReport } from '@systole/api';
 import { clusterOptionsOf } from '../language/cluster-options.ts';
 import type { Item } from '../language/items.ts';
@@ -131,7 +131,7 @@ function priorities({ resources, resourceDefaults }: Configuration): readonly nu
     ...(resource.kind === 'group' ? resource.members.map(({ meta }) => meta) : []),
   ]);
   return [resourceDefaults, ...sets]
-    .flatMap((meta) => Number(values(meta, 'priority') ?? 0))
+    .flatMap((meta) => optionValue(resourceMeta.priority, values(meta, 'priority')))
     .filter((priority) => priority !== 0)
     .toSorted((a, b) => b - a);
 }
