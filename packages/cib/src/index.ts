@@ -143,7 +143,13 @@ export {
   formatVersion,
 } from './model/version.ts';
 export { type ClusterOptionName, clusterOptions } from './options/cluster-options.ts';
-export { findOption, offeredNames, type OptionDefinition, type OptionTable, type OptionValue } from './options/definition.ts';
+export {
+  findOption,
+  offeredNames,
+  type OptionDefinition,
+  type OptionTable,
+  type OptionValue,
+} from './options/definition.ts';
 export { fenceParameters } from './options/fence-parameters.ts';
 export { withFencingAlias } from './options/fencing-alias.ts';
 export { alertMeta, cloneMeta, nodeAttributes, operationAttributes, resourceMeta } from './options/meta-attributes.ts';
@@ -154,7 +160,8 @@ export {
   metaAttribute,
   optionValue,
   OptionValues,
-  readClusterOptions, unconditionalValues,
+  readClusterOptions,
+  unconditionalValues,
   watchdogTimeoutMs,
 } from './options/read.ts';
 export { type Assignment, withAssignment, withPairsChanged } from './options/write.ts';

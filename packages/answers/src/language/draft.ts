@@ -5,7 +5,15 @@
  * What an edit changes besides what was asked for (a constraint that goes with a resource, a reference that follows a
  * rename) is told in `remarks`, never done silently.
  */
-import { type AttributeSet, clusterOptions, type Configuration, type Operation, type Pair, presentOptionName, withPairsChanged } from '@systole/cib';
+import {
+  type AttributeSet,
+  clusterOptions,
+  type Configuration,
+  type Operation,
+  type Pair,
+  presentOptionName,
+  withPairsChanged,
+} from '@systole/cib';
 import { checkItems } from './checks.ts';
 import { completeIds, forEachId, Namer } from './ids.ts';
 import {

@@ -36,4 +36,5 @@ export function withValue(item: Item, field: ValueField, name: string, value: st
   return { ...item, value: { ...(item.value as object), [field]: changed } } as unknown as Item;
 }
 
-const isNeeded = ({ pairs, rule, idRef }: AttributeSet): boolean => pairs.length > 0 || rule !== undefined || idRef !== undefined;
+const isNeeded = ({ pairs, rule, idRef }: AttributeSet): boolean =>
+  pairs.length > 0 || rule !== undefined || idRef !== undefined;

@@ -31,4 +31,4 @@ export const isDevice = (primitive: Primitive, items: readonly Item[]): boolean 
 
 /** The value that always applies; failing that, the first that a rule gives. */
 export const values = (sets: readonly AttributeSet[], name: string): string | undefined =>
- unconditionalValues(sets).get(name) ??  sets.flatMap((set) => set.pairs).find((pair) => pair.name === name)?.value;
+  unconditionalValues(sets).get(name) ?? sets.flatMap((set) => set.pairs).find((pair) => pair.name === name)?.value;

@@ -2,7 +2,14 @@
  * Known traps in a configuration: what is valid and still does harm. Each finding says what may happen, and what to do.
  * Only the configuration is looked at and, where a cluster runs it, how that votes.
  */
-import { allPrimitives, clusterOption, type Configuration, metaAttribute, parseXPath, unconditionalValues } from '@systole/cib';
+import {
+  allPrimitives,
+  clusterOption,
+  type Configuration,
+  metaAttribute,
+  parseXPath,
+  unconditionalValues,
+} from '@systole/cib';
 import { problemsOf } from '../language/checks.ts';
 import { type Item, fromConfiguration, isOptions } from '../language/items.ts';
 import { connections } from './connections.ts';

@@ -2,7 +2,14 @@
  * Two nodes that lose contact, each of which may fence the other: exactly one must survive, the one with the important
  * services. The node that fences first survives, so the fencing of that one is delayed, by more than a device may take.
  */
-import { allPrimitives, type Configuration, isFenceHost, optionValue, readFenceDelays, resourceMeta } from '@systole/cib';
+import {
+  allPrimitives,
+  type Configuration,
+  isFenceHost,
+  optionValue,
+  readFenceDelays,
+  resourceMeta,
+} from '@systole/cib';
 import type { StatusReport } from '@systole/api';
 import { clusterOptionsOf } from '../language/cluster-options.ts';
 import type { Item } from '../language/items.ts';
@@ -34,7 +41,8 @@ export function split(configuration: Configuration, items: readonly Item[], fact
   const members = configuration.nodes.filter(({ type }) => type === undefined || type === 'member');
   const [one, two] = members.map(({ name }) => name);
   if (members.length !== 2 || one === undefined || two === undefined) return [];
-  if (facts.hasDevice === true || facts.isTwoNode === false || !clusterOptionsOf(items).get('fencing-enabled')) return [];
+  if (facts.hasDevice === true || facts.isTwoNode === false || !clusterOptionsOf(items).get('fencing-enabled'))
+    return [];
   const devices = fenceDevices(configuration, items);
   if (devices.length === 0) return [];
 

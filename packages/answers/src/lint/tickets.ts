@@ -1,5 +1,14 @@
 /** Tickets that move by themselves: the site that loses one must have stopped before another starts. */
-import { clusterOptions, type Configuration, membersOf, namedResources, operationAttributes, optionValue, type Resource, unconditionalValues } from '@systole/cib';
+import {
+  clusterOptions,
+  type Configuration,
+  membersOf,
+  namedResources,
+  operationAttributes,
+  optionValue,
+  type Resource,
+  unconditionalValues,
+} from '@systole/cib';
 import { formatDuration, readDuration } from '@systole/kernel';
 import { clusterOptionsOf } from '../language/cluster-options.ts';
 import type { Item } from '../language/items.ts';
@@ -7,11 +16,17 @@ import type { Finding } from './finding.ts';
 
 export function tickets(configuration: Configuration, items: readonly Item[]): readonly Finding[] {
   const options = clusterOptionsOf(items);
-  const automatic = options.get('ticket-auto').split(/[\s,]+/).filter((id) => id !== '');
+  const automatic = options
+    .get('ticket-auto')
+    .split(/[\s,]+/)
+    .filter((id) => id !== '');
   const afterMs = options.get('ticket-acquire-after');
   const written = options.written('ticket-acquire-after') ?? clusterOptions['ticket-acquire-after'].default;
   const all = new Map(withMembers(configuration.resources).map((resource) => [resource.id, resource]));
-  const fallback = optionValue(operationAttributes.timeout, unconditionalValues(configuration.operationDefaults).get('timeout'));
+  const fallback = optionValue(
+    operationAttributes.timeout,
+    unconditionalValues(configuration.operationDefaults).get('timeout'),
+  );
   return automatic.flatMap((id): readonly Finding[] => {
     const asking = configuration.constraints.filter((one) => one.kind === 'ticket' && one.ticket === id);
     if (asking.length === 0) {

@@ -2,7 +2,16 @@
  * Timeouts that are shorter than the agent advises. A start that is cut off counts as failed, and a stop that is cut off
  * ends in fencing, so these are told; they stay warnings, since the operator may know his service better.
  */
-import { type AgentName, type Configuration, type Operation, operationAttributes, optionValue, type Primitive, type Template, unconditionalValues } from '@systole/cib';
+import {
+  type AgentName,
+  type Configuration,
+  type Operation,
+  operationAttributes,
+  optionValue,
+  type Primitive,
+  type Template,
+  unconditionalValues,
+} from '@systole/cib';
 import { formatDuration } from '@systole/kernel';
 import { type AgentDescription, formatAgentName } from '@systole/ra';
 import { fromConfiguration, templatesOf } from '../language/items.ts';
@@ -62,7 +71,8 @@ function findings(
   });
 }
 
-const pairOf = (sets: Configuration['operationDefaults'], name: string): string | undefined => unconditionalValues(sets).get(name);
+const pairOf = (sets: Configuration['operationDefaults'], name: string): string | undefined =>
+  unconditionalValues(sets).get(name);
 
 /** That of the role where the agent has one for it; else the least of that action. */
 function adviceFor(description: AgentDescription, name: string, role: string | undefined): number | undefined {

@@ -1,6 +1,15 @@
 /** Completion of statements of the configuration language: what may stand next, by what stands before. */
 import type { Item } from '@systole/answers/language/items';
-import { cloneMeta, clusterOptions, fenceParameters, findOption, offeredNames, operationAttributes, type OptionDefinition, resourceMeta } from '@systole/cib';
+import {
+  cloneMeta,
+  clusterOptions,
+  fenceParameters,
+  findOption,
+  offeredNames,
+  operationAttributes,
+  type OptionDefinition,
+  resourceMeta,
+} from '@systole/cib';
 import { filesBeginning } from './complete-files.ts';
 import type { CompletionNames } from './completion-names.ts';
 
@@ -17,7 +26,10 @@ function values(last: string, word: string, args: readonly string[]): readonly s
   if (at < 1) return undefined;
   const name = last.slice(0, at);
   const isOperation = word === 'op_defaults' || args.includes('op');
-  const tables = word === 'property' ? [clusterOptions] : [resourceMeta, fenceParameters, ...(isOperation ? [operationAttributes] : [])];
+  const tables =
+    word === 'property'
+      ? [clusterOptions]
+      : [resourceMeta, fenceParameters, ...(isOperation ? [operationAttributes] : [])];
   const [option] = tables.flatMap((table) => findOption(table, name) ?? []);
   return (option?.type.choices ?? []).map((value) => `${name}=${value}`);
 }
@@ -73,7 +85,10 @@ export async function languageCandidates(
     case 'rsc_ticket':
       return count < 2 ? [] : [...resources, 'loss-policy='];
     case 'property': {
-      return pairs([...optionNames, ...Object.values<OptionDefinition>(clusterOptions).flatMap(({ formerNames = [] }) => formerNames)]);
+      return pairs([
+        ...optionNames,
+        ...Object.values<OptionDefinition>(clusterOptions).flatMap(({ formerNames = [] }) => formerNames),
+      ]);
     }
     case 'rsc_defaults':
       return pairs(metaNames);
@@ -113,9 +128,7 @@ async function inSection(args: readonly string[], names: CompletionNames): Promi
   if (section === 'meta') return metaNames;
   if (section === 'op') {
     const at = args.lastIndexOf('op');
-    return at === args.length - 1
-      ? []
-      : operationNames;
+    return at === args.length - 1 ? [] : operationNames;
   }
   return section === 'params' ? await names.parameters(args[1] ?? '') : [];
 }

@@ -1,5 +1,14 @@
 /** What a CIB of Pacemaker tells about a takeover, without any machine being asked. */
-import { type Cib, connectedNodes, isBoothTicket, type NodeState, optionProblems, readClusterOptions, type Rule, ticketExpiry } from '@systole/cib';
+import {
+  type Cib,
+  connectedNodes,
+  isBoothTicket,
+  type NodeState,
+  optionProblems,
+  readClusterOptions,
+  type Rule,
+  ticketExpiry,
+} from '@systole/cib';
 import { readClusterState, resourceRows } from '@systole/pe';
 import { connections } from '@systole/answers/lint/connections';
 import { attributesOf, stateName } from './adoption.ts';

@@ -6,7 +6,19 @@
  * are other nodes, and one agreed place is the simplest that is right. A change of them is no reason to decide anew: agents
  * write them while they are being promoted, and a transition that such a note ended would never come to its promotion.
  */
-import { type Assignment, type AttributeSet, clusterOptions, type Configuration, metaAttribute, nodesOutside, type Pair, readClusterOptions, references, unconditionalValues, withAssignment } from '@systole/cib';
+import {
+  type Assignment,
+  type AttributeSet,
+  clusterOptions,
+  type Configuration,
+  metaAttribute,
+  nodesOutside,
+  type Pair,
+  readClusterOptions,
+  references,
+  unconditionalValues,
+  withAssignment,
+} from '@systole/cib';
 import { nodeState, transientAttributes } from '@systole/crm';
 import { parseDuration } from '@systole/kernel';
 import { type Arguments, lastOf, type OptionTable, readArguments, textOf } from './call/arguments.ts';
@@ -205,7 +217,12 @@ async function setValue(context: CommandContext, { value, ...place }: Setting): 
     return {
       ...configuration,
       nodes: (isThere ? configuration.nodes : [...configuration.nodes, added]).map((one) =>
-        one.name === node ? { ...one, [kind]: withAssignment(one[kind], { name, value: value ?? undefined }, set ?? `${kind}-${one.id}`) } : one,
+        one.name === node
+          ? {
+              ...one,
+              [kind]: withAssignment(one[kind], { name, value: value ?? undefined }, set ?? `${kind}-${one.id}`),
+            }
+          : one,
       ),
     };
   }
@@ -220,7 +237,10 @@ function withOption(
   const { field, set: usual } = optionSections[scope];
   const assignment = { name, value: value ?? undefined, table: scope === 'crm_config' ? clusterOptions : undefined };
   const sets = configuration[field];
-  return { ...configuration, [field]: set === undefined ? withAssignment(sets, assignment, usual) : inSet(sets, set, assignment) };
+  return {
+    ...configuration,
+    [field]: set === undefined ? withAssignment(sets, assignment, usual) : inSet(sets, set, assignment),
+  };
 }
 
 /** Changes only the set with this id, even if it has a rule, and creates it if it is missing. */

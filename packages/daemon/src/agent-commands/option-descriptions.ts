@@ -2,7 +2,14 @@
  * `pacemaker-schedulerd metadata` and its like: which cluster options there are, and which parameters all fence devices have, in
  * the form in which agents describe themselves. `pcs` asks before it sets any of them.
  */
-import { clusterOptions, fenceParameters, type OptionDefinition, type OptionTable, writeXml, type XmlOutput } from '@systole/cib';
+import {
+  clusterOptions,
+  fenceParameters,
+  type OptionDefinition,
+  type OptionTable,
+  writeXml,
+  type XmlOutput,
+} from '@systole/cib';
 import { readArguments } from './call/arguments.ts';
 import {
   type AgentCall,
@@ -41,13 +48,24 @@ const described: Readonly<Record<string, { readonly title: string; readonly para
 
 const textElement = (name: string, text: string): XmlOutput => ({ name, attributes: { lang: 'en' }, content: text });
 
-const contentTypes = { boolean: 'boolean', integer: 'integer', duration: 'time', choice: 'select', score: 'string', text: 'string' };
+const contentTypes = {
+  boolean: 'boolean',
+  integer: 'integer',
+  duration: 'time',
+  choice: 'select',
+  score: 'string',
+  text: 'string',
+};
 
 function content({ type, default: value }: Described): XmlOutput {
   const attributes = { type: contentTypes[type.kind], ...(value === undefined ? {} : { default: value }) };
   if (type.kind !== 'choice') return { name: 'content', attributes };
   const words = [...(type.choices ?? []), ...Object.keys(type.aliases ?? {})];
-  return { name: 'content', attributes, children: words.map((word) => ({ name: 'option', attributes: { value: word } })) };
+  return {
+    name: 'content',
+    attributes,
+    children: words.map((word) => ({ name: 'option', attributes: { value: word } })),
+  };
 }
 
 export function describeOptions({ program, argv }: AgentCall): CommandOutput {

@@ -1,5 +1,16 @@
 /** Resources by name: what they are inside of, where they run, and their parameters, meta attributes and utilization. */
-import { type AttributeSet, type Configuration, membersOf, OptionValues, type Primitive, references, type Resource, resourceMeta, unconditionalValues, withAssignment } from '@systole/cib';
+import {
+  type AttributeSet,
+  type Configuration,
+  membersOf,
+  OptionValues,
+  type Primitive,
+  references,
+  type Resource,
+  resourceMeta,
+  unconditionalValues,
+  withAssignment,
+} from '@systole/cib';
 import { withoutInstance } from './attributes.ts';
 import {
   changeConfiguration,
@@ -26,17 +37,29 @@ export function lineOf(resources: readonly Resource[], id: string): readonly Res
  * A value as it applies to a resource: from its own sets, its template's, and for meta attributes from those of its parents and
  * the defaults. An agent asks for `notify` in its own name, and it is its clone that has it. Sets with a rule are a last resort.
  */
-export function valueFor(configuration: Configuration, line: readonly Resource[], kind: Kind, name: string): string | undefined {
+export function valueFor(
+  configuration: Configuration,
+  line: readonly Resource[],
+  kind: Kind,
+  name: string,
+): string | undefined {
   const [own] = line;
-  const template = own?.kind === 'primitive' ? configuration.resources.find(({ id }) => id === own.template) : undefined;
-  const setsOf = (one: Resource | undefined): Sets => (one !== undefined && kind in one ? (one as Primitive)[kind] : []);
+  const template =
+    own?.kind === 'primitive' ? configuration.resources.find(({ id }) => id === own.template) : undefined;
+  const setsOf = (one: Resource | undefined): Sets =>
+    one !== undefined && kind in one ? (one as Primitive)[kind] : [];
   const inherited = kind === 'meta' ? [...line.slice(1).map(setsOf), configuration.resourceDefaults] : [];
   const levels = [[...setsOf(template), ...setsOf(own)], ...inherited];
   const known = references(configuration);
   const table = kind === 'meta' ? resourceMeta : {};
   return (
-    levels.map((sets) => new OptionValues(table, unconditionalValues(sets, known)).written(name)).find((value) => value !== undefined) ??
-    levels.flat().flatMap(({ pairs }) => pairs).find((pair) => pair.name === name)?.value
+    levels
+      .map((sets) => new OptionValues(table, unconditionalValues(sets, known)).written(name))
+      .find((value) => value !== undefined) ??
+    levels
+      .flat()
+      .flatMap(({ pairs }) => pairs)
+      .find((pair) => pair.name === name)?.value
   );
 }
 

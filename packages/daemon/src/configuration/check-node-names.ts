@@ -23,12 +23,17 @@ export function checkNodeNames(file: SettingsFile<Named>, self: string): void {
         ['nodes', index],
         `is ${name}, but this node is called ${self}, so it would be counted twice; set "node: ${name}", or list ${self}`,
       );
-    else if (twin !== undefined) file.refuse(['nodes', index], `is ${name}, which differs from ${twin} only in letter case`);
-    else if (earlier.includes(name)) file.warn(['nodes', index], `lists ${name} a second time; is another node missing?`);
+    else if (twin !== undefined)
+      file.refuse(['nodes', index], `is ${name}, which differs from ${twin} only in letter case`);
+    else if (earlier.includes(name))
+      file.warn(['nodes', index], `lists ${name} a second time; is another node missing?`);
   }
   const all = [...new Set([...listed, self])];
   if (all.length > clusterMembersMax)
-    file.refuse(['nodes'], `lists ${listed.length} nodes besides ${self}; a cluster has at most ${clusterMembersMax} members`);
+    file.refuse(
+      ['nodes'],
+      `lists ${listed.length} nodes besides ${self}; a cluster has at most ${clusterMembersMax} members`,
+    );
   for (const name of Object.keys(votes).filter((each) => !all.includes(each))) {
     const meant = all.find((other) => isSameMachine(other, name));
     if (meant !== undefined) file.refuse(['quorum', 'votes', name], `does not name a node; did you mean ${meant}?`);

@@ -16,7 +16,17 @@ import { type InputBounds, inputBounds } from '../host/policy/policy-inputs.ts';
 import { addressOf, arbiterPort, type HostAndPort } from './address.ts';
 import { checkHost, checkMulticast, checkPeers } from './check-addresses.ts';
 import { checkNodeNames } from './check-node-names.ts';
-import { clusterName, duration, nodeName, port, readSettings, type SettingsFile, siteName, strict, text } from './settings-file.ts';
+import {
+  clusterName,
+  duration,
+  nodeName,
+  port,
+  readSettings,
+  type SettingsFile,
+  siteName,
+  strict,
+  text,
+} from './settings-file.ts';
 
 /** Sites and arbiters that lend tickets, this site included. */
 export const siteVotersMax = 7;
@@ -97,7 +107,9 @@ const schema = Type.Object(
                 /** A disk that all nodes share: a block device. */
                 disk: Type.Optional(text),
                 /** An object on a server that compares and swaps by ETag. */
-                http: Type.Optional(Type.String({ pattern: '^https?://', maxLength: 4096, description: 'an http:// or https:// URL' })),
+                http: Type.Optional(
+                  Type.String({ pattern: '^https?://', maxLength: 4096, description: 'an http:// or https:// URL' }),
+                ),
                 /** File with the token that the server wants. */
                 http_token: Type.Optional(text),
                 algorithm: Type.Optional(Type.Union([Type.Literal('ffsplit'), Type.Literal('last_man_standing')])),
@@ -171,7 +183,12 @@ const schema = Type.Object(
           /** What is answered without a token. */
           open: Type.Optional(Type.Array(Type.Union([Type.Literal('here'), Type.Literal('health')]), { maxItems: 2 })),
           /** SHA-256 of the tokens that are accepted. */
-          tokens: Type.Optional(Type.Array(Type.String({ pattern: '^[0-9a-f]{64}$', description: 'a SHA-256 digest of 64 hexadecimal digits' }), { maxItems: 8 })),
+          tokens: Type.Optional(
+            Type.Array(
+              Type.String({ pattern: '^[0-9a-f]{64}$', description: 'a SHA-256 digest of 64 hexadecimal digits' }),
+              { maxItems: 8 },
+            ),
+          ),
         },
         strict,
       ),
@@ -285,7 +302,9 @@ export interface DaemonConfiguration {
   readonly isOverCorosync: boolean;
   readonly timing: Timing;
   /** As written, with absolute paths, and with the window in milliseconds. */
-  readonly quorum: Omit<NonNullable<Written['quorum']>, 'last_man_standing_window'> & { readonly last_man_standing_window?: number };
+  readonly quorum: Omit<NonNullable<Written['quorum']>, 'last_man_standing_window'> & {
+    readonly last_man_standing_window?: number;
+  };
   readonly site?: SiteSettings;
   readonly agents: readonly string[];
   readonly socket: string;
@@ -358,9 +377,12 @@ function linksOf(file: File, isOverCorosync: boolean): readonly LinkSettings[] {
   const links = (written ?? []).map(linkSettings);
   for (const [index, { id, address, interface: device, multicast, peers }] of links.entries()) {
     const at = ['links', index];
-    if ((address === undefined) === (device === undefined)) file.refuse(at, 'needs an address or an interface, and not both');
-    if (multicast === undefined && written?.[index]?.peers === undefined) file.refuse(at, 'needs a multicast group or peers');
-    if (links.findIndex((other) => other.id === id) < index) file.refuse(at, `has the same id as an earlier link: ${id}`);
+    if ((address === undefined) === (device === undefined))
+      file.refuse(at, 'needs an address or an interface, and not both');
+    if (multicast === undefined && written?.[index]?.peers === undefined)
+      file.refuse(at, 'needs a multicast group or peers');
+    if (links.findIndex((other) => other.id === id) < index)
+      file.refuse(at, `has the same id as an earlier link: ${id}`);
     checkHost(file, [...at, 'address'], address);
     checkMulticast(file, [...at, 'multicast'], multicast, address);
     checkPeers(file, [...at, 'peers'], peers);
@@ -369,7 +391,10 @@ function linksOf(file: File, isOverCorosync: boolean): readonly LinkSettings[] {
 }
 
 function consoleConfiguration(file: File): ConsoleConfiguration {
-  const { absolute, written: { console: seen = {}, metrics } } = file;
+  const {
+    absolute,
+    written: { console: seen = {}, metrics },
+  } = file;
   const { names = [], may = 'operate', certificate, key } = seen;
   if ((certificate === undefined) !== (key === undefined))
     file.refuse(['console', 'certificate'], 'and console.key must be set together');

@@ -115,7 +115,8 @@ export function readSettings<Schema extends TSchema>(
       message,
     })),
   ].toSorted((a, b) => (a.offset ?? 0) - (b.offset ?? 0));
-  if (problems.length > 0) return fail([...new Set(problems.map(({ offset, message }) => `${place(offset)}: ${message}`))]);
+  if (problems.length > 0)
+    return fail([...new Set(problems.map(({ offset, message }) => `${place(offset)}: ${message}`))]);
   return ok(new SettingsFile(written as Static<Schema>, path, locate));
 }
 
@@ -233,12 +234,15 @@ function found(data: unknown, schema: SchemaPart): string {
   if (typeof data === 'object') return Array.isArray(data) ? ', not a list' : ', not a section';
   if (typeof data !== 'string') {
     const value = JSON.stringify(data);
-    return schema.type === 'string' ? `; put ${value} in quotes, or YAML reads it as a ${typeof data}` : `, not ${value}`;
+    return schema.type === 'string'
+      ? `; put ${value} in quotes, or YAML reads it as a ${typeof data}`
+      : `, not ${value}`;
   }
   const words = alternatives(schema).flatMap((part) => (typeof part.const === 'string' ? [part.const] : []));
   const near = nearest(data, words);
   if (near !== undefined) return `, not "${data}"; did you mean ${near}?`;
-  const isQuoted = schema.type === 'integer' ? /^\d+$/.test(data) : schema.type === 'boolean' && /^(?:true|false)$/.test(data);
+  const isQuoted =
+    schema.type === 'integer' ? /^\d+$/.test(data) : schema.type === 'boolean' && /^(?:true|false)$/.test(data);
   // A URL may hold a password.
   return data.includes('@') ? '' : `, not "${data.slice(0, 80)}"${isQuoted ? '; remove the quotes' : ''}`;
 }

@@ -55,7 +55,9 @@ describe('the file of a node', () => {
 
   test('is refused with the line and the setting that nobody knows', () => {
     expect(problems(`${least}tokens: 1000\n`)).toEqual([
-      expect.stringMatching(/^\/etc\/systole\/systole\.yaml:6: the file has no setting "tokens"; valid settings are cluster, /),
+      expect.stringMatching(
+        /^\/etc\/systole\/systole\.yaml:6: the file has no setting "tokens"; valid settings are cluster, /,
+      ),
     ]);
     expect(problems(least.replace('    multicast', '    multicats'))[0]).toMatch(
       /^\/etc\/systole\/systole\.yaml:5: links.0 has no setting "multicats"; did you mean "multicast"/,
@@ -92,7 +94,9 @@ describe('the file of a node', () => {
       ok: true,
       value: { timing: { heartbeatMs: 100, suspectMs: 1000, suspectMaxMs: 3000 } },
     });
-    expect(problems(`${least}timing: { heartbeat: 100, suspect: 150 }\n`)[0]).toMatch(/:6: timing.suspect is 150 ms, and must be at least 300 ms/);
+    expect(problems(`${least}timing: { heartbeat: 100, suspect: 150 }\n`)[0]).toMatch(
+      /:6: timing.suspect is 150 ms, and must be at least 300 ms/,
+    );
   });
 });
 

@@ -35,7 +35,12 @@ function refusal(context: Context, path: string, content: string): string | unde
       context.remark(`note: the settings were not checked, because systoled could not be run: ${error.message}`);
       return undefined;
     }
-    return status === 0 ? undefined : stderr.trim().replace(/^systoled: /, '').replaceAll(draft, path);
+    return status === 0
+      ? undefined
+      : stderr
+          .trim()
+          .replace(/^systoled: /, '')
+          .replaceAll(draft, path);
   } finally {
     rmSync(draft, { force: true });
   }

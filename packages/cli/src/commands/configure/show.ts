@@ -4,7 +4,17 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { clusterOptionsOf } from '@systole/answers/language/cluster-options';
-import { clusterOptions, type Configuration, emptyCib, exportCib, exportConfiguration, findOption, offeredNames, parseBoolean, secretNamePattern } from '@systole/cib';
+import {
+  clusterOptions,
+  type Configuration,
+  emptyCib,
+  exportCib,
+  exportConfiguration,
+  findOption,
+  offeredNames,
+  parseBoolean,
+  secretNamePattern,
+} from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { type Item, toConfiguration } from '@systole/answers/language/items';
 import { printItems } from '@systole/answers/language/print';

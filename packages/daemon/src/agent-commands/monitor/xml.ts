@@ -118,15 +118,21 @@ function summaryElements(
     ...(isShown('options')
       ? [
           element('cluster_options', {
-            'fencing-enabled': yes(options.isFencingEnabled),
             'stonith-enabled': yes(options.isFencingEnabled),
             'symmetric-cluster': yes(options.isSymmetric),
             'no-quorum-policy': options.noQuorumPolicy === 'fence' ? 'suicide' : options.noQuorumPolicy,
             'maintenance-mode': yes(options.isMaintenance),
             'stop-all-resources': yes(options.stopsAll),
-            'fencing-timeout-ms': String(options.fencingTimeoutMs),
             'stonith-timeout-ms': String(options.fencingTimeoutMs),
             'priority-fencing-delay-ms': String(options.priorityFencingDelayMs),
+            // Agents of Pacemaker 3.0.2 ask for the options alone, and look for these names. The full status must not have them,
+            // because pcs validates it against the installed schema.
+            ...(isShown('counts')
+              ? {}
+              : {
+                  'fencing-enabled': yes(options.isFencingEnabled),
+                  'fencing-timeout-ms': String(options.fencingTimeoutMs),
+                }),
           }),
         ]
       : []),

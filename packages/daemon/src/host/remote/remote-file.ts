@@ -4,7 +4,15 @@ import { remotePort } from '@systole/cib';
 import { formatDuration, type Result } from '@systole/kernel';
 import { Type } from 'typebox';
 import { checkHost } from '../../configuration/check-addresses.ts';
-import { clusterName, duration, loadSettings, nodeName, port, strict, text } from '../../configuration/settings-file.ts';
+import {
+  clusterName,
+  duration,
+  loadSettings,
+  nodeName,
+  port,
+  strict,
+  text,
+} from '../../configuration/settings-file.ts';
 
 const schema = Type.Object(
   {
@@ -54,7 +62,10 @@ export function readRemoteFile(path: string): Result<RemoteSettings, readonly st
   const { written, absolute } = file;
   const lostAfterMs = file.duration(['lost_after'], written.lost_after) ?? 60_000;
   if (lostAfterMs < lostAfterMinMs)
-    file.refuse(['lost_after'], `is ${formatDuration(lostAfterMs)}, and must be at least ${formatDuration(lostAfterMinMs)}`);
+    file.refuse(
+      ['lost_after'],
+      `is ${formatDuration(lostAfterMs)}, and must be at least ${formatDuration(lostAfterMinMs)}`,
+    );
   checkHost(file, ['address'], written.address);
   return file.result({
     cluster: written.cluster,
