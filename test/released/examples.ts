@@ -147,6 +147,7 @@ const controller = {
     isForced: true,
   },
   state: { type: 'state', replica },
+  statePart: { type: 'statePart', index: 0, count: 2, text: '{"cib":' },
   join: {
     type: 'join',
     incarnation: 1,

@@ -440,6 +440,8 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       if (!isTransitional) this.#agreement.helloDelivered(from, message);
     } else if (message.type === 'state') {
       if (!isTransitional) this.#agreement.stateDelivered(from, message);
+    } else if (message.type === 'statePart') {
+      if (!isTransitional) this.#agreement.statePartDelivered(from, message);
     } else {
       const delivered = { from, position, isTransitional, message, ...(messageId === undefined ? {} : { messageId }) };
       if (this.#agreement.isReached) this.#apply(delivered);
@@ -658,6 +660,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
         break;
       case 'hello':
       case 'state':
+      case 'statePart':
       case 'change':
       case 'gaveWay':
       case 'relayed': // each thing that it tells is followed
@@ -742,6 +745,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   #rejected(messageId: number, reason: string): void {
     const message = this.#messageQueue.rejected(messageId, reason !== 'tooLarge');
     if (reason === 'tooLarge') this.#requests.tooLarge(messageId);
+    if (message?.type === 'state' && reason === 'tooLarge') this.#agreement.stateTooLarge();
     if (message?.type === 'join') this.#localState.joinRejected();
     if (message?.type === 'perform') this.#dc.orderRejected(messageId);
   }

@@ -29,3 +29,4 @@ export { applyTransition } from './simulate/apply-transition.ts';
 export { type Injections, inject, parseResultSpec } from './simulate/inject.ts';
 export { simulateResult } from './simulate/result.ts';
 export { type Simulation, simulate, timeFor } from './simulate/simulate.ts';
+export { formatLacking } from './placement/placement.ts';

@@ -6,7 +6,7 @@
  */
 import type { Override } from '@systole/api';
 import { type AgentName, type Cib, clusterOption, diff, emptyConfiguration } from '@systole/cib';
-import { checkChangedCib, type Problem } from '@systole/cib/schema';
+import { checkChangedCib, newFormProblems, type Problem } from '@systole/cib/schema';
 import { secondNames } from '../drafts/renamed-resources.ts';
 import { valueLengthViolations } from '../lint/identifiers.ts';
 import { nameViolations } from '../lint/names.ts';
@@ -53,7 +53,7 @@ export function admitChange(before: Cib, after: Cib, facts: AdmissionFacts): Adm
 
 /** The agents whose metadata `admitChange` will ask for. */
 export function agentsToDescribe(before: Cib, after: Cib): readonly AgentName[] {
-  if (before.configuration === after.configuration || !checkChangedCib(before, after).ok) return [];
+  if (before.configuration === after.configuration || newFormProblems(before, after).length > 0) return [];
   return changedPrimitives(before.configuration, after.configuration).map(({ agent }) => agent);
 }
 

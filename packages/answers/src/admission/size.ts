@@ -1,7 +1,8 @@
 /** Size limits: of one change, and of the CIB including the space that its status section will need. */
-import { type Cib, type Configuration, membersOf, nodesOutside, type Resource } from '@systole/cib';
+import { type Cib, type Configuration, membersOf, type Resource } from '@systole/cib';
+import { isYes, values } from '../lint/finding.ts';
 import { useFile } from '../lint/identifiers.ts';
-import { warningShare } from '../lint/instances.ts';
+import { cloneInstancesMax, warningShare } from '../lint/instances.ts';
 import type { Violation } from '../lint/violation.ts';
 
 /** Bytes of JSON that one recorded operation takes in the status section, including its share of the history entry. */
@@ -36,15 +37,25 @@ const statusBytes = ({ status }: Cib): number =>
   bytesOf(status.tickets) +
   sum(status.nodes, ({ history, transientAttributes }) => sum(history, bytesOf) + bytesOf(transientAttributes));
 
-/** Every member records a probe of every primitive, and the node that runs it records a monitor as well. */
-function reservedStatusBytes(configuration: Configuration): number {
-  const outside = new Set(nodesOutside(configuration).map(({ name }) => name));
-  const members = configuration.nodes.filter(({ name }) => !outside.has(name)).length;
+/** Every member records a probe of every instance that it can tell apart, and the node that runs one records a monitor as well. */
+function reservedStatusBytes({ nodes, resources }: Configuration): number {
+  const members = nodes.filter(({ type = 'member' }) => type === 'member').length;
+  const count = (text: string | undefined): number => Math.min(cloneInstancesMax, Number.parseInt(text ?? '', 10) || 1);
   const records = (resource: Resource): number => {
-    if (resource.kind === 'primitive') return members + 1;
-    return sum(membersOf(resource), records) * (resource.kind === 'clone' ? 2 : 1);
+    switch (resource.kind) {
+      case 'primitive':
+        return members + 1;
+      case 'bundle':
+        return count(resource.container['replicas']) * (members + 1);
+      case 'clone': {
+        const isUnique = isYes(values(resource.meta, 'globally-unique'));
+        return records(resource.member) * (isUnique ? count(values(resource.meta, 'clone-max') ?? String(members)) : 2);
+      }
+      default:
+        return sum(membersOf(resource), records);
+    }
   };
-  return sum(configuration.resources, records) * operationRecordBytes;
+  return sum(resources, records) * operationRecordBytes;
 }
 
 export interface CibSize {

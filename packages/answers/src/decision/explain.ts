@@ -11,6 +11,7 @@ import {
   isToBeStopped,
   noteInWords,
   topOf,
+  formatLacking,
 } from '@systole/pe';
 import { explainPromotion } from './explain-promotion.ts';
 
@@ -166,7 +167,7 @@ function sourceText(source: Contribution['source'], { places }: Decision['placem
     case 'remote':
       return 'it cannot run on a remote node';
     case 'utilization':
-      return 'too little capacity is left there';
+      return `too little capacity is left there: ${formatLacking(source.lacking)}`;
     case 'targetRole':
       return 'it is to be stopped (target-role, or on-fail after a failure)';
     case 'limit':

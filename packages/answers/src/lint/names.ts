@@ -22,6 +22,7 @@ export function nameViolations(configuration: Configuration): readonly Violation
       (level === 'error' ? invalid : warning)(id ?? owner, text.length > 300 ? excerpt(text) : text, advice),
     ),
     ...configuration.options.flatMap(removedOptions),
+    ...configuration.options.flatMap(shortClusterTimes),
     ...duplicates(items),
     ...items.flatMap(operationViolations),
     ...configuration.operationDefaults.flatMap(defaultTimeout),
@@ -149,3 +150,16 @@ const defaultTimeout = ({ pairs }: AttributeSet): readonly Violation[] =>
   pairs
     .filter(({ name, value }) => name === 'timeout' && isTooShort(value))
     .map(({ value = '' }) => suspicious('op_defaults', `op_defaults: timeout=${value} ${stopFails}`, checkUnit));
+
+/** What goes wrong if a cluster option is given in milliseconds by mistake. */
+const ifTooShort: Readonly<Record<string, string>> = {
+  'fencing-timeout': 'fencing will time out, and no lost node can be recovered',
+  'cluster-recheck-interval': 'the policy engine will run without pause',
+};
+
+const shortClusterTimes = ({ pairs }: AttributeSet): readonly Violation[] =>
+  pairs.flatMap(({ name = '', value }) => {
+    const effect = ifTooShort[findOption(clusterOptions, name)?.name ?? ''];
+    if (effect === undefined || !isTooShort(value)) return [];
+    return suspicious('property', `property: ${name}=${value ?? ''} is so short that ${effect}`, checkUnit);
+  });

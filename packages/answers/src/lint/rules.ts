@@ -13,7 +13,7 @@ import { danglingReferences, patternViolations, unknownNodes, unknownUtilization
 import type { Violation } from './violation.ts';
 
 /** Rules about single elements. They give the same result for any part of a configuration as for the whole. */
-export function elementViolations(part: Configuration): readonly Violation[] {
+function elementViolations(part: Configuration): readonly Violation[] {
   const items = fromConfiguration(part);
   return [
     ...items.flatMap(identifierViolations),

@@ -1,4 +1,5 @@
 /** What the status does not say of troubles: since when, by whom, and what could cure them. The daemon knows it. */
+import type { Finding } from '@systole/api';
 import type { AuthorOf } from './author.ts';
 
 export interface TroubleFacts {
@@ -18,6 +19,10 @@ export interface TroubleFacts {
   readonly devicesFor: (node: string) => readonly string[];
   /** Constraints that `resource move` and `resource ban` have left. */
   readonly leftovers: readonly Leftover[];
+  /** The errors that admission control finds in the current configuration. */
+  readonly violations?: readonly Finding[];
+  /** Present if the CIB is close to its size limit, or above it. */
+  readonly cibSize?: Finding;
   /** Links to peers that are there, and do not carry. */
   readonly downLinks: readonly { readonly link: number; readonly peer: string }[];
   /** Clocks of members, by how much they are ahead of this node's. */

@@ -6,6 +6,7 @@ import { formatSpan, formatTime } from '../text/time.ts';
 import { endMaintenance, startAll, takeBack } from '../drafts/cures.ts';
 import { noFacts, type TroubleFacts } from './facts.ts';
 import { fencingTroubles } from './fencing-troubles.ts';
+import { configurationTroubles } from './invalid-configuration.ts';
 import { lockWaits } from './lock-waits.ts';
 import { outdatedTroubles } from './outdated-copies.ts';
 import { listed, told } from './names.ts';
@@ -32,6 +33,7 @@ export function troubles(report: StatusReport, now = Date.now(), facts: TroubleF
     ...resourceTroubles(report, facts),
     ...moveNotes(report, facts),
     ...linkTroubles(report, facts),
+    ...configurationTroubles(facts),
     ...clockTroubles(report, facts),
     ...diskTroubles(report),
     ...alertTroubles(report),

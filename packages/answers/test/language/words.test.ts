@@ -48,3 +48,26 @@ describe('statements and words', () => {
     expect([isUnfinished('a "b'), isUnfinished('a \\'), isUnfinished('a "b"')]).toEqual([true, true, false]);
   });
 });
+
+test.for([
+  ['a x=1 # y=2\nb', [['a', 'x=1'], ['b']]],
+  ['a x=1 #y=2', [['a', 'x=1']]],
+  ["a x=1 #it's off", [['a', 'x=1']]],
+  ['a \\\n#  x=1 \\\n  y=2', [['a', 'y=2']]],
+  ['a \\\n  #x=1 \\\n  y=2', [['a', 'y=2']]],
+  ['a \\\n  # why\n  y=2', [['a', 'y=2']]],
+  ['  a \\\n  # x=1\n  b', [['a'], ['b']]],
+  ['a x=1 \\ # why\n  y=2', [['a', 'x=1', 'y=2']]],
+  ['a x=#1 y="# 2" "#z=3"', [['a', 'x=#1', 'y=# 2', '#z=3']]],
+  ['rule $id=r \\\n  #uname eq n1 or #own eq 1', [['rule', '$id=r', '#uname', 'eq', 'n1', 'or', '#own', 'eq', '1']]],
+  [
+    'node n1 attributes a=1 #own=2 #health-disk=red',
+    [['node', 'n1', 'attributes', 'a=1', '#own=2', '#health-disk=red']],
+  ],
+  ['resource param db set password #secret', [['resource', 'param', 'db', 'set', 'password', '#secret']]],
+] as const)(
+  'a # inside a statement starts a comment unless it starts a name or an argument: %j',
+  ([text, expected]) => {
+    expect(words(text)).toEqual(expected);
+  },
+);

@@ -3,8 +3,10 @@ import { clusterMembersMax, fail, ok, type Result } from '@systole/kernel';
 import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv';
 import { changedElements } from '../changes/changed-elements.ts';
 import { emptyCib } from '../configuration/empty.ts';
+import { membersOf as resourceMembers } from '../configuration/primitives.ts';
 import type { Cib } from '../model/cib.ts';
 import type { Configuration } from '../model/configuration.ts';
+import type { Resource } from '../model/resources.ts';
 import { newProblemsOutside } from './outside.ts';
 import { checkReferences, type Problem } from './references.ts';
 import { named } from './values.ts';
@@ -35,7 +37,7 @@ export function checkChangedCib(before: Cib, after: Cib): Result<Cib, readonly P
 }
 
 /** Validates only the elements that differ, so that the cost does not grow with the size of the CIB. */
-function newFormProblems(before: Cib, after: Cib): readonly Problem[] {
+export function newFormProblems(before: Cib, after: Cib): readonly Problem[] {
   const part = (from: Cib, to: Cib): Cib => ({
     ...to,
     configuration: changedElements(from.configuration, to.configuration),
@@ -56,7 +58,8 @@ const isNear = (path: string, other: string): boolean =>
 
 function added(before: readonly Problem[], after: readonly Problem[]): readonly Problem[] {
   const known = new Set(before.map(({ path, message }) => `${path}: ${message}`));
-  return after.filter(({ path, message }) => !known.has(`${path}: ${message}`));
+  const distinct = new Map(after.map((problem) => [`${problem.path}: ${problem.message}`, problem]));
+  return [...distinct].flatMap(([text, problem]) => (known.has(text) ? [] : problem));
 }
 
 function newProblems(before: Cib, after: Cib): readonly Problem[] {
@@ -66,10 +69,38 @@ function newProblems(before: Cib, after: Cib): readonly Problem[] {
     const message = `a cluster has at most ${clusterMembersMax} nodes, and this makes ${members.length}`;
     return [{ path, message, advice: 'add further machines as remote nodes' }];
   }
-  const broken = referenceProblems(after.configuration, 'configuration.');
+  const broken = touchesIds(before.configuration, after.configuration)
+    ? referenceProblems(after.configuration, 'configuration.')
+    : [];
   const newlyBroken =
     broken.length === 0 ? [] : added(referenceProblems(before.configuration, 'configuration.'), broken);
   return newlyBroken.length > 0 ? newlyBroken : newProblemsOutside(before.configuration, after.configuration);
+}
+
+/** Whether a change can affect `checkReferences`, which reads the whole configuration. Most changes only set values. */
+function touchesIds(before: Configuration, after: Configuration): boolean {
+  const outline = (resource: Resource): unknown => [
+    resource.id,
+    resource.kind,
+    resource.kind === 'primitive'
+      ? [resource.template, resource.agent === undefined]
+      : resourceMembers(resource).map(outline),
+  ];
+  const ids = (from: Configuration, to: Configuration): string => {
+    const { resources, nodes, constraints, tags, alerts, acls } = changedElements(from, to);
+    // An exact duplicate does not count as a changed element, but it makes its list longer.
+    const lengths = [to.resources, to.nodes, to.constraints, to.tags, to.alerts].map(({ length }) => length);
+    return JSON.stringify([
+      lengths,
+      resources.map(outline),
+      nodes.map(({ id }) => id),
+      constraints,
+      tags,
+      alerts,
+      acls,
+    ]);
+  };
+  return ids(before, after) !== ids(after, before);
 }
 
 const membersOf = ({ configuration }: Cib): Configuration['nodes'] =>
@@ -129,7 +160,13 @@ function checkForm<T>(name: 'cib' | 'configuration', value: unknown): Result<T, 
 function toProblem(error: ErrorObject, value: unknown): Problem {
   const extra = error.keyword === 'additionalProperties' ? `: ${String(error.params['additionalProperty'])}` : '';
   const choices = error.keyword === 'enum' ? `: ${(error.params['allowedValues'] as string[]).join(', ')}` : '';
-  return { path: readablePath(error.instancePath, value), message: `${error.message ?? 'is wrong'}${extra}${choices}` };
+  const advice =
+    error.keyword === 'maxLength' ? { advice: 'shorten it; store large content in a file and configure its path' } : {};
+  return {
+    path: readablePath(error.instancePath, value),
+    message: `${error.message ?? 'is wrong'}${extra}${choices}`,
+    ...advice,
+  };
 }
 
 /** `/configuration/resources/3/id` with an element's id in place of its index where it has one. */

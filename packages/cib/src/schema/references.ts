@@ -43,6 +43,7 @@ export function checkReferences(configuration: Configuration): readonly Problem[
       problems.push({
         path: `constraints[${constraint.id}]`,
         message: `there is no resource, template or tag "${id}"`,
+        advice: 'correct the name, or delete the constraint together with the resource',
       });
     }
   }

@@ -10,6 +10,9 @@ export const keepsMigrationsOpen = 2;
 /** From this one on a configuration that gave way to another is kept in the history (`replication/gave-way.ts`). */
 export const keepsWhatGaveWay = 3;
 
+/** From this one on a CIB that is too large for one message is sent in parts (`replication/state-parts.ts`). */
+export const sendsStateInParts = 10;
+
 /** From this one on members tell each other whom they have alerted of what. */
 export const sharesAlerts = 4;
 

@@ -6,6 +6,7 @@
  * |---|---|---|
  * | `hello` | every member of a new view that not all came to together | whose CIB is the newest |
  * | `state` | the member that has it | the whole CIB; from here on all are equal |
+ * | `statePart` | the same | a piece of a CIB that is too large for one message |
  * | `join` | a member that the CIB does not know as such | what runs on it |
  * | `change` | any member, for a client | a change of the configuration |
  * | `perform` | the DC | an action of its transition, for one member |
@@ -61,6 +62,14 @@ export interface CibAge {
 interface State {
   readonly type: 'state';
   readonly replica: ReplicaState;
+}
+
+/** A piece of the JSON text of a `State`'s replica. The parts of one replica are sent in order. */
+export interface StatePart {
+  readonly type: 'statePart';
+  readonly index: number;
+  readonly count: number;
+  readonly text: string;
 }
 
 export interface Join {
@@ -231,6 +240,7 @@ interface Settled {
 export type ControllerMessage =
   | Hello
   | State
+  | StatePart
   | Join
   | ChangeMessage
   | Perform
@@ -309,6 +319,7 @@ const shapes: Readonly<Record<ControllerMessage['type'], ReturnType<typeof Type.
       records: Type.Array(Type.Object({})),
     }),
   }),
+  statePart: Type.Object({ index: whole, count: whole, text: Type.String() }),
   join: Type.Object({
     incarnation: whole,
     history: Type.Array(Type.Object({ id: text, agent: Type.Object({}), operations: Type.Array(record) })),

@@ -16,13 +16,14 @@ import type { QueueUsage } from '@systole/kernel';
 import { reconciled } from './apply-message.ts';
 import type { CrmInput, CrmOptions, LastCommit } from '../context/contract.ts';
 import type { CrmContext } from '../context/crm-context.ts';
-import type { ControllerMessage, Hello, Position, GaveWay } from '../context/messages.ts';
+import type { ControllerMessage, Hello, Position, GaveWay, StatePart } from '../context/messages.ts';
 import { report } from '../context/reports.ts';
-import { featureSet, keepsWhatGaveWay } from '../context/feature-set.ts';
+import { featureSet, keepsWhatGaveWay, sendsStateInParts } from '../context/feature-set.ts';
 import { gaveWay, wasInterrupted } from './gave-way.ts';
 import type { MessageQueue } from './message-queue.ts';
 import type { LocalNodeState } from '../member/local-node-state.ts';
 import { newestCibHolderOf, dcOf, losersOf } from './newest-cib-and-dc.ts';
+import { joinState, splitState } from './state-parts.ts';
 import { candidates, type View } from './view.ts';
 
 const noVersion: CibVersion = { adminEpoch: 0, epoch: 0, updates: 0 };
@@ -58,6 +59,8 @@ export class Agreement {
   #lineage: number;
   #features: ReadonlyMap<string, number>;
   #buffered: Delivered[] = [];
+  /** The parts of this view's CIB that have been delivered so far. */
+  #stateParts: string[] = [];
   /** This node had a CIB that is gone; what it has instead is older, or nothing. */
   #hasLost: boolean;
   #isForced = false;
@@ -140,6 +143,7 @@ export class Agreement {
     for (const { message, messageId } of this.#buffered.splice(0)) {
       if (messageId !== undefined) this.#parts.messageQueue.again(messageId, message);
     }
+    this.#stateParts = [];
     this.#view = { number, members, isActive: false, hellos: new Map() };
   }
 
@@ -200,6 +204,29 @@ export class Agreement {
     if (newestCibHolderOf(candidates(view)).name === options.self) {
       messageQueue.post({ type: 'state', replica: replica.state }, true);
     }
+  }
+
+  /** Messaging has refused this node's `state`. */
+  stateTooLarge(): void {
+    const { context, replica, messageQueue } = this.#parts;
+    if (this.commonFeatureSet >= sendsStateInParts) {
+      for (const part of splitState(replica.state)) messageQueue.post(part, true);
+      return;
+    }
+    const text =
+      'the CIB is too large for one message, and a member of an earlier release cannot receive it in parts: upgrade or stop that member';
+    context.emit(report('error', 'cib.tooLarge', text, {}));
+  }
+
+  statePartDelivered(from: string, { index, count, text }: StatePart): void {
+    if (this.isReached || index !== this.#stateParts.length) return;
+    if (this.#stateParts.push(text) < count) return;
+    const replica = joinState(this.#stateParts.splice(0));
+    if (replica.ok) this.stateDelivered(from, { type: 'state', replica: replica.value });
+    else
+      this.#parts.context.emit(
+        report('error', 'message.refused', `the CIB from ${from} is unreadable: ${replica.error}`, { from }),
+      );
   }
 
   /** The newest CIB is here: all members go on from it, the one that sent it too. */

@@ -173,6 +173,7 @@ function effectOf(cib: Cib, from: string, message: ControllerMessage, how: How):
     case 'markFailed': // its node's result says so
     case 'hello':
     case 'state':
+    case 'statePart':
     case 'settled':
     case 'alerted':
     case 'gaveWay': // into the history of the configuration

@@ -28,7 +28,12 @@ export const queuedMessagesMax = 65_536;
 
 /** Messages that belong to one view or one transition: they are not sent again in the next. */
 const isOfItsView = (type: ControllerMessage['type']): boolean =>
-  type === 'hello' || type === 'state' || type === 'settled' || type === 'perform' || type === 'join';
+  type === 'hello' ||
+  type === 'state' ||
+  type === 'statePart' ||
+  type === 'settled' ||
+  type === 'perform' ||
+  type === 'join';
 
 /**
  * An acknowledged change must be on the disks of a quorum. The status need not be: after a restart the members send it anew.

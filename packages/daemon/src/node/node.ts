@@ -324,6 +324,11 @@ export class ClusterNode {
     return this.#start.configuration.quorum;
   }
 
+  /** The size limit of one message, and of the CIB. */
+  get messageBytesMax(): number {
+    return this.#start.configuration.messaging.messageBytesMax;
+  }
+
   messagingStatus(now: Instant): EngineStatus {
     return this.#engine.status(now);
   }

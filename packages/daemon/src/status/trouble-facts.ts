@@ -1,4 +1,6 @@
 /** What this node knows of troubles beside the status: who ordered them, which devices could help, which links do not carry. */
+import { cibSize, sizeViolation } from '@systole/answers/admission/size';
+import { configurationViolations } from '@systole/answers/lint/rules';
 import { type AuthorOf, authorsIn } from '@systole/answers/troubles/author';
 import type { Leftover, TroubleFacts } from '@systole/answers/troubles/facts';
 import { type Configuration, isFenceHost, type ReplicaState } from '@systole/cib';
@@ -7,7 +9,7 @@ import type { EngineStatus } from '@systole/messaging';
 import { fenceDevices } from '../node/index.ts';
 import type { StatusSources } from './status-sources.ts';
 
-type ConfigurationFacts = Pick<TroubleFacts, 'authorOf' | 'devicesFor' | 'leftovers'>;
+type ConfigurationFacts = Pick<TroubleFacts, 'authorOf' | 'devicesFor' | 'leftovers' | 'violations' | 'cibSize'>;
 
 /** Made anew only when the configuration has changed, or what a date in a rule makes of it. */
 export class ConfigurationReader {
@@ -22,7 +24,10 @@ export class ConfigurationReader {
       const { devices, changeAt } = fenceDevices(state.cib, node.self, { at: epoch(wall()), timeZone });
       this.#records = state.records;
       this.#until = changeAt ?? Infinity;
+      const size = sizeViolation(cibSize(state.cib), node.messageBytesMax);
       this.#facts = {
+        violations: configurationViolations(state.cib.configuration).filter(({ level }) => level === 'error'),
+        ...(size === undefined ? {} : { cibSize: size }),
         authorOf: remembered(authorsIn(state)),
         devicesFor: (target) => devices.filter(({ parameters }) => isFenceHost(parameters, target)).map(({ id }) => id),
         leftovers: leftoversIn(state.cib.configuration),

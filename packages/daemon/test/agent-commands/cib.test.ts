@@ -23,6 +23,24 @@ describe('cibadmin', () => {
     expect(context.cib.configuration.constraints).toEqual([]);
   });
 
+  test.for([
+    ['<rsc_order id="o" first="web" first-action="promte" then="web"/>', 'first-action="promte" is not one of'],
+    ['<rsc_location id="l" rsc="web" node="beta" scor="1"/>', 'did you mean score?'],
+  ])('refuses XML that would lose a value: %s', async ([xml = '', message = '']) => {
+    const context = new VirtualContext();
+    const { code, errors } = await run(context, 'cibadmin', '-C', '-X', xml);
+    expect([code, errors.join()]).toEqual([78, expect.stringContaining(message)]);
+    expect(context.cib.configuration.constraints).toEqual([]);
+  });
+
+  test('warns of an attribute that it does not know', async () => {
+    const xml = constraint.replace('/>', ' colour="red"/>');
+    expect(await run(new VirtualContext(), 'cibadmin', '-C', '-X', xml)).toMatchObject({
+      code: 0,
+      errors: [expect.stringContaining('colour="red" is not known')],
+    });
+  });
+
   test('says by its exit code what was wrong', async () => {
     const context = new VirtualContext();
     await run(context, 'cibadmin', '-C', '-X', constraint);

@@ -120,12 +120,18 @@ export class VirtualNodes {
     machine.hasLost = false;
   }
 
-  /** Asks, and lets time pass until there is an answer. */
-  ask(name: string, request: NodeRequest): Answer {
+  /** Sends a request without waiting. The result returns its answer, once there is one. */
+  send(name: string, request: NodeRequest): () => Answer | undefined {
     const requestId = `r${(this.#requests += 1)}`;
     this.#give(this.machine(name), { type: 'request', requestId, request });
-    for (let waited = 0; !this.#answers.has(requestId) && waited < 6000; waited += 5) this.run(5);
-    const answer = this.#answers.get(requestId);
+    return () => this.#answers.get(requestId);
+  }
+
+  /** Asks, and lets time pass until there is an answer. */
+  ask(name: string, request: NodeRequest): Answer {
+    const answered = this.send(name, request);
+    for (let waited = 0; answered() === undefined && waited < 6000; waited += 5) this.run(5);
+    const answer = answered();
     if (answer === undefined) throw new Error(`no answer to ${request.type}`);
     return answer;
   }

@@ -3,7 +3,7 @@
  * added to a score. Tie-breaks are those of `placement/compare-nodes.ts`.
  */
 import { formatScore, INFINITY } from '@systole/cib';
-import type { Contribution, ContributionSource, Place } from '../placement/placement.ts';
+import { type Contribution, type ContributionSource, formatLacking, type Place } from '../placement/placement.ts';
 import {
   type Instance,
   isToBeStopped,
@@ -214,7 +214,7 @@ function contributionText(source: ContributionSource, node: Node): string {
     case 'remote':
       return 'such a resource does not run on remote nodes';
     case 'utilization':
-      return `it needs more than is left on ${node.name}`;
+      return `it needs more than is left on ${node.name} (${formatLacking(source.lacking)})`;
     case 'targetRole':
       return 'it is to be stopped (target-role, or on-fail after a failure)';
     case 'limit':

@@ -89,6 +89,16 @@ export interface Contribution {
   readonly source: ContributionSource;
 }
 
+/** A utilization attribute of which a node has less left than is needed. */
+interface Lacking {
+  readonly name: string;
+  readonly needed: number;
+  readonly free: number;
+}
+
+export const formatLacking = (lacking: readonly Lacking[]): string =>
+  lacking.map(({ name, needed, free }) => `${name}: ${needed} needed, ${free} free`).join('; ');
+
 export type ContributionSource =
   /** From the status: a failed stop, not managed, no longer configured. */
   | { readonly type: 'status'; readonly reason: string }
@@ -103,7 +113,7 @@ export type ContributionSource =
   /** Connections and fence devices do not run on remote nodes. */
   | { readonly type: 'remote' }
   /** Too much for what is left here. */
-  | { readonly type: 'utilization' }
+  | { readonly type: 'utilization'; readonly lacking: readonly Lacking[] }
   | { readonly type: 'targetRole' }
   /** More instances than `clone-max`, or than a node may have. */
   | { readonly type: 'limit' }

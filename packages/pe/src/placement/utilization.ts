@@ -52,9 +52,16 @@ export function banInsufficient(state: PlacementState, slot: Slot): number {
   const usable = usableNodeSlots(state, slot);
   const hasRoomForAll = roomFor(needed);
   const isAnyRoomy = usable.some(hasRoomForAll);
-  const hasRoom = isAnyRoomy ? hasRoomForAll : roomFor(primitiveOf(slot)?.utilization ?? new Map());
+  const required = isAnyRoomy ? needed : (primitiveOf(slot)?.utilization ?? new Map<string, number>());
+  const hasRoom = isAnyRoomy ? hasRoomForAll : roomFor(required);
   for (const nodeSlot of usable) {
-    if (!hasRoom(nodeSlot)) addScoreDeep(state, slot, nodeSlot.index, -INFINITY, { type: 'utilization' });
+    if (hasRoom(nodeSlot)) continue;
+    const lacking = Array.from(required, ([name, amount]) => ({
+      name,
+      needed: amount,
+      free: nodeSlot.free.byName.get(name) ?? 0,
+    })).filter((one) => one.needed > one.free);
+    addScoreDeep(state, slot, nodeSlot.index, -INFINITY, { type: 'utilization', lacking });
   }
   if (isAnyRoomy) return NOWHERE;
   let roomiest: NodeSlot | undefined;

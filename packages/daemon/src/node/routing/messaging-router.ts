@@ -215,7 +215,9 @@ export class MessagingRouter {
   #rejected({ handle, reason }: Extract<EngineEffect, { type: 'rejected' }>): void {
     const sent = this.#submissions.resolve(handle);
     if (sent === undefined) return;
-    if (reason === 'tooLarge') {
+    // The controller sends the CIB in parts instead, and reports it if it cannot.
+    const isState = (sent.submission.envelope.message as { readonly type?: unknown }).type === 'state';
+    if (reason === 'tooLarge' && !(isState && sent.submission.envelope.to === 'crm')) {
       const text = 'a message is larger than messages may be; it is not sent';
       this.#context.report('messaging', 'error', 'message.tooLarge', text, {});
     }

@@ -1,0 +1,35 @@
+/** A stored or imported configuration that admission control would not accept as a change. */
+import type { Trouble } from '@systole/api';
+import type { TroubleFacts } from './facts.ts';
+
+/** Maximum number of violations that the status lists; `verify` lists all. */
+const listedMax = 5;
+
+/** Only warnings, because the cluster runs as it did before these rules existed. */
+export function configurationTroubles({ violations = [], cibSize }: TroubleFacts): readonly Trouble[] {
+  const rest = { level: 'warning', about: {}, cures: [] } as const;
+  const more = violations.length - listedMax;
+  return [
+    ...violations
+      .slice(0, listedMax)
+      .map(({ text, advice }) => ({
+        ...rest,
+        code: 'configuration.invalid',
+        text: `invalid configuration: ${text}`,
+        advice,
+      })),
+    ...(more > 0
+      ? [
+          {
+            ...rest,
+            code: 'configuration.invalid',
+            text: `${more} more configuration errors`,
+            advice: 'systole verify',
+          },
+        ]
+      : []),
+    ...(cibSize === undefined
+      ? []
+      : [{ ...rest, code: 'configuration.size', text: cibSize.text, advice: cibSize.advice }]),
+  ];
+}
