@@ -22,7 +22,14 @@ export { mayRun } from './status/may-run.ts';
 export { mayReceive } from './status/open-migrations.ts';
 export { leadsToFencing } from './status/fencing-failures.ts';
 export { notedCause } from './status/fencing-causes.ts';
-export { isJoined, nodesGoneDown, nodeState, toldWatchdogMs, transientAttributes } from './status/node-state.ts';
+export {
+  hasHistory,
+  isJoined,
+  nodesGoneDown,
+  nodeState,
+  toldWatchdogMs,
+  transientAttributes,
+} from './status/node-state.ts';
 export { lastFailureId } from './status/operations.ts';
 export { holderOf, type RemoteTerm, remoteTerm } from './status/remote-nodes.ts';
 export { notedCopies } from './status/second-copies.ts';

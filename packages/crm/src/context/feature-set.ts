@@ -48,3 +48,6 @@ export const sharesOptionReader = 10;
 
 /** From this one on members record the failures that get nodes fenced (`status/fencing-failures.ts`). */
 export const recordsFencingFailures = 10;
+
+/** From this one on, the status keeps shutdown locks (`status/shutdown-locks.ts`). */
+export const keepsShutdownLocks = 10;

@@ -8,6 +8,7 @@ import type { Attributes, Cleaned, ControllerMessage, Perform, Position, Relayed
 import {
   featureSet,
   keepsMigrationsOpen,
+  keepsShutdownLocks,
   knowsBundles,
   notesArrivals,
   recordsFencingFailures,
@@ -64,6 +65,7 @@ import {
 } from '../status/operations.ts';
 import { agentName, historyName } from '../context/transition-action.ts';
 import type { DepartedMember, ViewMember } from '../context/contract.ts';
+import { withShutdownLocks } from '../status/shutdown-locks.ts';
 
 interface Forgettable {
   readonly node: string;
@@ -103,7 +105,9 @@ export function applyMessage(
   const result = effectOf(cib, from, message, how);
   if (!result.ok || features < keepsMigrationsOpen) return result;
   const { cib: after, arrivals } = withOpenMigrations(cib, result.value.cib, features);
-  return ok({ cib: after, arrivals, forgotten: [...result.value.forgotten, ...arrivals] });
+  const locked = features >= keepsShutdownLocks ? withShutdownLocks(cib, after, message) : after;
+  const forgotten = [...result.value.forgotten, ...arrivals];
+  return ok({ cib: after === cib ? counted(cib, locked) : locked, arrivals, forgotten });
 }
 
 interface How {
@@ -191,7 +195,8 @@ export function applyDepartures(cib: Cib, departed: readonly DepartedMember[], f
   }, cib);
   const left = departed.reduce((before, { name }) => withoutHolder(before, name), after);
   const { cib: known, arrivals } = keepsOpen ? withOpenMigrations(cib, left, features) : { cib: left, arrivals: [] };
-  return { cib: counted(cib, known), arrivals, forgotten: arrivals };
+  const locked = features >= keepsShutdownLocks ? withShutdownLocks(cib, known) : known;
+  return { cib: counted(cib, locked), arrivals, forgotten: arrivals };
 }
 
 /**

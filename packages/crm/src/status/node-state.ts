@@ -64,6 +64,10 @@ export function toldWatchdogMs({ other }: NodeState): number | undefined {
 /** It left the membership, and was neither fenced nor shut down: it may still act. */
 export const isLost = ({ inCluster, expected }: NodeState): boolean => inCluster === 'false' && expected === 'member';
 
+/** Whether the history has anything but shutdown locks. For a node that is down, this means that it left services running. */
+export const hasHistory = ({ history }: NodeState): boolean =>
+  history.some(({ operations, shutdownLock }) => shutdownLock === undefined || operations.length > 0);
+
 /** For an order to fence the node: its incarnation; 0: none is known. */
 export const targetIncarnation = (cib: Cib, name: string): number => knownIncarnation(nodeState(cib, name)) ?? 0;
 
@@ -141,10 +145,10 @@ export const fenced = (cib: Cib, name: string): Cib =>
  */
 export function nodesGoneDown(before: Cib, after: Cib): readonly string[] {
   if (before.status.nodes === after.status.nodes) return [];
-  const isDown = ({ isRemote, inCluster, expected, history }: NodeState): boolean =>
-    isRemote !== true &&
-    inCluster === 'false' &&
-    (expected === 'down' ? history.length === 0 : !clusterOption(after.configuration, 'fencing-enabled'));
+  const isDown = (state: NodeState): boolean =>
+    state.isRemote !== true &&
+    state.inCluster === 'false' &&
+    (state.expected === 'down' ? !hasHistory(state) : !clusterOption(after.configuration, 'fencing-enabled'));
   return after.status.nodes.flatMap((state, index) => {
     const earlier = before.status.nodes[index];
     if (state === earlier || !isDown(state) || (earlier?.id === state.id && isDown(earlier))) return [];

@@ -12,6 +12,7 @@ import {
   parseBoolean,
   type Resource,
 } from '@systole/cib';
+import { hasHistory } from './node-state.ts';
 
 const markKey = 'systole-unguarded';
 
@@ -20,8 +21,7 @@ const markKey = 'systole-unguarded';
  * may have left so when no other member was there any more to see it.
  */
 export const isUnguarded = (state: NodeState): boolean =>
-  state.other?.[markKey] === 'true' ||
-  (state.inCluster === 'false' && state.expected === 'down' && state.history.length > 0);
+  state.other?.[markKey] === 'true' || (state.inCluster === 'false' && state.expected === 'down' && hasHistory(state));
 
 /**
  * What is still true of the nodes once the whole cluster has stopped, and so is kept on disk: who has left services

@@ -79,7 +79,7 @@ function whyUnplaced(decision: Decision, instance: PrimitiveInstance, place: Pla
   if (isToBeStopped(instance)) return 'target-role says Stopped';
   if (clusterState.options.stopsAll) return 'stop-all-resources is set';
   if (place?.lock !== undefined) {
-    return `it is locked to ${place.lock.node.name}, which was shut down, and waits for it (shutdown-lock)`;
+    return `it is locked to ${place.lock.node.name}, which was shut down, and waits for it (shutdown-lock); "systole resource refresh ${instance.id}" releases the lock`;
   }
   const own = placement.contributions.filter((one) => isOwn(one.instance, instance) && one.score <= -INFINITY);
   const everywhere = own.find((one) => one.node === undefined && one.source.type !== 'targetRole');

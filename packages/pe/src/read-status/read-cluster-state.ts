@@ -199,7 +199,10 @@ function readNodeHistory(reader: Reader, state: NodeState, node: DraftNode): voi
   // What may have migrated there was noted before anything was known of its connection.
   if (node.kind !== 'member') for (const instance of node.running) fenceIfLost(reader, instance, node);
   const launched: (readonly [DraftInstance, string])[] = [];
-  for (const history of state.history) {
+  // Without fencing, nothing counts as running on a member that is offline. Only its shutdown locks are read.
+  const isOnlyLocks = node.kind === 'member' && !node.isOnline && !reader.options.isFencingEnabled;
+  for (const recorded of state.history) {
+    const history = isOnlyLocks ? { ...recorded, operations: [] } : recorded;
     if (!mayReadHistory(reader, history)) continue;
     const instance = readResourceHistory(reader, node, history);
     const container = instance?.isRemovedLaunched === true ? containerIn(history) : undefined;

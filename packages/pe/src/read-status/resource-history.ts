@@ -133,7 +133,8 @@ function readLock(reader: Reader, instance: DraftPrimitive, node: DraftNode, his
   if (since === 0) return;
   const limit = reader.options.shutdownLockLimitMs;
   if (limit > 0 && reader.now > since + secondsOf(limit)) {
-    reader.demands.push({ type: 'clearHistory', instance, node });
+    // A live cluster drops the lock from its status when the resource starts.
+    if (!reader.options.isLive) reader.demands.push({ type: 'clearHistory', instance, node });
   } else {
     instance.lock = { node, since };
   }

@@ -3,7 +3,7 @@
  * who was proven to be off. What it wants done goes to the kernel, by way of the host.
  */
 import { type Cib, clusterOption } from '@systole/cib';
-import { type Controller, nodeState } from '@systole/crm';
+import { type Controller, hasHistory, nodeState } from '@systole/crm';
 import { elapsed, type Instant, unreachable } from '@systole/kernel';
 import type { LocksEffect, LocksInput, LockspaceStatus } from '../locks/contract.ts';
 import type { LockManager } from '../locks/lock-manager.ts';
@@ -120,7 +120,7 @@ function unprovenNodes(cib: Cib, members: readonly string[]): readonly string[] 
   return cib.configuration.nodes.flatMap(({ name, type }) => {
     if ((type ?? 'member') !== 'member' || members.includes(name)) return [];
     const state = nodeState(cib, name);
-    const isOff = state === undefined ? !fencesAtStart : state.expected === 'down' && state.history.length === 0;
+    const isOff = state === undefined ? !fencesAtStart : state.expected === 'down' && !hasHistory(state);
     return isOff ? [] : [name];
   });
 }
