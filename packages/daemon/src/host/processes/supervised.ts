@@ -1,6 +1,7 @@
 /** Enforces the deadline of one running agent, and decides when its run is over. */
 import type { KillProcess, ProcessEnded, StartProcess } from '@systole/kernel';
 import { Alarm } from '../system/clock.ts';
+import { RunningTimeout } from '../system/running-timeout.ts';
 import { type KilledProcess, processesOf, sendSignal, watchExit } from './killed-processes.ts';
 import type { ProgramEnd } from './launch.ts';
 
@@ -17,7 +18,7 @@ export class Supervised {
   readonly pid: number;
   readonly #sparesChildren: boolean;
   readonly #reports: Reports;
-  readonly #deadline: Alarm;
+  readonly #deadline: RunningTimeout;
   readonly #killTimer: Alarm;
   #state: 'running' | 'killed' | 'over' = 'running';
   #hasTimedOut = false;
@@ -30,7 +31,7 @@ export class Supervised {
     this.#sparesChildren = sparesChildren;
     this.#reports = reports;
     this.#killTimer = new Alarm(() => this.#kill(sparesChildren));
-    this.#deadline = new Alarm(() => {
+    this.#deadline = new RunningTimeout(() => {
       this.#hasTimedOut = true;
       this.#processes = processesOf(pid, { sparesChildren });
       sendSignal(sparesChildren ? pid : -pid, 'SIGTERM');

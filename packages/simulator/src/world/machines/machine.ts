@@ -74,6 +74,8 @@ export class Machine {
   readonly #whenAwake: (() => void)[] = [];
   #bootedAt = 0;
   #pausedUntil = 0;
+  /** The length of all pauses up to `#pausedUntil`. */
+  #pausedMs = 0;
   /** Parts per million by which the monotonic clock is fast. */
   #ppm = 0;
   #wallStep = 0;
@@ -150,6 +152,7 @@ export class Machine {
   }
 
   pause(durationMs: number): void {
+    this.#pausedMs += Math.max(0, durationMs - this.#pauseLeftMs());
     this.#pausedUntil = Math.max(this.#pausedUntil, this.#events.now + durationMs);
     const boots = this.boots;
     this.#events.at(this.#pausedUntil, () => {
@@ -162,7 +165,17 @@ export class Machine {
     return this.#pausedUntil > this.#events.now;
   }
 
+  #pauseLeftMs(): number {
+    return Math.max(0, this.#pausedUntil - this.#events.now);
+  }
+
+  /** True time without the pauses. */
+  #runningMs(): number {
+    return this.#events.now - this.#pausedMs + this.#pauseLeftMs();
+  }
+
   resume(): void {
+    this.#pausedMs -= this.#pauseLeftMs();
     this.#pausedUntil = this.#events.now;
     for (const run of this.#whenAwake.splice(0)) run();
   }
@@ -213,10 +226,14 @@ export class Machine {
       isOver: () => process.over,
       exit: (code, stdout, stderr) => this.#finish(process, result({ type: 'exited', code }, stdout, stderr)),
     });
-    later(effect.timeoutMs, () => {
-      if (!process.ignoresTerm) this.#end(process, { type: 'timedOut' });
+    // As on a real host, a pause does not count towards the timeout.
+    const deadline = this.#runningMs() + effect.timeoutMs;
+    const check = (): void => {
+      if (this.#runningMs() < deadline) later(deadline - this.#runningMs(), check);
+      else if (!process.ignoresTerm) this.#end(process, { type: 'timedOut' });
       else later(effect.killAfterMs, () => this.#end(process, { type: 'timedOut' }));
-    });
+    };
+    later(effect.timeoutMs, check);
   }
 
   kill(id: string, signal: 'SIGTERM' | 'SIGKILL'): void {
