@@ -252,6 +252,9 @@ const fencer = {
   history: { kind: 'history', wantsAnswer: true, events: [fencing] },
   historyCleaned: { kind: 'historyCleaned', target: 'n2' },
   resetYourself: { kind: 'resetYourself', reason: 'x' },
+  powerQuery: { kind: 'powerQuery', operation: 'p', target: 'n2', device: 'ipmi', timeoutMs: 20_000 },
+  powerAnswer: { kind: 'powerAnswer', operation: 'p', device: 'ipmi', state: 'off' },
+  poweredOff: { kind: 'poweredOff', target: 'n2', devices: ['ipmi'] },
 } satisfies OneOfEach<FencerMessage, 'kind'>;
 
 const keys = {

@@ -150,6 +150,8 @@ export interface NodeRow {
   readonly machine?: string;
   readonly state: 'online' | 'offline' | 'pending';
   readonly unclean?: true;
+  /** It is lost, and is not fenced for this much longer, because it may only be paused (`fencing-grace`). */
+  readonly graceLeftMs?: number;
   readonly standby?: true;
   /** Nobody has ordered that standby: an operation with `on-fail=standby` has failed there. */
   readonly standbyByFailure?: true;

@@ -152,6 +152,13 @@ export {
 } from './options/definition.ts';
 export { fenceParameters } from './options/fence-parameters.ts';
 export { withFencingAlias } from './options/fencing-alias.ts';
+export {
+  fencingGraceMs,
+  type GraceObstacle,
+  graceObstacle,
+  hasGraceSetting,
+  withDefaultGrace,
+} from './options/fencing-grace.ts';
 export { alertMeta, cloneMeta, nodeAttributes, operationAttributes, resourceMeta } from './options/meta-attributes.ts';
 export { type OptionProblem, optionProblems } from './options/problems.ts';
 export {

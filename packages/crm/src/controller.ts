@@ -39,6 +39,7 @@ import {
   holdsRemoteNodes,
   knowsBundles,
   sharesAlerts,
+  supportsFencingGrace,
   tellsMigrations,
 } from './context/feature-set.ts';
 import { keepGaveWay } from './replication/gave-way.ts';
@@ -67,6 +68,7 @@ import { MessageQueue, queuedMessagesMax } from './replication/message-queue.ts'
 import { alertEvents, departureEvents } from './status/alert-events.ts';
 import { noteOf, secondCopies } from './status/second-copies.ts';
 import { LocalNodeState } from './member/local-node-state.ts';
+import { FencingGrace, type GracePeriod } from './member/fencing-grace.ts';
 import { LocalQuorum } from './member/local-quorum.ts';
 import { hasKeptRules, isAnyoneLost } from './status/begun-alone.ts';
 import { isJoined, nodeState, transientAttributes } from './status/node-state.ts';
@@ -103,6 +105,9 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   readonly #requests: ClientRequests;
   readonly #localState: LocalNodeState;
   readonly #quorum: LocalQuorum;
+  readonly #grace: FencingGrace;
+  /** Quorum has been lost, and `no-quorum-policy=fence` has not been considered yet. */
+  #isResetDue = false;
   readonly #gracefulLeave: GracefulLeave;
   /** Members of the last view that did not go on with this node from there, also if they are back now. */
   #parted: readonly string[] = [];
@@ -128,7 +133,13 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     });
     this.#messageQueue = new MessageQueue(this.#context);
     this.#replica = new Replica(options.saved?.state);
-    this.#dc = new DcTransitions(options, this.#context);
+    this.#grace = new FencingGrace({
+      options,
+      context: this.#context,
+      isSupported: () => this.#agreement.commonFeatureSet >= supportsFencingGrace,
+      isDc: () => this.#loop.dcName === options.self,
+    });
+    this.#dc = new DcTransitions(options, this.#context, this.#grace);
     this.#tickets = new TicketExpiry(this.#context, options.wallClock);
     this.#requests = new ClientRequests(options, this.#context);
     this.#readiness = new PlanningReadiness(options);
@@ -149,6 +160,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       dc: this.#dc,
       readiness: this.#readiness,
       quorum: this.#quorum,
+      grace: this.#grace,
       view: () => this.#agreement.view,
       context: this.#context,
       position: () => this.#position,
@@ -201,6 +213,11 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     };
   }
 
+  /** Lost nodes that are waited for instead of being fenced. */
+  get gracePeriods(): readonly GracePeriod[] {
+    return this.#grace.periods;
+  }
+
   /** All members understand who has been alerted. */
   get sharesAlerts(): boolean {
     return this.#agreement.commonFeatureSet >= sharesAlerts;
@@ -223,6 +240,8 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     const effects = this.#context.begin(now);
     this.#take(input);
     this.#tickets.watch();
+    for (const reason of this.#grace.takeEnded()) this.#loop.news(reason);
+    this.#resetIfPolicySaysSo();
     this.#loop.takeTransitionEnd();
     return effects;
   }
@@ -282,6 +301,9 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       }
       case 'fenceEnded':
         this.#fenceEnded(input);
+        break;
+      case 'poweredOff':
+        this.#grace.poweredOff(input.target, input.devices);
         break;
       case 'request':
         if (!this.#takeEarly(input)) {
@@ -409,7 +431,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     // Another part of the cluster may take them over; what runs there goes on.
     if (state === 'lost' && clusterOption(this.cib, 'no-quorum-policy') !== 'ignore')
       this.#context.emit({ type: 'releaseRemotes', reason: 'this member has no quorum' });
-    if (state === 'lost' && before !== 'lost' && !this.#gracefulLeave.isUnderWay) this.#resetIfPolicySaysSo();
+    if (state !== before) this.#isResetDue = state === 'lost';
     this.#messageQueue.quorum(state === 'held');
     if (state === 'uncertain') this.#loop.take({ type: 'unfit' });
     this.#requests.quorumChanged();
@@ -418,6 +440,9 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   }
 
   #resetIfPolicySaysSo(): void {
+    if (!this.#isResetDue || this.#quorum.state !== 'lost' || this.#grace.quorumWait() !== undefined) return;
+    this.#isResetDue = false;
+    if (this.#gracefulLeave.isUnderWay) return;
     const reason = this.#quorum.resetReason(this.cib);
     if (reason === undefined) return;
     this.#report('error', 'node.resets', reason);

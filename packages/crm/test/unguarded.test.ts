@@ -1,5 +1,7 @@
 import { type Cib, emptyCib, type NodeState, type Primitive } from '@systole/cib';
+import { epoch, instant } from '@systole/kernel';
 import { describe, expect, test } from 'vitest';
+import { type PlanningBarrier, PlanningReadiness } from '../src/dc/planning-readiness.ts';
 import { isUnguarded, nodesAtRest } from '../src/index.ts';
 
 const service: NodeState['history'] = [{ id: 'db', agent: { class: 'lsb', type: 'db' }, operations: [] }];
@@ -61,4 +63,23 @@ describe('a node whose silence proves nothing', () => {
     expect(nodesAtRest(cibWith([member], { 'maintenance-mode': 'false' }, { resources: [database({})] }))).toEqual([]);
     expect(nodesAtRest(cibWith([member], { 'maintenance-mode': 'true', 'startup-fencing': 'false' }))).toEqual([]);
   });
+});
+
+test('after a cold start, a node that is known only by its mark gets dc-deadtime to boot', () => {
+  const nodes = [{ id: '1', name: 'n1', attributes: [], utilization: [] }];
+  const stopped = cibWith([member], {}, { nodes, resources: [database({ 'is-managed': 'false' })] });
+  const barrier = (now: number): PlanningBarrier =>
+    new PlanningReadiness({ expectedNodes: [], wallClock: () => epoch(0) }).barrier({
+      cib: { ...stopped, status: { nodes: nodesAtRest(stopped), tickets: [] } },
+      view: { number: 1, members: [], isActive: true, hellos: new Map(), agreedAt: instant(1000) },
+      quorum: 'held',
+      firstQuorateAt: instant(1000),
+      exclusiveAt: undefined,
+      isFinishing: false,
+      backoffLeftMs: 0,
+      now: instant(now),
+    });
+  expect(nodesAtRest(stopped)).toHaveLength(1);
+  expect(barrier(5000)).toMatchObject({ type: 'wait', delayMs: 16_000 });
+  expect(barrier(21_000)).toEqual({ type: 'clear' });
 });

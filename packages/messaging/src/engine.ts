@@ -255,7 +255,10 @@ class MessagingEngine implements Engine {
         return this.#operatorDecided(input.memory);
       case 'remembers':
         return this.#remembers(input.view);
+      case 'expectReturn':
+        return this.#membership.expectReturn(input.node, input.withinMs);
       case 'nodeDown':
+        this.#membership.expectReturn(input.node, 0);
         return this.#names.nodeDown(input.node);
       default:
         this.#names.readmit(input.node);

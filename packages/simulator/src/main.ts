@@ -23,6 +23,7 @@ const variations = [
   { flag: 'remotes', limit: 'hasRemotes', text: 'every cluster has remote nodes' },
   { flag: 'guests', limit: 'hasGuests', text: 'every cluster has guest nodes: machines that are services of members' },
   { flag: 'bundles', limit: 'hasBundles', text: 'every cluster has a bundle with a primitive inside' },
+  { flag: 'grace', limit: 'hasGrace', text: 'every cluster has a fencing grace period' },
   { flag: 'locks', limit: 'hasLocks', text: 'in every cluster kernels share the locks of a file system' },
   { flag: 'corosync', limit: 'hasCorosync', text: "every cluster's messages go through Corosync" },
   { flag: 'copies', limit: 'hasCopies', text: 'in every cluster a machine is copied, and the copy switched on' },

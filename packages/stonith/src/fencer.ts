@@ -15,8 +15,10 @@ import { checkMessage } from './context/check-message.ts';
 import { watchdogDevice } from './fencing/choose-device.ts';
 import type { MemberJoined, MembersChanged, StonithEffect, StonithInput, StonithOptions } from './context/contract.ts';
 import type { FencingEvent } from './context/fencing-event.ts';
+import type { OfferedDevice } from './context/message.ts';
 import { LeftAtWork } from './devices/left-at-work.ts';
 import { Provider } from './devices/provider.ts';
+import { PowerWatch } from './fencing/power-watch.ts';
 import { Requests } from './fencing/requests.ts';
 import { levelIndexMax } from './fencing/topology.ts';
 
@@ -24,14 +26,21 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
   readonly #context: FencerContext;
   readonly #requests: Requests;
   readonly #provider: Provider;
+  readonly #powerWatch: PowerWatch;
   readonly #leftAtWork = new LeftAtWork();
 
   constructor(options: StonithOptions) {
     this.#context = new FencerContext(options);
     const requests = new Requests(this.#context, () => this.#provider);
     this.#requests = requests;
+    this.#powerWatch = new PowerWatch(
+      this.#context,
+      () => this.#provider,
+      () => requests.levels,
+    );
     this.#provider = new Provider(this.#context, {
-      answered: (operation, devices) => requests.answered(operation, options.node, devices),
+      answered: (operation, devices) => this.#offered(operation, options.node, devices),
+      powerAnswered: (answer) => this.#powerWatch.answered(answer),
       performed: (operation, step, outcome, reason) =>
         requests.performed(operation, options.node, step, { outcome, reason }),
     });
@@ -58,12 +67,16 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
         break;
       case 'optionsChanged':
         this.#context.fencer = input.options;
+        this.#context.trackSilence();
         break;
       case 'fence':
         this.#requests.fence(input);
         break;
       case 'confirmDown':
         this.#requests.confirmDown(input);
+        break;
+      case 'watchPower':
+        this.#powerWatch.watch(input.targets);
         break;
       case 'askDevice':
         this.#provider.ask(input);
@@ -92,7 +105,10 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
       case 'timerExpired': {
         const { id } = input;
         const isKnown =
-          this.#context.timerExpired(id) || this.#provider.timerExpired(id) || this.#requests.timerExpired(id);
+          this.#context.timerExpired(id) ||
+          this.#provider.timerExpired(id) ||
+          this.#powerWatch.timerExpired(id) ||
+          this.#requests.timerExpired(id);
         if (!isKnown) this.#context.reject(`timer ${id} is not one of ours`);
         break;
       }
@@ -135,7 +151,16 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
         this.#provider.query(from, message);
         break;
       case 'queryAnswer':
-        this.#requests.answered(message.operation, from, message.devices);
+        this.#offered(message.operation, from, message.devices);
+        break;
+      case 'powerQuery':
+        this.#provider.power.ask(from, message);
+        break;
+      case 'powerAnswer':
+        this.#powerWatch.answered(message);
+        break;
+      case 'poweredOff':
+        this.#context.emit({ type: 'poweredOff', target: message.target, devices: message.devices });
         break;
       case 'perform':
         this.#provider.perform(from, message);
@@ -154,11 +179,16 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
         this.#cleanHistory(message.target);
         break;
       case 'resetYourself':
-        this.#context.emit({ type: 'resetSelf', reason: `${from}: ${message.reason}` });
+        this.#context.selfFence(message.reason, from);
         break;
       default:
         unreachable(message);
     }
+  }
+
+  #offered(operation: string, peer: string, devices: readonly OfferedDevice[]): void {
+    this.#requests.answered(operation, peer, devices);
+    this.#powerWatch.offered(operation, peer, devices);
   }
 
   #membersChanged({ members, isQuorate, heard = [], nodes }: MembersChanged): void {
@@ -167,6 +197,7 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
     this.#context.isQuorate = isQuorate;
     this.#context.heard = heard;
     if (nodes !== undefined) this.#context.nodes = nodes;
+    this.#context.trackSilence();
     this.#context.proofs.heardAgain((name) => this.#context.isAlive(name));
     this.#context.proofs.quorumChanged(isQuorate, this.#context.now);
     this.#provider.membersChanged();

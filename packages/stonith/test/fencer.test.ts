@@ -296,6 +296,17 @@ describe('proof', () => {
     expect(fencers.answer('x')).toMatchObject({ outcome: 'failed' });
   });
 
+  test('with fencing-reaction=stop, a node that is cut off from storage stops its daemon, but a watchdog still resets', () => {
+    const fencers = new VirtualFencers(['alpha', 'beta', 'gamma'], { fence_fabric: fabricAgent });
+    fencers.options({ reaction: 'stop', watchdogTimeoutMs: 10_000 });
+    fencers.devices(device('fabric', 'fence_fabric', { pcmk_host_list: 'gamma' }));
+    for (const target of ['beta', 'gamma'])
+      fencers.give('alpha', { type: 'fence', requestId: target, target, action: 'off', timeoutMs: 20_000 });
+    fencers.runFor(2000);
+    const reactions = fencers.effects.filter(({ effect }) => effect.type === 'resetSelf' || effect.type === 'stopSelf');
+    expect(reactions.map(({ node, effect }) => `${node} ${effect.type}`)).toEqual(['beta resetSelf', 'gamma stopSelf']);
+  });
+
   test('who is cut off from something else than power is told to reset itself, and waited for', () => {
     const fabric = { ...agents, fence_fabric: fabricAgent };
     const fencers = new VirtualFencers(['alpha', 'beta', 'gamma'], fabric);

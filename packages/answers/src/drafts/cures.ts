@@ -66,6 +66,7 @@ export const cleanUp = (resource: string, node?: string): Cure =>
 
 export const testDevice = (device: string): Cure => cure(`Test ${device}`, { act: 'testDevice', device });
 export const fenceAgain = (node: string): Cure => cure('Fence again', { act: 'fence', node, action: 'reboot' });
+export const fenceNow = (node: string): Cure => cure('Fence now', { act: 'fence', node, action: 'reboot' });
 export const switchOn = (node: string): Cure => cure('Switch it on', { act: 'fence', node, action: 'on' });
 export const certainlyOff = (node: string): Cure => cure(`${node} is certainly off…`, { act: 'confirmDown', node });
 export const forgetFencing = (node: string): Cure => cure('Forget it', { act: 'forgetFencing', node });

@@ -2,7 +2,7 @@
 import type { FencingRow, NodeRow, StatusReport, Trouble } from '@systole/api';
 import { sh } from '@systole/kernel';
 import { formatSpan, formatTime } from '../text/time.ts';
-import { certainlyOff, fenceAgain, forgetFencing, testDevice } from '../drafts/cures.ts';
+import { certainlyOff, fenceAgain, fenceNow, forgetFencing, testDevice } from '../drafts/cures.ts';
 import type { TroubleFacts } from './facts.ts';
 
 /** The status tells for so long why a node was fenced, unless `stonith cleanup` ends that earlier; the history has it longer. */
@@ -31,6 +31,23 @@ export function absenceTroubles(node: NodeRow, report: StatusReport, facts: Trou
   const about = { node: name };
   const pending = report.fencing.find((row) => row.target === name && row.state === 'pending');
   const since = facts.departures.get(name)?.at;
+  if (node.graceLeftMs !== undefined && pending === undefined) {
+    const wait = `waiting another ${formatSpan(node.graceLeftMs)} for it to return`;
+    return [
+      {
+        code: 'node.grace',
+        level: 'error',
+        text: `node ${name} is not responding: ${wait} (fencing-grace)`,
+        cause: report.quorate
+          ? 'it may only be paused, so its resources are not recovered yet; it is fenced when the time is up, or as soon as a fence device reports that it is off'
+          : 'it may only be paused; no-quorum-policy applies when the time is up',
+        ...(report.quorate ? { advice: `to recover its resources now: systole node fence ${name}` } : {}),
+        ...(since === undefined ? {} : { since }),
+        about,
+        cures: report.quorate ? [fenceNow(name), certainlyOff(name)] : [],
+      },
+    ];
+  }
   if (unclean) {
     const what =
       state === 'online' ? 'it has to be fenced' : 'it was lost without shutting down, and its resources may still run';

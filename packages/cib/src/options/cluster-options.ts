@@ -35,7 +35,7 @@ export const clusterOptions = {
   },
   'fencing-reaction': {
     type: choice(['stop', 'panic']),
-    default: 'stop',
+    default: 'panic',
     formerNames: ['fence-reaction'],
     help: 'What a node does when it learns that it has been fenced: stop the daemon, or reset the machine',
   },

@@ -85,6 +85,8 @@ export type CrmInput =
       readonly incarnation?: number;
       readonly reason: string;
     }
+  /** These fence devices report a node in its grace period as powered off. */
+  | { readonly type: 'poweredOff'; readonly target: string; readonly devices: readonly string[] }
   | { readonly type: 'request'; readonly requestId: string; readonly request: ClientRequest }
   /** A remote node that this one holds has told something. */
   | ({ readonly type: 'remoteTold' } & Omit<Relayed, 'type'>)
@@ -216,6 +218,8 @@ export type CrmEffect =
       readonly action: 'off' | 'reboot' | 'on';
       readonly timeoutMs: number;
       readonly delayMs?: number;
+      /** The target's silence during its grace period counts towards the watchdog timeout. */
+      readonly countsSilence?: boolean;
       readonly client: string;
       readonly isManual?: boolean;
       /** The target's; it comes back with the result. */
@@ -228,6 +232,10 @@ export type CrmEffect =
       readonly by: string;
       readonly incarnation?: number;
     }
+  /** The fencer is to poll the power state of exactly these nodes. */
+  | { readonly type: 'watchPower'; readonly targets: readonly string[] }
+  /** A lost node's grace period has begun: flap damping must not keep it out. */
+  | { readonly type: 'expectReturn'; readonly node: string; readonly withinMs: number }
   /** A node is a full member: what runs there is known. */
   | {
       readonly type: 'memberJoined';
@@ -294,6 +302,8 @@ export interface CrmOptions {
   readonly incarnation: number;
   /** Nodes that the node's own file expects; each is entered into the CIB when the partition first has quorum. */
   readonly expectedNodes: readonly string[];
+  /** Entered as `fencing-grace` together with the first nodes of a new cluster. */
+  readonly initialGraceMs?: number | undefined;
   readonly random: Random;
   readonly wallClock: () => Epoch;
   /** Asked before anything is started or fenced: what was last said of quorum may be old news. Absent: it never is. */

@@ -40,6 +40,9 @@ export const knowsBundles = 7;
  */
 export const tellsMigrations = 8;
 
+/** From this one on `fencing-grace` applies, and fencers exchange power states (`member/fencing-grace.ts`). */
+export const supportsFencingGrace = 10;
+
 /** From this one on a migration whose record is lost while its target is away is noted there, and probed when that joins. */
 export const notesArrivals = 9;
 

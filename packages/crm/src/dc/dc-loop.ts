@@ -10,6 +10,7 @@ import type { DcTransitions } from './dc-transitions.ts';
 import { movingResources } from './moving-resources.ts';
 import type { PlanningReadiness } from './planning-readiness.ts';
 import { report } from '../context/reports.ts';
+import type { FencingGrace } from '../member/fencing-grace.ts';
 import type { LocalQuorum } from '../member/local-quorum.ts';
 import type { View } from '../replication/view.ts';
 import type { Position } from '../context/messages.ts';
@@ -25,6 +26,7 @@ export interface DcLoopParts {
   readonly dc: DcTransitions;
   readonly readiness: PlanningReadiness;
   readonly quorum: LocalQuorum;
+  readonly grace: FencingGrace;
   readonly view: () => View | undefined;
   readonly context: CrmContext;
   /** Of the last message that was delivered. */
@@ -142,6 +144,7 @@ export class DcLoop {
       firstQuorateAt: quorum.firstHeldAt,
       exclusiveAt: quorum.exclusiveAt,
       isFinishing: dc.progress !== undefined,
+      quorumWait: this.#parts.grace.quorumWait(),
       backoffLeftMs: dc.backoffLeftMs(),
       now: context.now,
     });
@@ -202,7 +205,7 @@ export class DcLoop {
     const delayMs = Math.min(dc.rest(), timerMaxMs);
     context.emit({ type: 'startTimer', id: recheckTimer, delayMs });
     // What was planned for them is held back, and their end is news.
-    if (movingResources(context.cib()).length > 0) return;
+    if (movingResources(context.cib()).length > 0 || this.#parts.grace.forPlanning().length > 0) return;
     const last = dc.records.at(-1)?.id;
     context.post({ type: 'settled', asOf: position(), ...(last === undefined ? {} : { transitionId: last }) });
   }

@@ -13,12 +13,14 @@ import { abortAll } from '@systole/te';
 import { historyName } from '../context/transition-action.ts';
 import type { CrmOptions } from '../context/contract.ts';
 import { withFinalProbe, withRemoteStopsFirst } from './final-probe.ts';
+import { asIfPresent, fencedAnyway, withoutAbsent } from './grace-plan.ts';
 import { withGuestsFenced } from './guest-fencing.ts';
 import { movingResources, withoutMoving } from './moving-resources.ts';
 import { isSamePlan, withSettingsOf } from './same-plan.ts';
 import type { Fenced } from '../context/messages.ts';
 import { report } from '../context/reports.ts';
 import type { CrmContext } from '../context/crm-context.ts';
+import type { FencingGrace, GracePeriod } from '../member/fencing-grace.ts';
 import { causeNote, fencingCause } from '../status/fencing-causes.ts';
 import { nodeId, targetIncarnation } from '../status/node-state.ts';
 import { failureAttributes } from '../status/operations.ts';
@@ -79,6 +81,9 @@ const retryMs = 60_000; // a fence device that was given up is tried again after
 export class DcTransitions {
   readonly #options: CrmOptions;
   readonly #context: CrmContext;
+  readonly #grace: FencingGrace;
+  /** The lost nodes that the policy engine was last told are present. */
+  #absent: readonly GracePeriod[] = [];
   readonly #makeId: (prefix: string) => string;
   #engine = new TransitionEngine();
   #planned: Transition | undefined;
@@ -101,8 +106,9 @@ export class DcTransitions {
   #failing = 0;
   #backoffUntil: Instant | undefined;
 
-  constructor(options: CrmOptions, context: CrmContext) {
+  constructor(options: CrmOptions, context: CrmContext, grace: FencingGrace) {
     this.#options = options;
+    this.#grace = grace;
     this.#context = context;
     this.#makeId = idMaker(options.random);
   }
@@ -152,7 +158,8 @@ export class DcTransitions {
   schedule(): void {
     const { cib, quorum } = this.#context;
     const header = { ...cib().header, hasQuorum: quorum() === 'held', dcId: nodeId(cib(), this.#options.self) };
-    this.#asked = { ...cib(), header };
+    this.#absent = this.#grace.forPlanning();
+    this.#asked = { ...asIfPresent(cib(), this.#absent), header };
     this.#ask(this.#asked);
   }
 
@@ -167,7 +174,7 @@ export class DcTransitions {
       return;
     }
     if (this.#asked === undefined || this.#engine.current?.isAborting !== false) return;
-    this.#ask(withSettingsOf(this.#asked, this.#context.cib()));
+    this.#ask(withSettingsOf(this.#asked, asIfPresent(this.#context.cib(), this.#absent)));
     this.#reconsidered = { scheduleId: this.#scheduleId, reason, hasMoreNews: false };
     this.#feed(this.#engine.step({ type: 'hold' }, this.#context.now));
   }
@@ -220,7 +227,9 @@ export class DcTransitions {
   carryOut(): void {
     if (this.#planned === undefined) return;
     const moving = movingResources(this.#context.cib());
-    const transition = withoutMoving(withGuestsFenced(withRemoteStopsFirst(withFinalProbe(this.#planned))), moving);
+    for (const node of fencedAnyway(this.#planned, this.#absent)) this.#grace.cancel(node);
+    const whole = withGuestsFenced(withRemoteStopsFirst(withFinalProbe(this.#planned)));
+    const transition = withoutAbsent(withoutMoving(whole, moving), this.#context.cib(), this.#absent);
     this.#hasGivenUp = false;
     this.#number += 1;
     this.#transitionsWithoutIdle += 1;
@@ -524,6 +533,7 @@ export class DcTransitions {
       action: operation === 'off' || operation === 'on' ? operation : 'reboot',
       timeoutMs: timeout,
       ...(Number.isFinite(delaySeconds) ? { delayMs: 1000 * delaySeconds } : {}),
+      ...this.#grace.fenceOptions(node),
       incarnation: targetIncarnation(cib, node),
       client: 'te',
     });

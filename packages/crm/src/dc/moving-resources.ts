@@ -35,12 +35,17 @@ const movesOf = ({ id: resource, operations }: ResourceHistory): readonly Moving
  */
 export function withoutMoving(transition: Transition, moving: readonly MovingResource[]): Transition {
   const names = new Set(moving.map(({ resource }) => resource));
-  const { actions, orderings } = transition;
   const nodes = new Set(moving.flatMap(({ from, to }) => [from, to]));
   const isHeld = (action: TransitionAction): boolean => {
     if (action.operation === 'do_shutdown') return nodes.has(action.node ?? '');
     return action.kind !== 'pseudo' && action.kind !== 'fence' && names.has(historyName(action));
   };
+  return withoutActions(transition, isHeld);
+}
+
+/** The transition without these actions, and without all that wait for one of them. */
+export function withoutActions(transition: Transition, isHeld: (action: TransitionAction) => boolean): Transition {
+  const { actions, orderings } = transition;
   const held = new Set([...actions.entries()].flatMap(([index, action]) => (isHeld(action) ? [index] : [])));
   if (held.size === 0) return transition;
   const next = Map.groupBy(orderings, ([first]) => first);

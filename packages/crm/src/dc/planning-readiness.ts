@@ -5,7 +5,7 @@
  * the member that runs it has not told yet. So the DC waits, but not without end: each barrier either ends with an input,
  * which leads here again, or counts no longer after a certain time.
  */
-import { type Cib, clusterOption } from '@systole/cib';
+import { type Change, type Cib, clusterOption, diff, withDefaultGrace } from '@systole/cib';
 import { elapsed, type Instant } from '@systole/kernel';
 import type { CrmOptions } from '../context/contract.ts';
 import { clusterAuthor, type ControllerMessage } from '../context/messages.ts';
@@ -27,6 +27,8 @@ export interface PartitionState {
   readonly exclusiveAt: Instant | undefined;
   /** Actions of an old transition are still under way. */
   readonly isFinishing: boolean;
+  /** Without quorum, the partition waits until then for this lost node before it applies `no-quorum-policy`. */
+  readonly quorumWait?: { readonly node: string; readonly until: Instant } | undefined;
   /** So long the DC still pauses after transitions that failed. */
   readonly backoffLeftMs: number;
   readonly now: Instant;
@@ -42,12 +44,12 @@ const clear: PlanningBarrier = { type: 'clear' };
 const announced: PlanningBarrier = { type: 'announced' };
 
 export class PlanningReadiness {
-  readonly #options: Pick<CrmOptions, 'wallClock'>;
+  readonly #options: Pick<CrmOptions, 'wallClock' | 'initialGraceMs'>;
   #expected: readonly string[];
   /** The view in which unknown nodes are being entered into the configuration. */
   #registeringIn: number | undefined;
 
-  constructor(options: Pick<CrmOptions, 'expectedNodes' | 'wallClock'>) {
+  constructor(options: Pick<CrmOptions, 'expectedNodes' | 'wallClock' | 'initialGraceMs'>) {
     this.#options = options;
     this.#expected = options.expectedNodes;
   }
@@ -78,6 +80,11 @@ export class PlanningReadiness {
       const names = joining.map(({ name }) => name).join(', ');
       return { type: 'wait', delayMs: joinMs, reason: `${names} has to tell first what runs there` };
     }
+    if (quorum === 'lost' && partition.quorumWait !== undefined) {
+      const { node, until } = partition.quorumWait;
+      const reason = `no-quorum-policy is postponed, because ${node} may only be paused (fencing-grace)`;
+      return { type: 'wait', delayMs: elapsed(now, until), reason };
+    }
     // Nodes can be entered only with quorum. Where services may be started without it, those of a member that is not in the
     // configuration would be started a second time. The next quorum, view or change leads here again.
     if (quorum !== 'held') return isQuorumIgnored(cib) && unknownOf(cib, namesIn(view)).length > 0 ? announced : clear;
@@ -91,16 +98,24 @@ export class PlanningReadiness {
     if (this.#registeringIn === view.number) return announced;
     this.#registeringIn = view.number;
     let last = cib.configuration.nodes.at(-1)?.id;
-    const edits = missing.map((name) => {
+    const nodes = missing.map((name) => {
       const behind = last === undefined ? {} : { behind: last };
       last = name;
       const value = { id: name, name, attributes: [], utilization: [] };
       return { type: 'insert', path: ['configuration', 'nodes'], ...behind, value } as const;
     });
+    const edits = [...nodes, ...this.#initialSettings(cib)];
     const at = Math.floor(this.#options.wallClock() / 1000);
     const command = `enter ${missing.join(' ')}`;
     const ask = { type: 'change', change: { base: cib.version, edits }, user: clusterAuthor, command, at } as const;
     return { type: 'announced', ask };
+  }
+
+  /** Only a cluster that has no nodes yet is new. Later, the settings are the operator's. */
+  #initialSettings(cib: Cib): Change['edits'] {
+    const { initialGraceMs } = this.#options;
+    if (initialGraceMs === undefined || cib.configuration.nodes.length > 0) return [];
+    return diff(cib, { ...cib, configuration: withDefaultGrace(cib.configuration, initialGraceMs) }).edits;
   }
 }
 
@@ -114,10 +129,13 @@ function unknownOf({ configuration }: Cib, names: readonly string[]): readonly s
   return [...new Set(names)].filter((name) => !known.has(name));
 }
 
-/** Nodes never seen since the cluster started may be booting; only after a while are they taken for lost. */
+/**
+ * Nodes never seen since the cluster started may be booting; only after a while are they taken for lost. A state that only
+ * holds the mark of `status/unguarded.ts` comes from the disk, and does not mean that the node was seen.
+ */
 function unseenPatience({ cib, firstQuorateAt, now }: PartitionState): PlanningBarrier | undefined {
   const unseen = cib.configuration.nodes.filter(
-    ({ name, type }) => type !== 'remote' && type !== 'ping' && nodeState(cib, name) === undefined,
+    ({ name, type }) => type !== 'remote' && type !== 'ping' && nodeState(cib, name)?.inCluster === undefined,
   );
   if (unseen.length === 0 || firstQuorateAt === undefined) return undefined;
   const delayMs = clusterOption(cib.configuration, 'dc-deadtime') - elapsed(firstQuorateAt, now);

@@ -67,6 +67,8 @@ const schema = Type.Object(
     wire_name: Type.Optional(clusterName),
     node: Type.Optional(nodeName),
     nodes: Type.Optional(Type.Array(nodeName, { maxItems: clusterMembersMax })),
+    /** The cluster property `fencing-grace` of a cluster that forms for the first time. */
+    initial_fencing_grace: Type.Optional(duration),
     state: Type.Optional(text),
     run: Type.Optional(text),
     key: Type.Optional(text),
@@ -293,6 +295,7 @@ export interface DaemonConfiguration {
   readonly wireName: string;
   readonly node: string;
   readonly nodes: readonly string[];
+  readonly initialGraceMs?: number;
   readonly state: string;
   readonly run: string;
   readonly key: string;
@@ -335,12 +338,14 @@ function complete(file: File): Result<DaemonConfiguration, readonly string[]> {
   const run = absolute(written.run ?? '/run/systole');
   const isOverCorosync = written.messaging === 'corosync';
   const { group } = written.api ?? {};
+  const initialGraceMs = file.duration(['initial_fencing_grace'], written.initial_fencing_grace);
   const watchdogS = watchdogSeconds(file);
   return file.result({
     cluster: written.cluster,
     wireName: written.wire_name ?? written.cluster,
     node,
     nodes,
+    ...(initialGraceMs === undefined ? {} : { initialGraceMs }),
     state: absolute(written.state ?? '/var/lib/systole'),
     run,
     key: absolute(written.key ?? '/etc/systole/key'),

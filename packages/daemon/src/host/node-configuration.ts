@@ -39,6 +39,7 @@ export function nodeConfigurationOf(
   return {
     self: configuration.node,
     nodes: configuration.nodes,
+    ...(configuration.initialGraceMs === undefined ? {} : { initialGraceMs: configuration.initialGraceMs }),
     messaging: {
       clusterName: configuration.wireName,
       keys,

@@ -139,6 +139,7 @@ export class ClusterNode {
       self,
       incarnation: this.#engine.status(now).incarnation,
       expectedNodes: configuration.nodes,
+      initialGraceMs: configuration.initialGraceMs,
       random,
       wallClock,
       isQuorumHeldNow: () => this.#engine.isQuorumHeldNow(),

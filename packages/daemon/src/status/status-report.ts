@@ -89,6 +89,9 @@ export function statusReport(
   const { state, dc, quorum, quorumReason, loss, isSettled, waiting } = node.controller.state;
   const messaging = node.messagingStatus(now());
   const facts = peerFacts(messaging, (id) => node.nodeName(id));
+  const graces = new Map(
+    node.controller.gracePeriods.map(({ node: name, until }) => [name, { graceLeftMs: Math.max(0, until - now()) }]),
+  );
   const { progress, current, running } = node.controller.transitions;
   const lost = unseenGaveWay(node.controller.replica.state);
   const refused = changesRefused({ node, isQuorum });
@@ -110,7 +113,7 @@ export function statusReport(
       ...(loss === undefined ? {} : { loss }),
     },
     cibVersion,
-    nodes: nodes.map((row) => ({ ...row, ...facts.get(row.name) })),
+    nodes: nodes.map((row) => ({ ...row, ...facts.get(row.name), ...graces.get(row.name) })),
     resources,
     ...(ranTwice === undefined ? {} : { ranTwice }),
     ...(withheld === undefined ? {} : { withheldFencing: withheld }),

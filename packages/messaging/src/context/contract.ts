@@ -125,6 +125,8 @@ export type EngineInput =
   | { readonly type: 'remembers'; readonly view?: number }
   /** The operator lets a damped node back in at once, or another machine of its name. */
   | { readonly type: 'readmit'; readonly node: NodeId }
+  /** A lost node is in its fencing grace period: flap damping must not keep it out until it is fenced. */
+  | { readonly type: 'expectReturn'; readonly node: NodeId; readonly withinMs: number }
   /** Nothing runs on the node any more, it was fenced or has left: another machine may take its name. */
   | { readonly type: 'nodeDown'; readonly node: NodeId };
 

@@ -5,6 +5,7 @@
  * - From the fifth unclean departure in ten minutes on, a node's return waits 10 s, 30 s, 60 s, 2 min, 5 min. Not earlier:
  *   an operator who tries failover out pulls the same plug a few times.
  * - A laggard (it held everyone's messages up for three seconds) is put out of the view, and waits 10 s.
+ * - A node that returns within its fencing grace period is not delayed, and that departure is not counted.
  *
  * Never where the merge is needed for quorum; the caller sees to that.
  *
@@ -28,6 +29,9 @@ export class FlapDamping {
   readonly #heldOut = new Map<NodeId, number>();
   /** Members to be put out, until then at the latest. */
   readonly #evicted = new Map<NodeId, number>();
+  readonly #laggards = new Map<NodeId, number>();
+  /** The end of each lost node's fencing grace period. */
+  readonly #expected = new Map<NodeId, number>();
   readonly #departures = new Map<NodeId, number[]>();
   readonly #unreported = new Set<NodeId>();
   /** Nodes that this one wanted to gain, and who refused that. */
@@ -56,7 +60,7 @@ export class FlapDamping {
   /** A member went, uncleanly. */
   departed(node: NodeId, wasLaggard: boolean): void {
     const { now } = this.#context;
-    if (wasLaggard) this.#holdUntil(node, now + laggardHoldMs);
+    if (wasLaggard) this.#laggards.set(node, now + laggardHoldMs);
     const recent = [...(this.#departures.get(node) ?? []).filter((at) => now - at < windowMs), now].slice(-remembered);
     this.#departures.set(node, recent);
     const step = recent.length - tolerated - 1;
@@ -92,7 +96,20 @@ export class FlapDamping {
     for (const { node } of members) {
       this.#refused.delete(node);
       this.#unreported.delete(node);
+      if (!this.#isExpected(node)) continue;
+      this.#expected.delete(node);
+      this.#departures.get(node)?.pop();
+      this.#heldOut.delete(node);
     }
+  }
+
+  /** With 0, the grace period has ended. */
+  expectReturn(node: NodeId, withinMs: number): void {
+    this.#expected.set(node, this.#context.now + withinMs);
+  }
+
+  #isExpected(node: NodeId): boolean {
+    return (this.#expected.get(node) ?? never) > this.#context.now;
   }
 
   /** An operator's word: all is forgiven. */
@@ -101,12 +118,14 @@ export class FlapDamping {
     this.#departures.delete(node);
     this.#unreported.delete(node);
     this.#heldOut.delete(node);
+    this.#laggards.delete(node);
     this.#evicted.delete(node);
   }
 
   /** Milliseconds that the node still has to wait; 0: none. */
   heldOutMs(node: NodeId): number {
-    const until = Math.max(this.#heldOut.get(node) ?? never, this.#evicted.get(node) ?? never);
+    const flapping = this.#isExpected(node) ? never : (this.#heldOut.get(node) ?? never);
+    const until = Math.max(flapping, this.#laggards.get(node) ?? never, this.#evicted.get(node) ?? never);
     return Math.max(0, until - this.#context.now);
   }
 }

@@ -413,6 +413,10 @@ export class Membership {
     this.scheduleEvaluation();
   }
 
+  expectReturn(node: NodeId, withinMs: number): void {
+    this.#damping.expectReturn(node, withinMs);
+  }
+
   /** The node list may have changed: masks of before mean nothing now, and members no longer listed must go. */
   reconfigured(): void {
     this.#evaluation.restart();

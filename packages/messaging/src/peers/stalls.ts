@@ -5,6 +5,9 @@
  * shorter memory let the same node be suspected falsely again and again. That of the first two seconds after the start is
  * announced for ten seconds only, or every start would slow detection down for a minute; not at all would be wrong as well:
  * a slow machine was paused once more just after it had joined, was fenced, and did the same after its next boot.
+ *
+ * A pause beyond `suspect_max`, such as a snapshot, is not announced: no limit would cover the next one, and announcing it
+ * would only slow down the detection of a crash.
  */
 import { type EngineContext, never } from '../context/engine-context.ts';
 
@@ -28,7 +31,7 @@ export class Stalls {
   /** A step came `lateMs` after it was due. */
   note(lateMs: number): void {
     const { now, startedAt } = this.#context;
-    if (lateMs <= 0) return;
+    if (lateMs <= 0 || lateMs > this.#context.timing.suspectMaxMs) return;
     if (now - startedAt < startMs) {
       this.#worstOfStart = Math.max(this.#worstOfStart, lateMs);
       return;

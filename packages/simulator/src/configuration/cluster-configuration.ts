@@ -164,6 +164,7 @@ export function configurationFor(settings: ClusterSettings, before: Configuratio
     'stonith-timeout': disks.length > 0 ? '15s' : '10s',
     'cluster-recheck-interval': '15s',
     ...(fenceDelay === 'priority' ? { 'priority-fencing-delay': '5' } : {}),
+    ...(settings.graceMs === undefined ? {} : { 'fencing-grace': `${settings.graceMs}ms` }),
     ...(remotes === 0 ? {} : { 'systole-remote-nodes': 'true' }),
     ...(resources.every(({ guest }) => guest === undefined) ? {} : { 'systole-guest-nodes': 'true' }),
     ...(fencing && watchdog ? { 'stonith-watchdog-timeout': `${2 * WATCHDOG_MS}ms` } : {}),

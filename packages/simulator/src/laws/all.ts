@@ -8,6 +8,7 @@ import { restsWhenDone } from './s24-rest.ts';
 import { nothingWaitsNeedlessly } from './s29-no-waiting.ts';
 import { refusedIsAbsent } from './s30-refused.ts';
 import { keepsDeadlines } from './s31-deadlines.ts';
+import { graceLaws } from './s26-grace.ts';
 import { oneMachineAName } from './s16-one-name.ts';
 import { exclusive } from './s1-exclusive.ts';
 import { oneDc } from './s10-one-dc.ts';
@@ -49,6 +50,7 @@ export const safetyLaws = (settings: ClusterSettings): readonly Law[] => [
   sparesWhoIsBack(),
   asStarted(),
   restsWhenDone(),
+  ...graceLaws(settings),
   nothingWaitsNeedlessly(),
   refusedIsAbsent(),
   keepsDeadlines(),

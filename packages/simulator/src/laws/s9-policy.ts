@@ -79,7 +79,8 @@ export function obeysPolicy(settings: ClusterSettings): Law {
       }
       const since = leaving.has(daemon) ? undefined : lostSince.get(daemon);
       if (since === undefined) continue;
-      const begin = Math.max(since, disturbedUntil);
+      // The policy applies once the grace period of the lost nodes has ended.
+      const begin = Math.max(since + (settings.fencing ? (settings.graceMs ?? 0) : 0), disturbedUntil);
       const text = wrong(machine, daemon, world.now - begin);
       if (text !== undefined)
         return `${world.nameOf(machine)} has been without quorum for ${(world.now - begin) / 1000} s under ${settings.noQuorumPolicy}: ${text}`;

@@ -146,6 +146,7 @@ const settingsShape = Type.Object({
   fenceDisks: Type.Optional(Type.Enum([1, 3])),
   fenceDevices: Type.Optional(Type.Integer({ minimum: 1, maximum: 2 })),
   fenceDelay: Type.Optional(oneOf(...fenceDelays)),
+  graceMs: Type.Optional(ms),
   hints: Type.Optional(oneOf(...hintKinds)),
   noQuorumPolicy: oneOf('stop', 'freeze', 'demote', 'suicide'),
   quorum: oneOf('majority', 'twoNode', 'waitForAll', 'tieBreaker', 'lastManStanding', 'arbiter', 'arbiterLast'),

@@ -5,6 +5,7 @@
 import { byNumber } from '@systole/kernel';
 import { between, draw, pick, share } from '../determinism/random-choices.ts';
 import { bundleId, firstGuest, firstRemote, remoteMachines } from './machine-numbers.ts';
+import { withGrace } from './grace.ts';
 import { remoteFaultsFor } from './remote-faults.ts';
 import { rareFaultsFor } from './rare-faults.ts';
 import { type Plan, type PlanEntry } from './plan.ts';
@@ -52,6 +53,8 @@ export interface PlanLimits {
   readonly hasOutdated?: boolean;
   /** Every cluster of several nodes has a quorum device, whose vote passes from one part to another. */
   readonly hasDevices?: boolean;
+  /** Every cluster has a fencing grace period. */
+  readonly hasGrace?: boolean;
 }
 
 const WITNESS_SHARE = 0.06;
@@ -86,7 +89,7 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): Plan {
   const outside = [...remoteMachines(settings.remotes), ...guestMachines(settings)];
   const ofRemotes = remoteFaultsFor(seed, settings, outside, faultsMs);
   const all = [...entries, ...rare, ...ofRemotes].toSorted((a, b) => byNumber(a.at, b.at));
-  return { seed, settings, faultsMs, entries: all };
+  return withGrace({ seed, settings, faultsMs, entries: all }, limits.hasGrace === true);
 }
 
 const faultKinds = [

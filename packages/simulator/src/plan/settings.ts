@@ -37,6 +37,8 @@ export interface ClusterSettings {
   readonly fenceDevices?: number;
   /** They wait before they act: alike for all nodes, for the first node only, by chance, or for the node with the first resource. */
   readonly fenceDelay?: FenceDelay;
+  /** `fencing-grace`; absent: none. */
+  readonly graceMs?: number;
   readonly noQuorumPolicy: 'stop' | 'freeze' | 'demote' | 'suicide';
   readonly quorum:
     | 'majority'

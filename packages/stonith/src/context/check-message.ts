@@ -1,7 +1,7 @@
 /** Checks that what a peer has sent is a message between fencers, before the fencer reads it. */
 import { fail, ok, type Result } from '@systole/kernel';
 import type { FencingEvent } from './fencing-event.ts';
-import { fenceActions, type FencerMessage, fenceOutcomes } from './message.ts';
+import { fenceActions, type FencerMessage, fenceOutcomes, powerStates } from './message.ts';
 
 /** More than any message holds: 500 events of history with their reasons. */
 const listLengthMax = 500;
@@ -87,6 +87,9 @@ const kinds: Readonly<Record<FencerMessage['kind'], Check>> = {
   history: object({ kind: text, wantsAnswer: flag, events: list(event) }),
   historyCleaned: object({ kind: text, target: optional(text) }),
   resetYourself: object({ kind: text, reason: text }),
+  powerQuery: object({ kind: text, operation: text, target: text, device: text, timeoutMs: duration }),
+  powerAnswer: object({ kind: text, operation: text, device: text, state: oneOf(powerStates) }),
+  poweredOff: object({ kind: text, target: text, devices: list(text) }),
 };
 
 export function checkMessage(value: unknown): Result<FencerMessage, string> {

@@ -88,6 +88,8 @@ export interface FencerOptions {
   readonly watchdogTimeoutMs: number;
   /** Nodes whose watchdog may be trusted; absent: every node. */
   readonly watchdogNodes?: readonly string[];
+  /** `fencing-reaction`: what this node does after storage fencing. Absent: `panic`, which resets the machine. */
+  readonly reaction?: 'stop' | 'panic';
   /** Fence one node at a time, if false. */
   readonly isConcurrent: boolean;
   /**
@@ -106,6 +108,8 @@ export interface Fence {
   readonly timeoutMs: number;
   /** Added to the devices' own delays for the first device; -1: no delays at all. */
   readonly delayMs?: number;
+  /** The target had a grace period: its silence since it was lost counts towards the watchdog timeout. */
+  readonly countsSilence?: boolean;
   /** The same success so recently counts as this one's. */
   readonly toleranceMs?: number;
   /** What asks, for the history: `te`, `shell`, … */
@@ -123,6 +127,12 @@ export interface ConfirmDown {
   readonly target: string;
   readonly by: string;
   readonly incarnation?: number;
+}
+
+/** Polls the power state of exactly these nodes from now on; answered by `poweredOff`. To be repeated in each view. */
+export interface WatchPower {
+  readonly type: 'watchPower';
+  readonly targets: readonly string[];
 }
 
 /** Which devices can fence a node, from where; answered by `devicesFound`. */
@@ -176,6 +186,7 @@ export type StonithInput =
   | OptionsChanged
   | Fence
   | ConfirmDown
+  | WatchPower
   | AskDevice
   | FindDevices
   | CleanHistory
@@ -224,6 +235,13 @@ export interface FencingHeard {
   readonly event: FencingEvent;
 }
 
+/** These devices report a watched node as powered off. Emitted on every member; it is not a fencing confirmation. */
+export interface PoweredOff {
+  readonly type: 'poweredOff';
+  readonly target: string;
+  readonly devices: readonly string[];
+}
+
 export interface DeviceAnswered {
   readonly type: 'deviceAnswered';
   readonly requestId: string;
@@ -255,6 +273,12 @@ export interface ResetSelf {
   readonly reason: string;
 }
 
+/** This node has been cut off from storage, and `fencing-reaction` is `stop`: the daemon exits and stays down. */
+export interface StopSelf {
+  readonly type: 'stopSelf';
+  readonly reason: string;
+}
+
 export interface Rejected {
   readonly type: 'rejected';
   readonly subsystem: 'stonith';
@@ -270,6 +294,8 @@ export type StonithEffect =
   | FenceAccepted
   | FenceEnded
   | FencingHeard
+  | PoweredOff
+  | StopSelf
   | DeviceAnswered
   | DevicesFound
   | HistoryChanged

@@ -3,7 +3,7 @@ import { type Instant, sameName, StepContext } from '@systole/kernel';
 import type { FencerNode, FencerOptions, StonithEffect, StonithOptions } from './contract.ts';
 import type { FencingEvent } from './fencing-event.ts';
 import { FencingHistory } from './fencing-history.ts';
-import type { FencerMessage } from './message.ts';
+import { cutOffReason, type FencerMessage } from './message.ts';
 import { CalledOffFencings } from './called-off.ts';
 import { Proofs } from './proofs.ts';
 
@@ -32,6 +32,8 @@ export class FencerContext extends StepContext<StonithEffect> {
    * 20357).
    */
   isTarget = false;
+  /** Since when each node has been silent without interruption, while its silence would have proved a reset. */
+  readonly #silentSince = new Map<string, Instant>();
 
   constructor(options: StonithOptions) {
     super(0 as Instant);
@@ -81,6 +83,26 @@ export class FencerContext extends StepContext<StonithEffect> {
     if (ownMs !== undefined && ownMs >= watchdogTimeoutMs)
       return `it takes ${ownMs / 1000} s, and fencing-watchdog-timeout is ${watchdogTimeoutMs / 1000} s`;
     return this.isQuorate ? undefined : 'this partition has no quorum';
+  }
+
+  /** To be called when members, quorum or options have changed. */
+  trackSilence(): void {
+    const isProof = (name: string): boolean =>
+      this.fencer.watchdogTimeoutMs > 0 && !this.isAlive(name) && this.watchdogDoubt(name) === undefined;
+    const silent = new Set(this.nodes.map(({ name }) => name.toLowerCase()).filter(isProof));
+    for (const name of this.#silentSince.keys()) if (!silent.has(name)) this.#silentSince.delete(name);
+    for (const name of silent) if (!this.#silentSince.has(name)) this.#silentSince.set(name, this.now);
+  }
+
+  /** How much of the target's watchdog timeout has already passed. */
+  silentMs(target: string): number {
+    return this.now - (this.#silentSince.get(target.toLowerCase()) ?? this.now);
+  }
+
+  /** Only the reaction to storage fencing is configurable: with watchdog fencing, the reset is the fencing itself. */
+  selfFence(reason: string, from?: string): void {
+    const stops = this.fencer.reaction === 'stop' && reason.startsWith(cutOffReason);
+    this.emit({ type: stops ? 'stopSelf' : 'resetSelf', reason: from === undefined ? reason : `${from}: ${reason}` });
   }
 
   /** To one member, or to all others if `to` is absent. */

@@ -76,13 +76,45 @@ export interface HistoryCleaned {
   readonly target?: string;
 }
 
-/** "You are being fenced by your watchdog: stop feeding it." */
+/** Begins the reason of a `resetYourself` after storage fencing. Earlier releases send the same words. */
+export const cutOffReason = 'cut off by ';
+
+/** "You are being fenced by your watchdog, or were cut off from storage: reset yourself." */
 export interface ResetYourself {
   readonly kind: 'resetYourself';
   readonly reason: string;
 }
 
+/** Asks a peer to run `status` on one of its devices. The three power messages require feature set 10. */
+export interface PowerQuery {
+  readonly kind: 'powerQuery';
+  readonly operation: string;
+  readonly target: string;
+  readonly device: string;
+  readonly timeoutMs: number;
+}
+
+/** `unknown`: the device did not answer. `unsupported`: it cannot report a machine's power state. */
+export type PowerState = 'on' | 'off' | 'unknown' | 'unsupported';
+
+export interface PowerAnswer {
+  readonly kind: 'powerAnswer';
+  readonly operation: string;
+  readonly device: string;
+  readonly state: PowerState;
+}
+
+/** Tells all members that these devices report the target as powered off. */
+export interface PoweredOffMessage {
+  readonly kind: 'poweredOff';
+  readonly target: string;
+  readonly devices: readonly string[];
+}
+
 export type FencerMessage =
+  | PowerQuery
+  | PowerAnswer
+  | PoweredOffMessage
   | Query
   | QueryAnswer
   | Perform
@@ -92,5 +124,6 @@ export type FencerMessage =
   | HistoryCleaned
   | ResetYourself;
 
+export const powerStates: readonly PowerState[] = ['on', 'off', 'unknown', 'unsupported'];
 export const fenceOutcomes: readonly FenceOutcome[] = ['ok', 'failed', 'timedOut', 'noDevice', 'refused'];
 export const fenceActions: readonly FenceAction[] = ['off', 'reboot', 'on'];

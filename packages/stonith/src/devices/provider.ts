@@ -18,7 +18,8 @@ import {
 } from './device.ts';
 import { type JobResult, Jobs } from './jobs.ts';
 import { fencingJob } from './left-at-work.ts';
-import type { OfferedDevice, Perform, Query } from '../context/message.ts';
+import type { OfferedDevice, Perform, PowerAnswer, Query } from '../context/message.ts';
+import { PowerQueries } from './power-queries.ts';
 import { ProxyReports } from './proxy-reports.ts';
 import { statusCodes, type TargetQueryResult, TargetQueries } from './target-queries.ts';
 
@@ -28,12 +29,14 @@ const findTimeoutMs = 20_000;
 export interface OwnOperations {
   answered(operation: string, devices: readonly OfferedDevice[]): void;
   performed(operation: string, step: number, outcome: Outcome, reason: string): void;
+  powerAnswered(answer: PowerAnswer): void;
 }
 
 type Outcome = 'ok' | 'failed' | 'timedOut';
 
 export class Provider {
   readonly catalog: Catalog;
+  readonly power: PowerQueries;
   readonly #context: FencerContext;
   readonly #own: OwnOperations;
   readonly #jobs: Jobs;
@@ -50,6 +53,7 @@ export class Provider {
     this.catalog = new Catalog(node, places, firstExisting);
     this.#jobs = new Jobs((effect) => context.emit(effect));
     this.#targetQueries = new TargetQueries(this.catalog, this.#jobs);
+    this.power = new PowerQueries(context, this.catalog, this.#jobs, (answer) => own.powerAnswered(answer));
     this.#proxyReports = new ProxyReports(context);
   }
 
@@ -111,6 +115,7 @@ export class Provider {
     const rest = `${from}/${operation}/${step}`;
     const job = action === 'on' ? `on/${rest}` : fencingJob(target, rest);
     this.#performing.set(job, { from, message });
+    this.power.yieldDevice(id);
     this.#jobs.start(
       {
         id: job,
@@ -201,6 +206,7 @@ export class Provider {
     }
     const job = `ask/${requestId}`;
     this.#asked.set(job, input);
+    this.power.yieldDevice(id);
     this.#jobs.start(
       {
         id: job,
@@ -246,6 +252,7 @@ export class Provider {
     }
     const device = this.catalog.get(result.device);
     if (device !== undefined) device.isVerified = result.outcome === 'ok';
+    if (this.power.jobEnded(result)) return;
     const performing = this.#performing.get(result.id);
     if (performing !== undefined) {
       this.#performing.delete(result.id);

@@ -22,7 +22,7 @@ import {
   watchdogDevice,
 } from './choose-device.ts';
 import type { FenceAction, FenceOutcome } from '../context/fencing-event.ts';
-import type { OfferedDevice, Perform, Query } from '../context/message.ts';
+import { cutOffReason, type OfferedDevice, type Perform, type Query } from '../context/message.ts';
 
 /** Room for messages and scheduling on top of what devices take. */
 const allowance = 1.2;
@@ -49,6 +49,8 @@ export interface FencingContext {
   readonly isTargetAlive: boolean;
   /** The target's own watchdog can be relied on, and takes so long; 0 if not. */
   readonly watchdogMs: number;
+  /** The part of `watchdogMs` that passed before this operation began to wait. */
+  readonly silentMs: number;
   /** Why its watchdog proves nothing, where that is relied on. */
   readonly watchdogDoubt: string | undefined;
   readonly goneTimeoutMs: number;
@@ -339,7 +341,7 @@ export class FencingOperation {
       return;
     }
     this.#phase = 'awaitingGone';
-    if (this.#usedUnfencing) this.#emit({ type: 'resetTarget', target, reason: `cut off by ${this.#claims}` });
+    if (this.#usedUnfencing) this.#emit({ type: 'resetTarget', target, reason: cutOffReason + this.#claims });
     this.#stop('total');
     this.#timer('gone', goneTimeoutMs);
   }
@@ -370,7 +372,8 @@ export class FencingOperation {
     if (this.#members.some((name) => sameName(name, this.request.target))) {
       this.#emit({ type: 'resetTarget', target: this.request.target, reason: 'fenced by watchdog' });
     }
-    this.#timer('watchdog', this.#around().watchdogMs);
+    const { watchdogMs, silentMs } = this.#around();
+    this.#timer('watchdog', Math.max(0, watchdogMs - silentMs));
   }
 
   #watchdogPassed(): void {

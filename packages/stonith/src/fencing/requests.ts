@@ -138,6 +138,7 @@ export class Requests {
         members: this.#context.members,
         isTargetAlive: this.#context.isAlive(target),
         watchdogMs: action === 'on' ? 0 : this.#watchdogMs(target),
+        silentMs: input.countsSilence === true ? this.#context.silentMs(target) : 0,
         watchdogDoubt: this.#context.watchdogDoubt(target),
         goneTimeoutMs: this.#context.goneTimeoutMs,
       }),
@@ -246,7 +247,7 @@ export class Requests {
         else this.#context.send(effect.peer, effect.message);
         break;
       case 'resetTarget':
-        if (sameName(effect.target, self)) this.#context.emit({ type: 'resetSelf', reason: effect.reason });
+        if (sameName(effect.target, self)) this.#context.selfFence(effect.reason);
         else this.#context.send(effect.target, { kind: 'resetYourself', reason: effect.reason });
         break;
       case 'planned':

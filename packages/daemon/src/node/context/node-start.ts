@@ -22,6 +22,8 @@ export interface NodeConfiguration {
   readonly self: string;
   /** Names of the nodes that this node's own file expects, this one included. */
   readonly nodes: readonly string[];
+  /** `fencing-grace` for a cluster that forms for the first time. */
+  readonly initialGraceMs?: number;
   readonly messaging: Omit<Configuration, 'self' | 'nodes' | 'revision'>;
   /** A change of the key that was under way when this node stopped, from its key file. */
   readonly rotation?: Rotation;

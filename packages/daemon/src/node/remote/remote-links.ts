@@ -12,7 +12,14 @@
  * has failed, and the policy engine has the machine restarted, which is the fencing of a guest. A replica of a bundle is a
  * guest node whose machine is a container.
  */
-import { type Cib, configuredRemotes, type RemoteAddress, remoteAddress, replicaAddress } from '@systole/cib';
+import {
+  type Cib,
+  configuredRemotes,
+  fencingGraceMs,
+  type RemoteAddress,
+  remoteAddress,
+  replicaAddress,
+} from '@systole/cib';
 import { type CrmInput, holderOf, type RemoteOrder, type RemoteTerm, transientAttributes } from '@systole/crm';
 import {
   type AgentResult,
@@ -290,9 +297,15 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
   }
 
   /** It was connected, and has not been for so long that its machine is to be restarted. */
-  #isGuestLost({ giveUpAt, incarnation, failingSince }: Hold): boolean {
+  #isGuestLost(hold: Hold): boolean {
+    const { giveUpAt, incarnation, failingSince } = hold;
     if (giveUpAt === undefined || incarnation === undefined || failingSince === undefined) return false;
-    return elapsed(failingSince, this.#context.now) >= guestPatienceMs;
+    return elapsed(failingSince, this.#context.now) >= this.#guestTimeoutMs(hold);
+  }
+
+  /** A virtual machine may only be paused, so it gets the fencing grace period. A container does not. */
+  #guestTimeoutMs({ container }: Hold): number {
+    return Math.max(guestPatienceMs, container === undefined ? fencingGraceMs(this.#parts.cib().configuration) : 0);
   }
 
   #answer(hold: Hold, result: AgentResult): void {
@@ -589,9 +602,12 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
     if (!this.#isGuestLost(hold)) hold.isToldLost = false;
     else if (!hold.isToldLost) {
       hold.isToldLost = true;
-      const what = `the link to ${node} has been down for ${guestPatienceMs / 1000} s`;
+      const what = `the link to ${node} has been down for ${this.#guestTimeoutMs(hold) / 1000} s`;
       this.#context.emit({ type: 'toLrm', input: { type: 'hint', resource: node, what } });
-    } else if (hold.unsent.length > 0 && elapsed(hold.failingSince ?? now, now) >= guestPatienceMs + patienceMs) {
+    } else if (
+      hold.unsent.length > 0 &&
+      elapsed(hold.failingSince ?? now, now) >= this.#guestTimeoutMs(hold) + patienceMs
+    ) {
       // No monitor has come, as after maintenance, and orders wait: the connection counts as stopped.
       this.#lost(hold, true, problem);
       return true;

@@ -54,6 +54,7 @@ export class CrmRouter {
       case 'fence':
       case 'confirmDown':
       case 'memberJoined':
+      case 'watchPower':
         enqueue({ for: 'stonith', input: effect });
         break;
       case 'relay': {
@@ -68,6 +69,9 @@ export class CrmRouter {
         break;
       case 'readmit':
         enqueue({ for: 'messaging', input: { type: 'readmit', node: nodeIdOf(effect.node) } });
+        break;
+      case 'expectReturn':
+        enqueue({ for: 'messaging', input: { ...effect, node: nodeIdOf(effect.node) } });
         break;
       case 'cibChanged':
         this.#cibChanged(effect);

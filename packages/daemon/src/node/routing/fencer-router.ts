@@ -20,6 +20,9 @@ interface FencerRouterOptions {
   readonly outdatedQuorumMs: number;
 }
 
+/** The systemd unit does not restart a daemon that exits with this code. */
+const fencedExitCode = 100;
+
 const rulesTimer = 'fencer.rules';
 
 /** Rules are looked at again no later than this: the wall clock may have been set meanwhile. */
@@ -113,7 +116,14 @@ export class FencerRouter {
       }
       case 'fenceAccepted':
         break;
+      case 'stopSelf':
+        this.#context.stop(
+          fencedExitCode,
+          `this node has been fenced (${effect.reason}), and fencing-reaction is stop`,
+        );
+        break;
       case 'fenceEnded':
+      case 'poweredOff':
         enqueue({ for: 'crm', input: effect });
         break;
       case 'fencingHeard': {

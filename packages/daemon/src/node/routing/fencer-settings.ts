@@ -84,6 +84,7 @@ export function fencerOptions(
   const timeoutMs = isTwoNode ? 0 : watchdogTimeoutMs(cib.configuration, watchdogMs);
   return {
     watchdogTimeoutMs: timeoutMs === 0 ? 0 : timeoutMs + outdatedQuorumMs,
+    reaction: clusterOption(cib.configuration, 'fencing-reaction'),
     isConcurrent: clusterOption(cib.configuration, 'concurrent-fencing'),
   };
 }

@@ -1,0 +1,219 @@
+/**
+ * The grace period of lost nodes (`fencing-grace`): a node that is only paused may return without being fenced.
+ *
+ * Every member times each absence on its own monotonic clock, so a new DC continues with the remaining time, and a member
+ * without quorum knows how long to postpone `no-quorum-policy`. A period ends when the node has rejoined, when it is
+ * fenced, when a fence device reports that it is off, or when the time is up. `dc/grace-plan.ts` decides what the DC does
+ * in the meantime.
+ */
+import { type Cib, clusterOption, fencingGraceMs, machineName, type NodeState, watchdogTimeoutMs } from '@systole/cib';
+import { elapsed, type Instant, later } from '@systole/kernel';
+import type { CrmOptions } from '../context/contract.ts';
+import type { CrmContext } from '../context/crm-context.ts';
+import { report } from '../context/reports.ts';
+import { isLost, nodeState, toldWatchdogMs, transientAttributes } from '../status/node-state.ts';
+
+/** Its expiry needs no handler: deadlines are checked at the end of every step. */
+const graceTimer = 'crm.grace';
+
+/** A lost node that is not fenced yet. */
+export interface GracePeriod {
+  readonly node: string;
+  readonly since: Instant;
+  readonly until: Instant;
+  readonly isRemote: boolean;
+  /** The node's transient attributes when it was last a member. The status drops them when a node is lost. */
+  readonly attributes: NodeState['transientAttributes'];
+}
+
+interface Absence {
+  readonly since: Instant;
+  /** Undefined once the grace period has ended, or if there was none. */
+  period: GracePeriod | undefined;
+  hadGrace: boolean;
+  isOff: boolean;
+}
+
+export interface FencingGraceParts {
+  readonly options: Pick<CrmOptions, 'self' | 'watchdogMs'>;
+  readonly context: CrmContext;
+  /** All members run a release that supports the grace period. */
+  readonly isSupported: () => boolean;
+  readonly isDc: () => boolean;
+}
+
+export class FencingGrace {
+  readonly #parts: FencingGraceParts;
+  readonly #absences = new Map<string, Absence>();
+  readonly #attributes = new Map<string, NodeState['transientAttributes']>();
+  /** The CIB that `#absences` reflects. */
+  #seen: Cib | undefined;
+  /** Why periods have ended since `takeEnded` was last called. */
+  #ended: string[] = [];
+  #timerAt: Instant | undefined;
+  #watched = '';
+
+  constructor(parts: FencingGraceParts) {
+    this.#parts = parts;
+  }
+
+  /** The periods that are running. */
+  get periods(): readonly GracePeriod[] {
+    return [...this.#absences.values()].flatMap(({ period }) => period ?? []);
+  }
+
+  /** The periods that the DC plans with. A partition without quorum fences nothing, and plans with the real status. */
+  forPlanning(): readonly GracePeriod[] {
+    this.#follow();
+    const { cib, quorum } = this.#parts.context;
+    return quorum() === 'held' || clusterOption(cib().configuration, 'no-quorum-policy') === 'ignore'
+      ? this.periods
+      : [];
+  }
+
+  /**
+   * Until when a partition without quorum postpones `no-quorum-policy`; undefined if it does not. This is safe because the
+   * other side starts nothing before it has fenced. A node with a watchdog keeps half of the timeout to stop its resources.
+   */
+  quorumWait(): Pick<GracePeriod, 'node' | 'until'> | undefined {
+    this.#follow();
+    const { options, context } = this.#parts;
+    const { configuration, status } = context.cib();
+    if (this.#absences.size === 0 || clusterOption(configuration, 'no-quorum-policy') === 'ignore') return undefined;
+    if (status.nodes.some((state) => transientAttributes(state).has('shutdown'))) return undefined;
+    const { watchdogMs = 0 } = options;
+    return this.periods
+      .filter(({ isRemote }) => !isRemote)
+      .map(({ node, since, until }) => ({
+        node,
+        until: watchdogMs === 0 ? until : (Math.min(until, later(since, Math.floor(watchdogMs / 2))) as Instant),
+      }))
+      .filter(({ until }) => until > context.now)
+      .toSorted((a, b) => b.until - a.until)[0];
+  }
+
+  /** How the grace period changes the fencing request for a node. */
+  fenceOptions(node: string): { readonly delayMs?: -1; readonly countsSilence?: true } {
+    const absence = this.#absences.get(node);
+    if (absence?.hadGrace !== true) return {};
+    // Delays decide which side wins a fence race, and a machine that is off is not in one.
+    return { countsSilence: true, ...(absence.isOff ? { delayMs: -1 } : {}) };
+  }
+
+  poweredOff(node: string, devices: readonly string[]): void {
+    const absence = this.#absences.get(node);
+    if (absence?.period === undefined) return;
+    absence.isOff = true;
+    this.#end(absence, `${node} is powered off according to ${devices.join(', ')}`);
+  }
+
+  /** The node must be fenced for a reason other than its absence. */
+  cancel(node: string): void {
+    const absence = this.#absences.get(node);
+    if (absence !== undefined) this.#end(absence, `${node} must be fenced even if it returns`);
+  }
+
+  /** To be called at the end of each step. Returns why periods have ended while their nodes are still lost. */
+  takeEnded(): readonly string[] {
+    this.#follow();
+    if (this.#absences.size === 0 && this.#timerAt === undefined && this.#watched === '') return [];
+    const { now } = this.#parts.context;
+    for (const [node, absence] of this.#absences) {
+      if (absence.period !== undefined && absence.period.until <= now)
+        this.#end(absence, `${node} did not return within the fencing grace period`);
+    }
+    this.#setTimer();
+    this.#watchPower();
+    return this.#ended.splice(0);
+  }
+
+  #end(absence: Absence, reason: string): void {
+    if (absence.period === undefined) return;
+    this.#parts.context.emit(report('warn', 'grace.ended', reason, { node: absence.period.node }));
+    absence.period = undefined;
+    this.#ended.push(reason);
+  }
+
+  /** Brings the absences up to date with the CIB. */
+  #follow(): void {
+    const { options, context } = this.#parts;
+    const cib = context.cib();
+    if (cib === this.#seen) return;
+    this.#seen = cib;
+    const absent = new Set<string>();
+    for (const state of cib.status.nodes) {
+      const node = state.name ?? state.id;
+      if (state.inCluster === 'true' && state.isRemote !== true) this.#attributes.set(node, state.transientAttributes);
+      if (node === options.self || !isAbsent(cib, state)) continue;
+      absent.add(node);
+      this.#update(node, state, cib);
+    }
+    for (const [node, { period }] of this.#absences) {
+      if (absent.has(node)) continue;
+      this.#absences.delete(node);
+      if (period === undefined || nodeState(cib, node)?.inCluster !== 'true') continue;
+      const text = `${node} returned after ${seconds(elapsed(period.since, context.now))} and is not fenced`;
+      context.emit(report('info', 'grace.returned', text, { node }));
+    }
+  }
+
+  /** A running period follows changes of the configuration. One that has ended does not start again. */
+  #update(node: string, state: NodeState, cib: Cib): void {
+    const { context } = this.#parts;
+    const known = this.#absences.get(node);
+    if (known !== undefined && known.period === undefined) return;
+    const absence = known ?? { since: context.now, period: undefined, hadGrace: false, isOff: false };
+    this.#absences.set(node, absence);
+    const graceMs = this.#graceMs(cib, state);
+    if (known === undefined && graceMs === 0) return;
+    const { since } = absence;
+    const isRemote = state.isRemote === true;
+    const attributes = this.#attributes.get(node) ?? [];
+    absence.period = { node, since, until: later(since, graceMs), isRemote, attributes };
+    if (known !== undefined) return;
+    absence.hadGrace = true;
+    const text = `waiting up to ${seconds(graceMs)} for ${node} to return, unless it is powered off (fencing-grace)`;
+    context.emit(report('warn', 'grace.started', text, { node, graceMs }));
+    if (!isRemote) context.emit({ type: 'expectReturn', node, withinMs: graceMs });
+  }
+
+  /** With watchdog fencing, a node that has been silent for `fencing-watchdog-timeout` is known to be dead. */
+  #graceMs(cib: Cib, state: NodeState): number {
+    const graceMs = this.#parts.isSupported() ? fencingGraceMs(cib.configuration) : 0;
+    if (graceMs === 0 || state.isRemote === true || toldWatchdogMs(state) === 0) return graceMs;
+    const resetMs = watchdogTimeoutMs(cib.configuration, this.#parts.options.watchdogMs);
+    return resetMs === 0 ? graceMs : Math.min(graceMs, resetMs);
+  }
+
+  #setTimer(): void {
+    const { context } = this.#parts;
+    const deadlines = [...this.periods, this.quorumWait() ?? []].flat().map(({ until }) => until);
+    const next = deadlines.length === 0 ? undefined : (Math.min(...deadlines) as Instant);
+    if (next === this.#timerAt) return;
+    this.#timerAt = next;
+    if (next === undefined) context.emit({ type: 'stopTimer', id: graceTimer });
+    else context.emit({ type: 'startTimer', id: graceTimer, delayMs: elapsed(context.now, next) });
+  }
+
+  /** Only the DC polls the fence devices. */
+  #watchPower(): void {
+    const { isDc, isSupported, context } = this.#parts;
+    const targets = isDc() && isSupported() ? this.periods.map(({ node }) => node) : [];
+    if (targets.join(' ') === this.#watched) return;
+    this.#watched = targets.join(' ');
+    context.emit({ type: 'watchPower', targets });
+  }
+}
+
+/** The attribute that a member sets on itself while it cannot reach a remote node. */
+export const unreachableMark = (remote: string): string => `fail-count-${remote}#start_0`;
+
+/** A remote node is absent once a member has failed to reach it. Guest nodes are timed by their host's connection. */
+function isAbsent({ status }: Cib, state: NodeState): boolean {
+  if (!isLost(state)) return false;
+  if (state.isRemote !== true) return true;
+  const mark = unreachableMark(state.name ?? state.id);
+  return state.other?.[machineName] === undefined && status.nodes.some((one) => transientAttributes(one).has(mark));
+}
+
+const seconds = (ms: number): string => `${Math.round(ms / 100) / 10} s`;

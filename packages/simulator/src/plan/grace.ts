@@ -1,0 +1,44 @@
+/**
+ * Clusters with a fencing grace period. Half of them begin with pauses that fit into it and a power cut, before any other
+ * fault, so that law S26 can tell exactly what must and must not happen.
+ */
+import { between, pick, share } from '../determinism/random-choices.ts';
+import { remoteMachines } from './machine-numbers.ts';
+import type { Plan, PlanEntry } from './plan.ts';
+import { guestMachines } from './settings.ts';
+
+const graceShare = 0.15;
+/** Enough for the first start of all resources. */
+const startMs = 15_000;
+/** Enough to rejoin after a pause, or to recover from a power cut. */
+const recoveryMs = 8000;
+
+export function withGrace(plan: Plan, isForced: boolean): Plan {
+  const { seed } = plan;
+  if (!isForced && share(seed, 'grace') >= graceShare) return plan;
+  const graceMs = pick([3000, 8000, 20_000, 35_000], seed, 'graceMs');
+  const settings = { ...plan.settings, graceMs };
+  if (share(seed, 'gracePrologue') < 0.5) return { ...plan, settings };
+
+  const outside = [...remoteMachines(settings.remotes), ...guestMachines(settings)];
+  const prologue: PlanEntry[] = [];
+  let at = outside.length === 0 ? startMs : 2 * startMs;
+  for (let index = 0; index < between(1, 2, seed, 'gracePauses'); index += 1) {
+    const forMs = between(400, graceMs - 1000, seed, 'gracePauseMs', index);
+    const isOutside = outside.length > 0 && share(seed, 'gracePauseOutside', index) < 0.5;
+    prologue.push({
+      at,
+      fault: isOutside
+        ? { kind: 'remotePause', remote: pick(outside, seed, 'gracePaused', index), forMs }
+        : { kind: 'pause', node: between(1, settings.nodes, seed, 'gracePaused', index), forMs },
+    });
+    at += forMs + recoveryMs;
+  }
+  if (share(seed, 'gracePowerCut') < 0.5) {
+    const node = between(1, settings.nodes, seed, 'gracePowerCutNode');
+    prologue.push({ at, fault: { kind: 'power', node, forMs: recoveryMs } });
+    at += recoveryMs;
+  }
+  const later = plan.entries.map((entry) => ({ ...entry, at: entry.at + at }));
+  return { seed, settings, faultsMs: plan.faultsMs + at, entries: [...prologue, ...later] };
+}

@@ -1,0 +1,135 @@
+/**
+ * Polls fence devices for the power state of lost nodes during their grace period, and tells all members when one is off.
+ *
+ * The answer only ends the wait. It is never a fencing confirmation, so a wrong one cannot cause a split brain. A device that
+ * fails or cannot tell leaves the node its full grace period.
+ */
+import type { FencingLevel } from '@systole/cib';
+import { idMaker, sameName } from '@systole/kernel';
+import type { FencerContext } from '../context/fencer-context.ts';
+import type { OfferedDevice, PowerAnswer, PowerState } from '../context/message.ts';
+import type { Provider } from '../devices/provider.ts';
+import { watchdogDevice } from './choose-device.ts';
+import { levelsFor } from './topology.ts';
+
+/** Between an answer and the next question. */
+const pollIntervalMs = 500;
+/** For `list` and `status`, unless the device has its own timeout. Cloud agents need several seconds. */
+const queryTimeoutMs = 20_000;
+const timerPrefix = 'stonith/power/';
+
+interface PolledDevice {
+  /** Members that can use the device. The first one is asked, and moves to the end if it gets no answer. */
+  readonly peers: string[];
+  state: PowerState;
+}
+
+interface Watch {
+  readonly id: string;
+  readonly target: string;
+  readonly devices: Map<string, PolledDevice>;
+}
+
+export class PowerWatch {
+  readonly #context: FencerContext;
+  readonly #provider: () => Provider;
+  readonly #levels: () => readonly FencingLevel[];
+  readonly #makeId: (prefix: string) => string;
+  readonly #watches = new Map<string, Watch>();
+
+  constructor(context: FencerContext, provider: () => Provider, levels: () => readonly FencingLevel[]) {
+    this.#context = context;
+    this.#provider = provider;
+    this.#levels = levels;
+    this.#makeId = idMaker(context.options.random);
+  }
+
+  /** From now on, exactly these nodes are polled. */
+  watch(targets: readonly string[]): void {
+    for (const watch of this.#watches.values()) if (!targets.includes(watch.target)) this.#stop(watch);
+    const watched = new Set([...this.#watches.values()].map(({ target }) => target));
+    for (const target of targets) if (!watched.has(target)) this.#start(target);
+  }
+
+  #start(target: string): void {
+    const id = this.#makeId('power');
+    this.#watches.set(id, { id, target, devices: new Map() });
+    const query = {
+      kind: 'query',
+      operation: id,
+      target,
+      action: 'off',
+      timeoutMs: queryTimeoutMs,
+      allowsSelf: false,
+    } as const;
+    this.#context.send(undefined, query);
+    this.#provider().query(this.#context.self, query);
+  }
+
+  #stop({ id, devices }: Watch): void {
+    this.#watches.delete(id);
+    for (const device of devices.keys()) this.#context.emit({ type: 'stopTimer', id: timerOf(id, device) });
+    this.#provider().power.abandon(id);
+  }
+
+  /** A member has listed the devices that it can use for the target. */
+  offered(id: string, peer: string, offers: readonly OfferedDevice[]): void {
+    const watch = this.#watches.get(id);
+    if (watch === undefined) return;
+    const added = offers.filter(({ id: device }) => !watch.devices.has(device));
+    for (const { id: device } of added) watch.devices.set(device, { peers: [], state: 'unknown' });
+    for (const { id: device } of offers) watch.devices.get(device)?.peers.push(peer);
+    for (const { id: device } of added) this.#ask(watch, device);
+  }
+
+  #ask({ id, target, devices }: Watch, device: string): void {
+    const peer = devices.get(device)?.peers[0];
+    if (peer === undefined || !this.#watches.has(id)) return;
+    const query = { kind: 'powerQuery', operation: id, target, device, timeoutMs: queryTimeoutMs } as const;
+    if (peer === this.#context.self) this.#provider().power.ask(peer, query);
+    else this.#context.send(peer, query);
+  }
+
+  answered({ operation, device, state }: PowerAnswer): void {
+    const watch = this.#watches.get(operation);
+    const polled = watch?.devices.get(device);
+    if (watch === undefined || polled === undefined) return;
+    polled.state = state;
+    if (state === 'unknown') polled.peers.push(...polled.peers.splice(0, 1));
+    const { target } = watch;
+    const devices = devicesShowingOff(watch.devices, levelsFor(target, this.#levels(), this.#context.nodes));
+    // A node that is heard is not off, whatever a device with the wrong plug number says.
+    if (devices !== undefined && !this.#context.isAlive(target)) {
+      this.#stop(watch);
+      this.#context.send(undefined, { kind: 'poweredOff', target, devices });
+      this.#context.emit({ type: 'poweredOff', target, devices });
+    } else if (state !== 'unsupported') {
+      this.#context.emit({ type: 'startTimer', id: timerOf(operation, device), delayMs: pollIntervalMs });
+    }
+  }
+
+  /** False if the timer is not one of ours. */
+  timerExpired(id: string): boolean {
+    if (!id.startsWith(timerPrefix)) return false;
+    for (const watch of this.#watches.values())
+      for (const device of watch.devices.keys()) if (timerOf(watch.id, device) === id) this.#ask(watch, device);
+    return true;
+  }
+}
+
+const timerOf = (watch: string, device: string): string => `${timerPrefix}${watch}/${device}`;
+
+/**
+ * Without a topology any device decides. With one, all power devices of one level must agree: a machine with two power
+ * supplies runs while either is on.
+ */
+function devicesShowingOff(
+  devices: ReadonlyMap<string, PolledDevice>,
+  levels: readonly (readonly string[])[],
+): readonly string[] | undefined {
+  const stateOf = (device: string): PowerState =>
+    sameName(device, watchdogDevice) ? 'unsupported' : (devices.get(device)?.state ?? 'unknown');
+  return (levels.length > 0 ? levels : [...devices.keys()].map((device) => [device]))
+    .map((level) => level.filter((device) => stateOf(device) !== 'unsupported'))
+    .find((level) => level.length > 0 && level.every((device) => stateOf(device) === 'off'));
+}

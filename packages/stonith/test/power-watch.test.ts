@@ -1,0 +1,115 @@
+import { describe, expect, test } from 'vitest';
+import { type Agent, description, device, level, usualActions, VirtualFencers } from './virtual-fencers.ts';
+
+/** Two members, and `gamma`, which is lost. `status` holds each agent's exit code for that action; without one it hangs. */
+function cluster(status: Record<string, number | undefined>): VirtualFencers {
+  const agent: Agent = ({ action, agent: name }) => {
+    if (action === 'metadata') return { ms: 10, code: 0, stdout: description(name, usualActions) };
+    return action === 'status'
+      ? { ms: status[name] === undefined ? 600_000 : 50, code: status[name] ?? 0 }
+      : { ms: 100, code: 0 };
+  };
+  return new VirtualFencers(['alpha', 'beta'], Object.fromEntries(Object.keys(status).map((name) => [name, agent])));
+}
+
+const hosts = { pcmk_host_list: 'beta gamma' };
+const watch = (fencers: VirtualFencers, ...targets: readonly string[]): void =>
+  fencers.give('alpha', { type: 'watchPower', targets });
+const reportedOff = ({ effects }: VirtualFencers): readonly string[] =>
+  effects.flatMap(({ node, effect }) => (effect.type === 'poweredOff' ? [`${node}: ${effect.devices.join(' ')}`] : []));
+
+describe('the power state of a lost node', () => {
+  test('is polled until the node is off, and every member is told', () => {
+    const status = { fence_a: 0 };
+    const fencers = cluster(status);
+    fencers.devices(device('ipmi', 'fence_a', hosts));
+    watch(fencers, 'gamma');
+    fencers.runFor(3000);
+    expect(reportedOff(fencers)).toEqual([]);
+    status.fence_a = 2;
+    fencers.runFor(600);
+    expect(reportedOff(fencers)).toEqual(['alpha: ipmi', 'beta: ipmi']);
+    expect(new Set(fencers.calls.map(({ node, action }) => `${node} ${action}`))).toEqual(new Set(['alpha status']));
+  });
+
+  test('is no longer polled once the wait has ended', () => {
+    const fencers = cluster({ fence_a: 0 });
+    fencers.devices(device('ipmi', 'fence_a', hosts));
+    watch(fencers, 'gamma');
+    fencers.runFor(1000);
+    watch(fencers);
+    const calls = fencers.calls.length;
+    fencers.runFor(5000);
+    expect(fencers.calls).toHaveLength(calls);
+  });
+
+  test('is read through a peer if the DC may not use the device', () => {
+    const fencers = cluster({ fence_a: 2 });
+    fencers.devices(device('ipmi', 'fence_a', hosts));
+    fencers.give('alpha', {
+      type: 'devicesChanged',
+      devices: [device('ipmi', 'fence_a', hosts, { isAllowedHere: false })],
+    });
+    watch(fencers, 'gamma');
+    fencers.runFor(200);
+    expect(fencers.calls.map(({ node }) => node)).toEqual(['beta']);
+    expect(reportedOff(fencers)).toEqual(['alpha: ipmi', 'beta: ipmi']);
+  });
+
+  test('is not off because a device fails, nor because of a storage device', () => {
+    const fencers = cluster({ fence_a: 1, fence_b: 2 });
+    fencers.devices(
+      device('ipmi', 'fence_a', hosts),
+      device('san', 'fence_b', hosts, { meta: { provides: 'unfencing' } }),
+    );
+    watch(fencers, 'gamma');
+    fencers.runFor(3000);
+    expect(reportedOff(fencers)).toEqual([]);
+    expect(new Set(fencers.calls.map(({ node, agent }) => `${node} ${agent}`))).toEqual(
+      new Set(['alpha fence_a', 'beta fence_a']),
+    );
+  });
+
+  test('is off only when both power supplies of a level are', () => {
+    const status = { fence_a: 2, fence_b: 0 };
+    const fencers = cluster(status);
+    fencers.devices(device('pdu1', 'fence_a', hosts), device('pdu2', 'fence_b', hosts));
+    fencers.levels(level('gamma', 1, 'pdu1', 'pdu2'));
+    watch(fencers, 'gamma');
+    fencers.runFor(2000);
+    expect(reportedOff(fencers)).toEqual([]);
+    status.fence_b = 2;
+    fencers.runFor(600);
+    expect(reportedOff(fencers)).toContain('alpha: pdu1 pdu2');
+  });
+
+  test('never keeps a device from fencing, even if the query hangs', () => {
+    const fencers = cluster({ fence_a: undefined });
+    fencers.devices(device('ipmi', 'fence_a', hosts));
+    watch(fencers, 'gamma');
+    fencers.runFor(1000);
+    fencers.give('alpha', { type: 'fence', requestId: 'x', target: 'gamma', action: 'off', timeoutMs: 20_000 });
+    fencers.runFor(200);
+    expect(fencers.answer('x')).toMatchObject({ outcome: 'ok', devices: ['ipmi'] });
+  });
+});
+
+describe('silence during the grace period', () => {
+  const nodes = ['alpha', 'beta', 'gamma'].map((name) => ({ name, id: name, attributes: {} }));
+  const members = (fencers: VirtualFencers, isQuorate: boolean): void =>
+    fencers.giveAll({ type: 'membersChanged', members: ['alpha', 'beta'], isQuorate, nodes });
+
+  test.for([
+    { interrupts: false, seconds: 4 },
+    { interrupts: true, seconds: 10 },
+  ])('counts towards the watchdog timeout only while quorum is held: %o', ({ interrupts, seconds }) => {
+    const fencers = cluster({});
+    fencers.options({ watchdogTimeoutMs: 10_000 });
+    members(fencers, true);
+    fencers.runFor(6000);
+    if (interrupts) members(fencers, false);
+    members(fencers, true);
+    const { outcome, tookMs } = fencers.fence('alpha', 'gamma', { countsSilence: true });
+    expect([outcome, Math.round(tookMs / 1000)]).toEqual(['ok', seconds]);
+  });
+});
