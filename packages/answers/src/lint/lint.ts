@@ -15,6 +15,7 @@ import { type Item, fromConfiguration, isOptions } from '../language/items.ts';
 import { connections } from './connections.ts';
 import { constraints } from './constraints.ts';
 import { addedFindings, type Finding } from './finding.ts';
+import { grace } from './grace.ts';
 import { probes } from './probes.ts';
 import { fencing, migrations, monitors, promotable, quorum } from './resources.ts';
 import { configurationViolations } from './rules.ts';
@@ -48,6 +49,7 @@ function traps(configuration: Configuration, now: number, facts: LintFacts): rea
       advice: 'correct the name, or define what is missing',
     })),
     ...fencing(items, primitives),
+    ...grace(configuration, items, primitives),
     ...quorum(items),
     ...split(configuration, items, facts),
     ...primitives.flatMap(monitors),

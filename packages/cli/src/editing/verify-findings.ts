@@ -3,12 +3,14 @@ import { allPrimitives, type Configuration } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { type AgentDescription, type AgentName, formatAgentName } from '@systole/ra';
 import { type Finding, findingInWords } from '@systole/answers/lint/finding';
+import { missingGrace } from '@systole/answers/lint/grace';
 import { lint } from '@systole/answers/lint/lint';
 import type { QuorumFacts } from '@systole/answers/lint/split';
 import { lintDrbd } from '@systole/answers/lint/storage';
 import type { Context } from '../shell/context.ts';
 import { drbdSettings } from '../shell/drbd-settings.ts';
 import { exitStatus } from '../shell/failure.ts';
+import { detectPlatform } from '../shell/platform.ts';
 import { programProblem } from '../shell/program-problem.ts';
 import { liveQuorumFacts } from '../shell/quorum-facts.ts';
 import { clusterTimeZone } from '../shell/time-zone.ts';
@@ -24,6 +26,7 @@ export async function verifyConfiguration(
 ): Promise<number> {
   const findings = [
     ...verifyFindings(configuration, facts ?? (await liveQuorumFacts(context))),
+    ...(facts === undefined ? missingGrace(configuration, detectPlatform()) : []),
     ...(await agentFindings(configuration)),
   ];
   const text = findings.map(findingInWords).join('\n');

@@ -1,6 +1,8 @@
 /** Reads `corosync.conf`, and says the same in the words of a node's file (`docs/configuration.md`). */
 import { fail, ok, type Result } from '@systole/kernel';
 
+export const corosyncConfPath = '/etc/corosync/corosync.conf';
+
 /** A part in braces. A value that is given twice counts as given last. */
 export interface Section {
   readonly name: string;

@@ -18,7 +18,7 @@ export const cluster: Level = {
       word: 'init',
       summary: 'make the first node of a cluster: key and configuration, with a token for the others',
       details:
-        'usage: cluster init --name CLUSTER --address ADDRESS [--node NAME] [--nodes A,B,…] [--two-node] [--multicast GROUP | --peers A,B] [--port N] [--dir FOLDER]; with --corosync in place of an address where the nodes are to speak through Corosync',
+        'usage: cluster init --name CLUSTER --address ADDRESS [--node NAME] [--nodes A,B,…] [--two-node] [--fencing-grace DURATION] [--multicast GROUP | --peers A,B] [--port N] [--dir FOLDER]; with --corosync in place of an address where the nodes are to speak through Corosync',
       arguments: [any('OPTION', 'text')],
       isRaw: true,
       run: async (context, args) => (await setupCommands()).init(context, args),

@@ -4,11 +4,12 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { hostname, networkInterfaces } from 'node:os';
 import { dirname, join as joinPath, resolve } from 'node:path';
 import type { parseArgs } from 'node:util';
-import { SystoleError } from '@systole/kernel';
+import { formatDuration, parseDuration, SystoleError } from '@systole/kernel';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { checkNodeFile } from './check-node-file.ts';
+import { detectPlatform } from '../../shell/platform.ts';
 import { isKeyLine, tokenKey } from './key.ts';
 import { networkPreflight, preflight } from './preflight.ts';
 
@@ -53,6 +54,7 @@ const initOptions = {
   dir: { type: 'string' },
   nodes: { type: 'string' },
   'two-node': { type: 'boolean' },
+  'fencing-grace': { type: 'string' },
   corosync: { type: 'boolean' },
 } as const;
 
@@ -82,6 +84,8 @@ export interface Token {
   readonly isTwoNode?: boolean;
   /** The nodes speak through Corosync, and need no addresses. */
   readonly isOverCorosync?: boolean;
+  /** The `fencing-grace` that the cluster starts with. Every node needs it, because any of them may be the first DC. */
+  readonly graceMs?: number;
 }
 
 const TOKEN_MARK = 'systole1.';
@@ -95,7 +99,7 @@ export function readToken(text: string): Token {
     const token = JSON.parse(
       Buffer.from(text.slice(TOKEN_MARK.length), 'base64url').toString('utf8'),
     ) as Partial<Token>;
-    const { cluster, wireName, key, port, multicast, peers, nodes, isTwoNode, isOverCorosync } = token;
+    const { cluster, wireName, key, port, multicast, peers, nodes, isTwoNode, isOverCorosync, graceMs } = token;
     if (typeof cluster !== 'string' || typeof key !== 'string' || !isKeyLine(key) || typeof port !== 'number')
       throw new Error('fields');
     return {
@@ -108,6 +112,7 @@ export function readToken(text: string): Token {
       ...(nodes === undefined ? {} : { nodes }),
       ...(isTwoNode === true ? { isTwoNode } : {}),
       ...(isOverCorosync === true ? { isOverCorosync } : {}),
+      ...(typeof graceMs === 'number' ? { graceMs } : {}),
     };
   } catch (error) {
     throw new SystoleError(
@@ -125,6 +130,7 @@ export async function init(context: Context, args: readonly string[]): Promise<v
       'cluster init lacks --name CLUSTER',
       '  usage: systole cluster init --name CLUSTER --address ADDRESS',
     );
+  const grace = initialGrace(values['fencing-grace']);
   const token: Token = {
     cluster: values.name,
     key: newKey(),
@@ -133,16 +139,41 @@ export async function init(context: Context, args: readonly string[]): Promise<v
     ...(values.nodes === undefined ? {} : { nodes: values.nodes.split(',') }),
     ...(values['two-node'] === true ? { isTwoNode: true } : {}),
     ...(values.corosync === true ? { isOverCorosync: true } : {}),
+    ...(grace === undefined ? {} : { graceMs: grace.ms }),
   };
   if (token.isTwoNode === true && token.nodes?.length !== 2)
     throw new UsageError('--two-node needs the names of the two: --nodes NAME,NAME');
   const file = await setUp(context, token, values, false);
   const text = writeToken(token);
   context.answer(
-    { cluster: token.cluster, configuration: file, token: text },
-    `This machine is the first node of the cluster ${token.cluster}. Start it with: systole cluster start\n` +
+    {
+      cluster: token.cluster,
+      configuration: file,
+      token: text,
+      ...(grace === undefined ? {} : { fencingGraceMs: grace.ms }),
+    },
+    (grace === undefined ? '' : `${grace.text}\n`) +
+      `This machine is the first node of the cluster ${token.cluster}. Start it with: systole cluster start\n` +
       `On each further machine (the token is a secret):\n  systole cluster join ${text}${token.isOverCorosync === true ? '' : ' --address ITS-ADDRESS'}`,
   );
+}
+
+/** From `--fencing-grace`, or else from the platform; undefined on a physical machine. */
+function initialGrace(given: string | undefined): { readonly ms: number; readonly text: string } | undefined {
+  if (given !== undefined) {
+    const parsed = parseDuration(given);
+    if (!parsed.ok) throw new UsageError(`--fencing-grace: ${parsed.error}`);
+    return { ms: parsed.value, text: `The cluster starts with fencing-grace=${formatDuration(parsed.value)}.` };
+  }
+  const platform = detectPlatform();
+  if (platform === undefined) return undefined;
+  const { name, graceMs } = platform;
+  return {
+    ms: graceMs,
+    text:
+      `This is a virtual machine (${name}), so the cluster starts with fencing-grace=${graceMs / 1000}s: a paused node has that long to return before it is fenced.\n` +
+      'To change it later: systole configure property fencing-grace=DURATION',
+  };
 }
 
 export async function join(context: Context, args: readonly string[]): Promise<void> {
@@ -150,6 +181,10 @@ export async function join(context: Context, args: readonly string[]): Promise<v
   const [text] = words;
   if (text === undefined)
     throw new UsageError('cluster join lacks the token', '  usage: systole cluster join TOKEN --address ADDRESS');
+  if (values['fencing-grace'] !== undefined)
+    throw new UsageError(
+      '--fencing-grace applies to the whole cluster: systole configure property fencing-grace=DURATION',
+    );
   const token = readToken(text);
   const file = await setUp(context, token, values, true);
   context.answer(
@@ -208,12 +243,16 @@ async function setUp(context: Context, token: Token, values: InitValues, isJoini
   const network = isOverCorosync
     ? 'messaging: corosync'
     : `links:\n  - ${place}\n    ${others}\n    port: ${token.port}`;
+  const grace =
+    token.graceMs === undefined
+      ? ''
+      : `# Copied to the cluster property fencing-grace when the cluster first forms, and not used afterwards.\ninitial_fencing_grace: ${formatDuration(token.graceMs)}\n`;
   const text = `# One node of a Systole cluster. docs/configuration.md explains every field.
 cluster: ${scalar(token.cluster)}
 ${token.wireName === undefined ? '' : `wire_name: ${scalar(token.wireName)}\n`}node: ${scalar(node)}
 ${nodes.length === 0 ? '' : `nodes: ${list(nodes)}\n`}key: ${scalar(resolve(folder, 'key'))}
 ${network}
-${token.isTwoNode === true ? 'quorum:\n  two_node: true\n' : ''}`;
+${grace}${token.isTwoNode === true ? 'quorum:\n  two_node: true\n' : ''}`;
   checkNodeFile(context, file, text);
   writeKey(joinPath(folder, 'key'), token.key);
   // Left by the daemon of an earlier node on this machine; this node is a new one.
@@ -253,6 +292,8 @@ export async function token(context: Context, args: readonly string[]): Promise<
   // Addresses of peers stand in the order of the nodes.
   const at = Math.max(0, settings.nodes?.indexOf(settings.node ?? '') ?? 0);
   const own = (link.peers ?? []).toSpliced(at, 0, ...(link.address === undefined ? [] : [link.address]));
+  const written = settings.initial_fencing_grace ?? '';
+  const grace = parseDuration(typeof written === 'number' ? `${written}ms` : written);
   const result = writeToken({
     cluster: settings.cluster ?? '',
     ...(settings.wire_name === undefined ? {} : { wireName: settings.wire_name }),
@@ -262,6 +303,7 @@ export async function token(context: Context, args: readonly string[]): Promise<
     ...(settings.nodes === undefined ? {} : { nodes: settings.nodes }),
     ...(settings.quorum?.two_node === true ? { isTwoNode: true } : {}),
     ...(settings.messaging === 'corosync' ? { isOverCorosync: true } : {}),
+    ...(grace.ok ? { graceMs: grace.value } : {}),
   });
   context.answer({ token: result }, result);
 }
@@ -274,6 +316,7 @@ interface NodeFile {
   readonly node?: string;
   readonly nodes?: readonly string[];
   readonly messaging?: string;
+  readonly initial_fencing_grace?: string | number;
   readonly links?: readonly {
     readonly address?: string;
     readonly multicast?: string;

@@ -10,14 +10,20 @@ import { join } from 'node:path';
 import { SystoleError } from '@systole/kernel';
 import { stringify } from 'yaml';
 import type { Context } from '../../shell/context.ts';
-import { parseCorosyncConf, type Section, translate, type Translated } from '../../takeover/corosync-conf.ts';
+import {
+  corosyncConfPath as corosyncConf,
+  parseCorosyncConf,
+  type Section,
+  translate,
+  type Translated,
+} from '../../takeover/corosync-conf.ts';
+import { corosyncGrace } from '../../takeover/corosync-grace.ts';
 import { FOLDER, newKey, readToken, writeKey, writeToken } from '../cluster/setup.ts';
 import { networkPreflight } from '../cluster/preflight.ts';
 import { says } from './machine.ts';
 
 /** Corosync has 5405. */
 const PORT = 5415;
-const corosyncConf = '/etc/corosync/corosync.conf';
 const stateFolder = '/var/lib/systole';
 
 export async function begin(context: Context, [text]: readonly string[]): Promise<void> {
@@ -29,11 +35,11 @@ export async function begin(context: Context, [text]: readonly string[]): Promis
   const { settings, notes } = await translated();
   const joined = text === undefined ? undefined : readToken(text);
   const content = `# One node of a Systole cluster, made from ${corosyncConf}. docs/configuration.md explains every field.\n${stringify({ ...settings, key: join(FOLDER, 'key') })}`;
+  for (const note of notes) context.remark(`note: ${note}`);
   if (context.options.isDryRun) {
     context.answer({ file, settings }, `would write ${file}:\n${content}\nand run: systemctl start systoled`);
     return;
   }
-  for (const note of notes) context.remark(`note: ${note}`);
   const [link] = settings.links;
   if (!isDone) {
     const plan = { node: settings.node, nodes: settings.nodes, address: link?.address, port: PORT, isJoining: false };
@@ -79,7 +85,7 @@ async function translated(): Promise<Translated> {
     port: PORT,
   });
   if (!result.ok) throw new SystoleError('invalid', `${corosyncConf}: ${result.error}`);
-  return result.value;
+  return { ...result.value, notes: [...result.value.notes, corosyncGrace(conf.value).text] };
 }
 
 /** Host names that stand in place of addresses. */

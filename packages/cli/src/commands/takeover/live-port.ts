@@ -14,6 +14,7 @@ import type { Port } from '../../takeover/drive.ts';
 import type { Phase, Step, World } from '../../takeover/steps.ts';
 import { type AdoptionReport, adoptServices } from '../configure/cib-adopt.ts';
 import { configurationAfter, readXml } from '../configure/cib-import.ts';
+import { withCorosyncGrace } from './grace.ts';
 import { freezeOld, hasController, lookAtOld, restoreOld } from './old-cluster.ts';
 
 /** So long may the cluster take to forget what ran. */
@@ -80,7 +81,10 @@ export class LivePort implements Port {
 
   async adopt(): Promise<void> {
     const saved = await this.#savedCib();
-    const after = await configurationAfter(this.#context, saved);
+    const after = await configurationAfter(this.#context, {
+      ...saved,
+      configuration: withCorosyncGrace(saved.configuration),
+    });
     if (after === undefined) throw new SystoleError('refused', 'what runs on remote nodes is not stopped');
     this.report = await adoptServices(this.#context, 'takeover switch', saved, after);
     this.#hasAdopted = true;

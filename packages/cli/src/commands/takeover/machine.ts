@@ -7,6 +7,7 @@ import { allPrimitives, type Cib } from '@systole/cib';
 import { formatAgentName } from '@systole/ra';
 import { absenceOf } from '../../shell/installed-agents.ts';
 import type { TakeoverFinding } from '../../takeover/finding.ts';
+import { graceFindings } from './grace.ts';
 
 /** Administrators' programs are found whoever asks. */
 export const environment = { ...process.env, PATH: `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin` };
@@ -35,6 +36,7 @@ export const checkMachine = (cib: Cib): readonly TakeoverFinding[] => [
   ...agents(cib),
   ...sharedFileSystems(),
   ...watchdog(),
+  ...graceFindings(cib.configuration),
   ...units(cib),
   ...monitoring(),
 ];

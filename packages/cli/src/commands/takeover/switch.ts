@@ -18,6 +18,7 @@ import { changesAfterMaintenance, devicesIn, reportText } from '../configure/cib
 import { readXml } from '../configure/cib-import.ts';
 import { alone } from './alone.ts';
 import { findingsHere } from './check.ts';
+import { withCorosyncGrace } from './grace.ts';
 import { LivePort } from './live-port.ts';
 
 const IDLE_MS = 300_000;
@@ -194,7 +195,7 @@ async function backAlone(context: Context): Promise<number> {
 async function agreeToOldConfiguration(context: Context, file: string): Promise<boolean> {
   const saved = readXml(context.withOptions({ ...context.options, format: 'json' }), file, readFileSync(file, 'utf8'));
   const [before, now] = [saved, await context.client.cib()].map(({ configuration }) =>
-    fromConfiguration(withMaintenance({ ...configuration, nodes: [] }, true)),
+    fromConfiguration(withMaintenance(withCorosyncGrace({ ...configuration, nodes: [] }), true)),
   );
   const text = diffItems(before ?? [], now ?? []);
   return (
