@@ -43,7 +43,7 @@ export type KeyAnswer =
   | { readonly ok: true; readonly value: { readonly to: number } }
   | {
       readonly ok: false;
-      readonly code: 'refused' | 'notFound' | 'noQuorum' | 'unavailable';
+      readonly code: 'refused' | 'notFound' | 'noQuorum' | 'timedOut';
       readonly message: string;
     };
 

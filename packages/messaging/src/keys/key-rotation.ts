@@ -99,7 +99,11 @@ export class KeyRotation {
         return;
       case 'viewEnded':
         this.#view = undefined;
-        this.#answer({ ok: false, code: 'unavailable', message: 'the membership changed meanwhile; try again' });
+        this.#answer({
+          ok: false,
+          code: 'timedOut',
+          message: 'the membership changed meanwhile, and the outcome is unknown: check systole key status',
+        });
         return;
       case 'nodes':
         this.#nodes = input.nodes;

@@ -71,7 +71,7 @@ export class FileChanges {
         this.#members = undefined;
         this.#change = undefined;
         this.#answer(
-          'unavailable',
+          'timedOut',
           'the membership changed meanwhile, and some nodes may have it; ask for the same again',
         );
         break;
@@ -172,7 +172,7 @@ export class FileChanges {
     }
   }
 
-  #answer(code: 'done' | 'refused' | 'unavailable', message: string): void {
+  #answer(code: 'done' | 'refused' | 'timedOut', message: string): void {
     const asked = this.#asked;
     this.#asked = undefined;
     if (asked === undefined) return;

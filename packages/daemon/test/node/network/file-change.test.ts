@@ -115,7 +115,7 @@ describe('a change of the network', () => {
     three.request('n1');
     three.deliver();
     for (const name of nodes) three.give(name, { type: 'viewEnded' });
-    expect(three.answers).toMatchObject([{ ok: false, code: 'unavailable' }]);
+    expect(three.answers).toMatchObject([{ ok: false, code: 'timedOut' }]);
     for (const name of nodes) three.give(name, { type: 'view', members: nodes });
     three.settle();
     three.request('n3');
