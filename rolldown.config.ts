@@ -18,6 +18,7 @@ const entries = {
   'packages/daemon/src/replica': 'packages/daemon/src/replica.ts',
   'packages/daemon/src/start-replica': 'packages/daemon/src/start-replica.ts',
   'packages/daemon/src/fence-disk': 'packages/daemon/src/fence-disk.ts',
+  'packages/daemon/src/offline-command': 'packages/daemon/src/offline-command.ts',
   'packages/daemon/src/announcer': 'packages/daemon/src/announcer.ts',
   'packages/daemon/src/alert-sender': 'packages/daemon/src/alert-sender.ts',
   'packages/console/src/main': 'packages/console/src/main.ts',

@@ -62,6 +62,15 @@ describe.skipIf(reason !== undefined)('PostgreSQL under PAF, as in examples/post
         await cluster.boot(second);
         await followers(2);
         expect(await cluster.runsOn('address', third)).toBe(third);
+
+        // The agent reads its clone's definition in every action, also when that has just been deleted.
+        const before = lab.log.length;
+        const since = (): typeof lab.log => lab.log.slice(before);
+        await lab.systole(third, '--force', 'configure', 'erase');
+        const stopped = (): Set<string> =>
+          new Set(since().flatMap(({ msg }) => /^stop of pgsqld on (\w+) done/.exec(msg)?.[1] ?? []));
+        await lab.until('all instances are stopped', () => stopped().size === nodes.length);
+        expect(since().filter(({ event }) => event === 'fencing.requested')).toEqual([]);
       } finally {
         await rm(work, { recursive: true, force: true });
       }

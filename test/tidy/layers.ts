@@ -110,6 +110,7 @@ export const mayTouchNode: readonly string[] = [
   'packages/daemon/src/replica.ts',
   'packages/daemon/src/start-replica.ts',
   'packages/daemon/src/fence-disk.ts',
+  'packages/daemon/src/offline-command.ts',
   'packages/daemon/src/announcer.ts',
   'packages/daemon/src/alert-sender.ts',
   'packages/daemon/src/configuration/',

@@ -2,7 +2,8 @@
 #
 # Sourced, not run: `. "${0%/*}/ask-daemon.sh"; ask_daemon "$@"`. Nothing is decided here, so that a helper costs a
 # shell and one connection, about 5 ms. The question is an HTTP request whose body is a row of netstrings (LENGTH:BYTES,):
-# the program's name, the resource on whose behalf it was called, its arguments.
+# the program's name, the resource on whose behalf it was called, its arguments. Work on a file is done without the daemon, by
+# a program of the caller's own that takes the same body and gives the same answer.
 
 LC_ALL=C
 export LC_ALL
@@ -34,6 +35,34 @@ netstrings() {
 	done
 }
 
+# Whether these arguments need no cluster: they bring their own CIB, or ask about the program itself.
+is_offline() {
+	case ${0##*/} in
+	crm_diff) return 0 ;;
+	esac
+	for word; do
+		case ${0##*/}:$word in
+		*:--cib-text | *:--cib-text=* | *:--edit-cib-text | crm_verify:-X* | crm_verify:--xml-text*) return 0 ;;
+		esac
+	done
+	[ ! -S "$socket" ] || return 1
+	case ${0##*/}:$1 in
+	pacemaker-*:* | crm_error:* | *:--help | *:--help-all | *:--version | cibadmin:--empty | cibadmin:-a) return 0 ;;
+	esac
+	return 1
+}
+
+# Prints the answer to $body after an empty header. As built, or from the sources.
+run_offline() {
+	daemon=${0%/*}/../../daemon
+	for program in "$daemon/src/offline-command.js" "$daemon/bin/offline-command.js"; do [ ! -e "$program" ] || break; done
+	for node in "$SYSTOLE_NODE" "$daemon/../../bin/node" "$daemon/../../node_modules/node/bin/node" node; do
+		[ ! -x "$node" ] || break
+	done
+	printf '\r\n'
+	printf '%s' "$body" | "$node" "$program"
+}
+
 ask_daemon() {
 	# Who means a copy must not change the cluster.
 	case ${CIB_file:+${0##*/}} in
@@ -56,7 +85,16 @@ ask_daemon() {
 	esac
 	socket=${SYSTOLE_SOCKET:-/run/systole/systole.sock}
 	netstrings "${0##*/}" "$OCF_RESOURCE_INSTANCE" "$@"
-	answer=$(printf 'POST /v1/agent-command HTTP/1.0\r\nHost: local\r\nContent-Type: text/plain\r\nContent-Length: %d\r\n\r\n%s' ${#body} "$body" | "${0%/*}/socket-ask" "$socket" 2>/dev/null)
+	if is_offline "$@"; then
+		source='the program that works on files'
+		answer=$(run_offline)
+	else
+		source="the cluster's daemon at $socket"
+		# For the history. The daemon believes this name only from root.
+		user=${CIB_user:-$SUDO_USER}
+		case $user in *[!A-Za-z0-9_.@-]*) user= ;; esac
+		answer=$(printf 'POST /v1/agent-command HTTP/1.0\r\nHost: local\r\nX-Systole-User: %s\r\nContent-Type: text/plain\r\nContent-Length: %d\r\n\r\n%s' "$user" ${#body} "$body" | "${0%/*}/socket-ask" "$socket" 2>/dev/null)
+	fi
 	cr=$(printf '\r')
 	# The last line says how it went; without it the daemon was lost on the way.
 	code=
@@ -77,7 +115,7 @@ ask_daemon() {
 		$answer
 	END
 	if [ -z "$code" ]; then
-		echo "${0##*/}: no answer from the cluster's daemon at $socket" >&2
+		echo "${0##*/}: no answer from $source" >&2
 		exit 102
 	fi
 	[ -z "$has_cib" ] || save c "$cib_output"

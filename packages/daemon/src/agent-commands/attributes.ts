@@ -11,6 +11,7 @@ import {
   type AttributeSet,
   clusterOptions,
   type Configuration,
+  maskValue,
   metaAttribute,
   nodesOutside,
   type Pair,
@@ -203,7 +204,7 @@ async function setValue(context: CommandContext, { value, ...place }: Setting): 
   }
   return changeConfiguration(
     context,
-    `${name}${value === null ? ' removed' : `=${value}`} by an agent`,
+    `crm_attribute ${name}${value === null ? ' removed' : `=${maskValue(name, value)}`}${isOptionScope(scope) ? '' : ` on ${node}`}`,
     (configuration) =>
       isOptionScope(scope) ? withOption(configuration, scope, place, value) : withNodeValue(configuration),
   );

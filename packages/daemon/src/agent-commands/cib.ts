@@ -39,6 +39,7 @@ import {
   type CommandOutput,
   outputOf,
   success,
+  unnamedCaller,
 } from './call/command-context.ts';
 import { withCibFile } from './call/offline-cib.ts';
 
@@ -230,7 +231,7 @@ async function patch(context: CommandContext, xml: string, isFromText: boolean):
   if (!applied.ok) return refuse(exitCodes.old, 'the CIB has changed since');
   if (isFromText) return success(...linesOf(exportCib(applied.value)));
   if (change.edits.length === 0) return success();
-  const answer = await context.request({ type: 'change', change, user: 'agent', command: 'cibadmin --patch' });
+  const answer = await context.request({ type: 'change', change, user: unnamedCaller, command: 'cibadmin --patch' });
   if (!answer.ok && answer.code === 'conflict') return failure(exitCodes.old, answer.message);
   return outputOf(answer);
 }

@@ -12,6 +12,7 @@ import {
   outputOf,
   resultXml,
   success,
+  unnamedCaller,
 } from './call/command-context.ts';
 
 export const stonithOptions: OptionTable = {
@@ -24,6 +25,7 @@ export const stonithOptions: OptionTable = {
   // All members have the same history: there is nothing to gather.
   broadcast: ['flag', '-b', '--broadcast'],
   output: ['value', '--output-as'],
+  // Accepted and ignored: the history records the real user.
   tag: ['value', '-T', '--tag'],
   timeout: ['value', '-t', '--timeout'],
   tolerance: ['value', '--tolerance'],
@@ -44,7 +46,7 @@ export async function stonithAdmin(call: AgentCall, context: CommandContext): Pr
   if (!read.ok) return failure(exitCodes.usage, `stonith_admin: ${read.error}`);
   const { options } = read.value;
   const text = (name: string): string | undefined => textOf(options, name);
-  const user = text('tag') ?? 'stonith_admin';
+  const user = unnamedCaller;
   const tolerance = parseDuration(text('tolerance') ?? '0');
   if (!tolerance.ok) return failure(exitCodes.usage, `stonith_admin: --tolerance: ${tolerance.error}`);
   for (const [option, action] of actions) {

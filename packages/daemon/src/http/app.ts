@@ -5,6 +5,7 @@
  */
 import { Hono } from 'hono';
 import { bodyLimit } from 'hono/body-limit';
+import { printable } from '@systole/kernel';
 import type { Backend } from './request/backend.ts';
 import { CallerAccess } from './request/caller-access.ts';
 import { type App, type Environment, invalid, refuse, refuseError } from './request/respond.ts';
@@ -32,7 +33,7 @@ export function createApp(backend: Backend): App {
     refuse(context, { ok: false, code: 'notFound', message: `there is no ${context.req.path}` }),
   );
   app.use(async (context, next) => {
-    const claimed = (context.req.header('x-systole-user') ?? 'unknown').slice(0, 64);
+    const claimed = printable(context.req.header('x-systole-user') ?? '').slice(0, 64);
     const { incoming } = (context.env as Partial<Environment['Bindings']> | undefined) ?? {};
     context.set('access', new CallerAccess(backend, await backend.identify(incoming, claimed)));
     await next();

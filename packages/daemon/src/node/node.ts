@@ -58,6 +58,7 @@ import { Persistence } from './routing/persistence.ts';
 import { RemoteNodesRequirement } from './routing/remote-nodes-requirement.ts';
 import { RequestRouter } from './routing/request-router.ts';
 import { QuorumGracePeriod } from './routing/quorum-grace-period.ts';
+import { StartedConfigurations } from './routing/started-configurations.ts';
 import { TimerTable } from './routing/timer-table.ts';
 
 const nothingSaved = { cib: emptyCib, records: [] } as const;
@@ -66,6 +67,7 @@ const nothingSaved = { cib: emptyCib, records: [] } as const;
 const pauseMs = 150;
 
 export class ClusterNode {
+  readonly startedConfigurations = new StartedConfigurations();
   readonly #start: NodeStart;
   /** Messaging runs in this thread, and learns of a pause from the first step after it. */
   readonly #isLocal: boolean;
@@ -517,6 +519,7 @@ export class ClusterNode {
         case 'crm':
           for (const effect of this.#crm.step(work.input, now)) {
             this.#start.ports.observe?.({ part: 'crm', effect });
+            this.startedConfigurations.see(effect, this.self, this.cib.configuration);
             if (work.unconfirmedAt !== undefined && effect.type === 'answer' && effect.answer.ok)
               this.#persistence.unconfirmed.hold(effect, work.unconfirmedAt);
             else this.#crmRouter.take(effect);

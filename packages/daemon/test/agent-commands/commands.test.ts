@@ -371,7 +371,7 @@ describe('the rest', () => {
     expect(await out(context, 'crm_ticket -t gold -G granted')).toEqual(['true']);
     expect(await out(context, 'crm_error -X 105')).toEqual(['No such object']);
     await run(context, 'stonith_admin --reboot=beta --tag controld');
-    expect(context.requests).toEqual([{ type: 'fence', target: 'beta', action: 'reboot', user: 'controld' }]);
+    expect(context.requests).toEqual([{ type: 'fence', target: 'beta', action: 'reboot', user: 'unknown' }]);
     expect((await run(context, 'crm_nothing')).code).toBe(3);
     expect((await run(context, 'crm_attribute --no-such-option')).code).toBe(64);
   });

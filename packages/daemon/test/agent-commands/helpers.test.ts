@@ -187,3 +187,15 @@ describe('a helper program', () => {
     }
   });
 });
+
+describe('work on a file', () => {
+  test('needs no daemon', async () => {
+    const file = join(folder, 'offline.xml');
+    const environment = { SYSTOLE_SOCKET: join(folder, 'nobody-listens') };
+    writeFileSync(file, (await call('cibadmin', ['--empty'], environment)).stdout);
+    const onFile = { ...environment, CIB_file: file };
+    expect((await call('crm_attribute', ['-n', 'stonith-enabled', '-v', 'false'], onFile)).code).toBe(0);
+    expect(readFileSync(file, 'utf8')).toContain('value="false"');
+    expect(await call('crm_verify', ['-x', file], environment)).toEqual({ code: 0, stdout: '', stderr: '' });
+  }, 30_000);
+});

@@ -131,7 +131,7 @@ test('stonith_admin confirms, cleans its history and lists devices', async () =>
   await run('stonith_admin -C beta');
   await run('stonith_admin --cleanup --history *');
   expect(context.requests).toEqual([
-    { type: 'confirmDown', target: 'beta', user: 'stonith_admin' },
+    { type: 'confirmDown', target: 'beta', user: 'unknown' },
     { type: 'cleanFencingHistory' },
   ]);
   expect(await run('stonith_admin -L')).toMatchObject({ code: 0, out: [] });

@@ -14,6 +14,8 @@ export interface CommandContext {
   /** As it is at the moment of reading. */
   readonly cib: Cib;
   readonly isQuorate: boolean;
+  /** Set where the caller must not make the daemon work on a CIB of their own: there is no bound on what that costs. */
+  readonly refusesFiles?: boolean;
   /** For dates in rules. */
   readonly timeZone: string;
   /** The CIB is the cluster's present one; while the node starts it is what was left on its disk. */
@@ -76,6 +78,9 @@ export const exitCodes = {
   timeout: 124,
 } as const;
 
+/** The user in a request of a command. Whoever forwards the request replaces it with the caller's real name. */
+export const unnamedCaller = 'unknown';
+
 export const success = (...out: readonly string[]): CommandOutput => ({ code: exitCodes.ok, out, errors: [] });
 export const failure = (code: number, ...errors: readonly string[]): CommandOutput => ({ code, out: [], errors });
 
@@ -100,6 +105,7 @@ export function outputOf(answer: Answer, ...out: readonly string[]): CommandOutp
   // Refused by admission control; Pacemaker uses this code for an update that fails validation.
   if (answer.code === 'invalid' && answer.details?.['findings'] !== undefined)
     return failure(exitCodes.invalidConfiguration, answer.message);
+  if (answer.code === 'permission') return failure(exitCodes.denied, answer.message);
   const code =
     answer.code === 'notFound'
       ? exitCodes.noSuch
@@ -140,7 +146,7 @@ export async function changeCib(
     const { cib } = context;
     const after = edit(cib);
     if ('code' in after) return after;
-    const answer = await context.request({ type: 'change', change: diff(cib, after), user: 'agent', command });
+    const answer = await context.request({ type: 'change', change: diff(cib, after), user: unnamedCaller, command });
     if (answer.ok || answer.code !== 'conflict' || attempt === changeAttemptsMax) return outputOf(answer);
   }
 }

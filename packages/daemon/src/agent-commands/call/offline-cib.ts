@@ -1,5 +1,5 @@
 /** Commands that are asked about a CIB in a file (`CIB_file`) instead of the cluster's own. */
-import { applyChange, exportCib, importCib } from '@systole/cib';
+import { applyChange, emptyCib, exportCib, formatVersion, importCib } from '@systole/cib';
 import { checkChangedCib } from '@systole/cib/schema';
 import type { Answer } from '@systole/crm';
 import { fail, ok, type Result } from '@systole/kernel';
@@ -11,6 +11,8 @@ import { type CommandContext, type CommandOutput, exitCodes, failure } from './c
 /** What the command is told as the CIB in `text` shows it; the live one without a text. */
 export function withCibFile(live: CommandContext, text: string | true | undefined): Result<CommandContext, string> {
   if (typeof text !== 'string') return ok(live);
+  if (live.refusesFiles === true)
+    return fail('the daemon does not work on files; upgrade the helper programs, which do');
   const imported = importCib(text);
   if (!imported.ok) return fail(`the CIB in the file cannot be read: ${imported.error.message}`);
   const { cib } = imported.value;
@@ -32,6 +34,34 @@ export function withCibFile(live: CommandContext, text: string | true | undefine
     untilIdle: () => Promise.resolve(true),
     request: () => Promise.resolve({ ok: false, code: 'invalid', message: 'that cannot be done to a file' }),
   });
+}
+
+/** The context of a command that runs without a daemon: an empty cluster, in whose place the command puts its file. */
+export function offlineContext(place: Pick<CommandContext, 'self' | 'timeZone' | 'wall'>): CommandContext {
+  return {
+    ...place,
+    cib: emptyCib,
+    isQuorate: false,
+    isCurrent: true,
+    clusterState: () => readClusterState(emptyCib, place.wall, place),
+    status: () => ({
+      format: 'systole-status/1',
+      cluster: '',
+      node: place.self,
+      quorate: false,
+      quorum: { state: 'lost', reason: 'this is a file' },
+      cibVersion: formatVersion(emptyCib.version),
+      nodes: [],
+      resources: [],
+      transition: { state: 'idle', controller: 'following' },
+      fencing: [],
+      failures: [],
+      messages: [],
+    }),
+    changes: () => [],
+    untilIdle: () => Promise.resolve(true),
+    request: () => Promise.resolve({ ok: false, code: 'invalid', message: 'that cannot be done to a file' }),
+  };
 }
 
 /** Runs a command whose changes of the configuration go into the file; the answer has the file as it is to be. */

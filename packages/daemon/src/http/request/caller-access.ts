@@ -3,17 +3,19 @@
  * permissions of the configuration (`@systole/cib`, acl); without it, who may open the socket may do everything. Root
  * and the cluster's own user are never bound. What is done and what is refused is logged with the caller's name.
  */
+import { secretsIn, withoutSecrets } from '@systole/answers/language/redaction';
 import { baseOf } from '@systole/answers/troubles/names';
 import type { NetworkChange, StatusReport } from '@systole/api';
 import {
+  type AccessRequest,
   applyChange,
   type Change,
+  checkAccess,
   type Cib,
   isAclEnabled,
-  checkAccess,
   readableCib,
   refusalText,
-  type AccessRequest,
+  withoutValues,
 } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import type { NodeRequest, ClusterQuery } from '../../node/index.ts';
@@ -148,13 +150,28 @@ export class CallerAccess {
     return { ok: false, code: 'conflict', message, ...(this.isBound ? {} : { details: { conflicts: applied.error } }) };
   }
 
-  async request(request: NodeRequest): Promise<Answer> {
+  /** Forwards a request to the node under the caller's name, whatever name it came with. */
+  async request(asked: NodeRequest): Promise<Answer> {
+    const { user } = this.caller;
+    const answer = await this.#request(attributed(asked, user));
+    if (!answer.ok && (answer.code === 'refused' || answer.code === 'invalid'))
+      this.recordRefusal(`${wordsOf(asked)}: ${withoutSecrets(answer.message, secretsIn(asked))}`);
+    return answer;
+  }
+
+  /** Logs a refusal that was not decided by the roles. */
+  recordRefusal(reason: string): void {
+    const { user } = this.caller;
+    this.#backend.record('warn', 'access.refused', `refused for ${user}: ${reason}`, { user });
+  }
+
+  async #request(request: NodeRequest): Promise<Answer> {
     const misfit = this.isBound && request.type === 'change' ? this.conflict(request.change) : undefined;
     if (misfit !== undefined) return misfit;
     const accessRequest = this.#accessNeeded(request);
     const refused = accessRequest && this.refusal(accessRequest);
     if (refused !== undefined) return refused;
-    if (loggedRequests.has(request.type)) {
+    if (isLogged(request)) {
       const { user } = this.caller;
       this.#backend.record('info', 'access.used', `${user}: ${wordsOf(request)}`, { user });
     }
@@ -215,6 +232,23 @@ const loggedRequests: ReadonlySet<NodeRequest['type']> = new Set([
   'fence',
 ]);
 
+/** Agents set attributes all the time. These few fence or empty a node. */
+const nodeCommands: ReadonlySet<string> = new Set(['terminate', 'standby', 'maintenance', 'shutdown']);
+
+const isLogged = (request: NodeRequest): boolean =>
+  request.type === 'setAttributes'
+    ? Object.keys(request.values).some((name) => nodeCommands.has(name))
+    : loggedRequests.has(request.type);
+
+function attributed(request: NodeRequest, user: string): NodeRequest {
+  if (request.type !== 'change') return 'user' in request ? { ...request, user } : request;
+  const { command, change } = request;
+  if (command === undefined) return { ...request, user };
+  // Only new values, which the shell has masked already: it finds its change again by this text.
+  const secrets = secretsIn(change.edits.map((edit) => ('value' in edit ? edit.value : undefined)));
+  return { ...request, user, command: withoutValues(command, secrets) };
+}
+
 const gatheredInWords: Readonly<Record<ClusterQuery['what'], string>> = {
   events: 'read the events of all nodes',
   files: 'read the files of all nodes',
@@ -236,7 +270,7 @@ function wordsOf(request: NodeRequest): string {
     case 'change':
       return 'change the configuration';
     case 'setAttributes':
-      return `set attributes of ${request.node}`;
+      return `set attributes of ${request.node}: ${Object.keys(request.values).join(', ')}`;
     case 'cleanUp':
       return `clean up ${request.resource ?? 'all resources'}${request.node === undefined ? '' : ` on ${request.node}`}`;
     case 'markFailed':

@@ -57,8 +57,9 @@ export class Identity {
   }
 
   /** `claimed` is what the caller says of himself; it counts only from those who may do everything anyway. */
-  async callerOf(socket: Socket | undefined, claimed: string): Promise<Caller> {
+  async callerOf(socket: Socket | undefined, given: string): Promise<Caller> {
     const uid = socket && this.#uidOf(socket);
+    const claimed = given === '' ? await this.#ownName(uid) : given;
     if (uid === undefined) {
       if (this.#options.isPrivate) return { user: claimed, groups: [], isPrivileged: true };
       const problem =
@@ -83,6 +84,11 @@ export class Identity {
     if (groups === undefined) this.#groups.delete(user);
     else this.#groups.set(user, { groups, until: now + groupsKeptMs });
     return groups;
+  }
+
+  async #ownName(uid: number | undefined): Promise<string> {
+    if (uid === undefined) return 'unknown';
+    return uid === 0 ? 'root' : (await this.#namesOf(uid)).user;
   }
 
   #uidOf(socket: Socket): number | undefined {

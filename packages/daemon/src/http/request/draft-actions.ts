@@ -64,7 +64,10 @@ export class DraftActions {
   }
 
   async #act({ draft, shown, again }: DoRequest, access: CallerAccess, rights: DraftRights): Promise<Answer> {
-    if (rights.refusal !== undefined) return rights.refusal;
+    if (rights.refusal !== undefined) {
+      access.recordRefusal(rights.refusal.message);
+      return rights.refusal;
+    }
     if ('whatIf' in draft)
       return { ok: false, code: 'invalid', message: 'this is only a question: nothing can be done' };
     const [digest, run, , since, commandDigest] = shown.split('.');
@@ -81,7 +84,10 @@ export class DraftActions {
           : `${this.#backend.node.self} has not shown this since its daemon began; look again`;
       return { ok: false, code: 'conflict', message, details: { plan } };
     }
-    if (plan.refusal !== undefined) return { ok: false, code: 'refused', message: plan.refusal };
+    if (plan.refusal !== undefined) {
+      access.recordRefusal(`${historyText(plan.command)}: ${plan.refusal}`);
+      return { ok: false, code: 'refused', message: plan.refusal };
+    }
     if ('act' in draft) return await this.#carryOut(requestOf(draft, access.caller.user), access);
     const { change } = planned.planned;
     if (change === undefined) return { ok: true, value: { version: this.#version } satisfies Done };

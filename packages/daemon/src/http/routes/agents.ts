@@ -1,14 +1,17 @@
 /** The programs of Pacemaker that agents call (`agent-commands/`), here and on the remote nodes that this member holds. */
-import { routes } from '@systole/api';
-import { nodesOutside, withClusterFacts, withQuorum } from '@systole/cib';
+import { routes, type StatusReport } from '@systole/api';
+import { type Cib, type Configuration, nodesOutside, type Replica, withClusterFacts, withQuorum } from '@systole/cib';
 import type { Answer } from '@systole/crm';
-import { readClusterState, schedule, summarize } from '@systole/pe';
+import { type ClusterState, readClusterState, schedule, summarize } from '@systole/pe';
 import { withAdmission } from '../../agent-commands/admission.ts';
+import { configurationAsStarted, withDefinition } from '../../agent-commands/as-started.ts';
 import type { CommandContext } from '../../agent-commands/call/command-context.ts';
+import { cibForOutside } from '../../agent-commands/reads-from-outside.ts';
 import { encodeOutput, readCall, runAgentCommand } from '../../agent-commands/run.ts';
-import { mayWriteFromOutside } from '../../agent-commands/writes-from-outside.ts';
+import { refusalFromOutside } from '../../agent-commands/writes-from-outside.ts';
 import type { NodeRequest } from '../../node/index.ts';
 import { membershipOf } from '../../status/membership.ts';
+import { statusRows } from '../../status/status-rows.ts';
 import type { Backend } from '../request/backend.ts';
 import { CallerAccess } from '../request/caller-access.ts';
 import { type App, invalid, refuse } from '../request/respond.ts';
@@ -19,6 +22,11 @@ interface Asking {
   /** The node whose agent asks. */
   readonly self: string;
   readonly host?: string;
+  readonly refusesFiles: boolean;
+  /** The CIB that decisions are simulated on, where the caller is shown another. */
+  readonly planningCib?: () => Cib;
+  /** Removes what the caller may not read from a CIB with an earlier definition in it. */
+  readonly visible?: (cib: Cib) => Cib;
   readonly signal: AbortSignal;
 }
 
@@ -26,7 +34,13 @@ export function agentRoutes(app: App, backend: Backend): void {
   app.post(routes.agentCommand, async (context) => {
     const body = new Uint8Array(await context.req.arrayBuffer());
     const { access } = context.var;
-    const answer = await answered(backend, body, { access, self: backend.node.self, signal: context.req.raw.signal });
+    const refusesFiles = !access.caller.isPrivileged;
+    const answer = await answered(backend, body, {
+      access,
+      self: backend.node.self,
+      refusesFiles,
+      signal: context.req.raw.signal,
+    });
     return answer.ok ? context.text(answer.value) : refuse(context, invalid(answer.error));
   });
 }
@@ -34,28 +48,43 @@ export function agentRoutes(app: App, backend: Backend): void {
 async function answered(
   backend: Backend,
   body: Uint8Array,
-  { access, signal, ...place }: Asking,
+  { access, signal, planningCib = () => access.cib(), visible = (cib) => cib, ...place }: Asking,
 ): Promise<{ readonly ok: true; readonly value: string } | { readonly ok: false; readonly error: string }> {
   const { node, wall, timeZone } = backend;
   const call = readCall(body);
   if (!call.ok) return call;
   const isQuorate = node.controller.state.quorum === 'held';
   const options = { now: wall(), timeZone };
+  const { instance } = call.value;
+  // The roles of a bound user apply to the current configuration only; agents run as root.
+  const old = access.isBound
+    ? undefined
+    : configurationAsStarted(node.cib.configuration, instance, {
+        started: node.startedConfigurations.of(place.self, instance),
+        earlier: () => earlierConfigurations(node.controller.replica),
+      });
+  const cib = (): Cib => (old === undefined ? access.cib() : visible(withDefinition(node.cib, instance, old)));
+  const clusterState = (): ClusterState =>
+    readClusterState(withClusterFacts(withQuorum(cib(), isQuorate)), options.now, options);
+  const status = (): StatusReport => {
+    const report = access.status();
+    return old === undefined ? report : { ...report, resources: statusRows(clusterState(), report.dc).resources };
+  };
   const contextWith = (request: CommandContext['request']): CommandContext => ({
     ...place,
     get cib() {
-      return access.cib();
+      return cib();
     },
     isQuorate,
     timeZone,
     isCurrent: /^(?:dc\.|following)/.test(node.controller.state.state),
-    status: () => access.status(),
-    clusterState: () => readClusterState(withClusterFacts(withQuorum(access.cib(), isQuorate)), options.now, options),
+    status,
+    clusterState,
     lastChange: () => (access.isBound ? undefined : node.controller.replica.state.records.at(-1)),
     wall: options.now,
     membership: () => membershipOf(backend),
     untilIdle: (timeoutMs) => untilIdle(backend, timeoutMs, signal),
-    changes: () => summarize(schedule(withClusterFacts(withQuorum(access.cib(), isQuorate)), options)),
+    changes: () => summarize(schedule(withClusterFacts(withQuorum(planningCib(), isQuorate)), options)),
     request,
   });
   const output = await withAdmission(
@@ -66,21 +95,45 @@ async function answered(
   return { ok: true, value: encodeOutput(output) };
 }
 
+/** Newest first. */
+function* earlierConfigurations(replica: Replica): Generator<Configuration> {
+  for (const { version } of replica.state.records.toReversed()) {
+    const earlier = replica.configurationAt(version.epoch - 1);
+    if (earlier.ok) yield earlier.value;
+  }
+}
+
 /** The answer to an agent on a remote node; `body`: as its helper program sent it, a character a byte. */
 export async function answerRemote(backend: Backend, node: string, body: unknown): Promise<string> {
   const access = new CallerAccess(backend, { user: `root on ${node}`, groups: [], isPrivileged: true });
-  const request = async (wanted: NodeRequest): Promise<Answer> =>
-    mayWriteFromOutside(wanted, access.cib())
-      ? access.request(wanted)
-      : {
-          ok: false,
-          code: 'permission',
-          message: `from the remote node ${node} only attributes can be changed: do it on a member`,
-        };
-  const limited: Asking['access'] = { cib: () => access.cib(), status: () => access.status(), isBound: false, request };
+  const clusterState = (): ClusterState => readClusterState(withClusterFacts(access.cib()), backend.wall(), backend);
+  const request = async (asked: NodeRequest): Promise<Answer> => {
+    const wanted = asked.type === 'cleanUp' ? { node, ...asked } : asked;
+    const refused = refusalFromOutside(wanted, { node, cib: access.cib(), clusterState });
+    if (refused === undefined) return access.request(wanted);
+    const message = `the remote node ${node} ${refused}: do it on a member`;
+    access.recordRefusal(message);
+    return { ok: false, code: 'permission', message };
+  };
+  const visible = (cib: Cib): Cib => cibForOutside(cib, node);
+  let shown: { readonly source: Cib; readonly cib: Cib } | undefined;
+  const cib = (): Cib => {
+    const source = access.cib();
+    if (shown?.source !== source) shown = { source, cib: visible(source) };
+    return shown.cib;
+  };
+  const limited: Asking['access'] = { cib, status: () => access.status(), isBound: false, request };
   const signal = AbortSignal.timeout(60_000);
   const isGuest = nodesOutside(access.cib().configuration).some(({ kind, name }) => name === node && kind !== 'remote');
-  const asking = { access: limited, self: node, signal, ...(isGuest ? { host: backend.node.self } : {}) };
+  const asking = {
+    access: limited,
+    self: node,
+    signal,
+    refusesFiles: true,
+    visible,
+    planningCib: () => access.cib(),
+    ...(isGuest ? { host: backend.node.self } : {}),
+  };
   const answer = await answered(backend, Buffer.from(String(body), 'latin1'), asking);
   return answer.ok ? answer.value : `e ${answer.error}\nx 64\n`;
 }

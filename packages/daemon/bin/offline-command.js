@@ -1,0 +1,5 @@
+#!/usr/bin/env node
+// Starts the program for work on CIB files from its sources; see ../../cli/bin/launch.js.
+import { launch } from '../../cli/bin/launch.js';
+
+await launch(import.meta.url, '../src/offline-command.ts');

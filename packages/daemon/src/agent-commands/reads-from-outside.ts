@@ -1,0 +1,96 @@
+/** What a remote or guest node may read: the CIB without the credentials of fence devices, and without secrets that it does not need. */
+import {
+  allPrimitives,
+  type AttributeSet,
+  type Cib,
+  type Configuration,
+  hidden,
+  maskSecrets,
+  type NodeState,
+  references,
+  type Resource,
+} from '@systole/cib';
+import { nodeState } from '@systole/crm';
+import { withoutInstance } from './attributes.ts';
+
+/** Agents ask many times in each monitor, and most parts of the CIB stay the same objects in between. */
+const maskedConfigurations = new WeakMap<Configuration, Map<string, Configuration>>();
+const maskedStates = new WeakMap<NodeState, NodeState>();
+
+export function cibForOutside(cib: Cib, node: string): Cib {
+  const { configuration, status } = cib;
+  const own = (nodeState(cib, node)?.history ?? []).filter(hasRun).map(({ id }) => withoutInstance(id));
+  const byOwn = maskedConfigurations.get(configuration) ?? new Map<string, Configuration>();
+  const key = own.join(' ');
+  const masked = byOwn.get(key) ?? maskedConfiguration(configuration, new Set(own));
+  maskedConfigurations.set(configuration, byOwn.set(key, masked));
+  const nodes = status.nodes.map((state) => {
+    if (state.name === node) return state;
+    const shown = maskedStates.get(state) ?? withoutDigests(state);
+    maskedStates.set(state, shown);
+    return shown;
+  });
+  return { ...cib, configuration: masked, status: { ...status, nodes } };
+}
+
+/** `own`: the resources that run on the node, whose agents are given their secrets anyway. */
+function maskedConfiguration(configuration: Configuration, own: ReadonlySet<string>): Configuration {
+  const needsSecrets = (resource: Resource): boolean => allPrimitives([resource]).some(({ id }) => own.has(id));
+  const resources = configuration.resources.map((one) => (needsSecrets(one) ? one : maskSecrets(one)));
+  return {
+    ...configuration,
+    alerts: maskSecrets(configuration.alerts),
+    resourceDefaults: maskSecrets(configuration.resourceDefaults),
+    operationDefaults: maskSecrets(configuration.operationDefaults),
+    resources: withoutCredentials(configuration, resources),
+  };
+}
+
+/** A probe alone does not count: every resource is probed everywhere. */
+const hasRun = ({ operations }: NodeState['history'][number]): boolean =>
+  operations.some(({ operation, intervalMs }) => operation !== 'monitor' || intervalMs > 0);
+
+/** Hides every parameter of a fence device but the cluster's own `pcmk_…`, also where it is shared by reference. */
+function withoutCredentials(configuration: Configuration, resources: readonly Resource[]): readonly Resource[] {
+  const templates = configuration.resources.filter(
+    (resource) => resource.kind === 'template' && resource.agent.class === 'stonith',
+  );
+  const devices = allPrimitives(configuration.resources).filter(
+    ({ agent, template }) => agent?.class === 'stonith' || templates.some(({ id }) => id === template),
+  );
+  const known = references(configuration);
+  const resolved = (set: AttributeSet): AttributeSet => (set.idRef === undefined ? set : (known.set(set.idRef) ?? set));
+  const pairs = [...templates, ...devices].flatMap(({ parameters }) =>
+    parameters.flatMap((set) => resolved(set).pairs),
+  );
+  const ids = new Set(pairs.flatMap(({ id, idRef }) => idRef ?? id ?? []));
+  const owners = new Set([...templates, ...devices].map(({ id }) => id));
+  const hide = <R extends Resource>(resource: R): R => {
+    const parameters = resource.parameters.map((set) => ({
+      ...set,
+      pairs: set.pairs.map((pair) => {
+        const isCredential = owners.has(resource.id) || (pair.id !== undefined && ids.has(pair.id));
+        return isCredential && pair.value !== undefined && pair.name?.startsWith('pcmk_') !== true
+          ? { ...pair, value: hidden }
+          : pair;
+      }),
+    }));
+    if (resource.kind === 'group') return { ...resource, parameters, members: resource.members.map(hide) };
+    if (resource.kind === 'clone') return { ...resource, parameters, member: hide(resource.member) };
+    return { ...resource, parameters };
+  };
+  return resources.map(hide);
+}
+
+/** A digest of parameters lets a password be guessed offline. */
+const withoutDigests = (state: NodeState): NodeState => ({
+  ...state,
+  transientAttributes: state.transientAttributes.map((set) => ({
+    ...set,
+    pairs: set.pairs.filter(({ name = '' }) => !name.startsWith('#digests-')),
+  })),
+  history: state.history.map((history) => ({
+    ...history,
+    operations: history.operations.map(({ digest: _digest, restartDigest: _restart, ...record }) => record),
+  })),
+});

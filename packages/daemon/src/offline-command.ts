@@ -1,0 +1,19 @@
+/**
+ * Runs a helper program's work on a file (`CIB_file`, `crm_simulate -x`, `crm_verify -x`, `crm_diff`) in the caller's own process.
+ * It needs no daemon, and no file can stall one. Input and output are those of the daemon's route for the same commands.
+ */
+import { readFileSync } from 'node:fs';
+import { hostname } from 'node:os';
+import process from 'node:process';
+import { offlineContext } from './agent-commands/call/offline-cib.ts';
+import { exitCodes, failure } from './agent-commands/call/command-context.ts';
+import { encodeOutput, readCall, runAgentCommand } from './agent-commands/run.ts';
+
+const call = readCall(readFileSync(0));
+const context = offlineContext({
+  self: process.env['SYSTOLE_NODE_NAME'] ?? hostname(),
+  timeZone: Intl.DateTimeFormat().resolvedOptions().timeZone,
+  wall: Date.now(),
+});
+const output = call.ok ? await runAgentCommand(call.value, context) : failure(exitCodes.usage, call.error);
+process.stdout.write(encodeOutput(output));
