@@ -15,7 +15,7 @@ const [refused, unknown] = [-11, -2];
 /** Where the kernel cannot say that there is something to read, it is looked for so often. */
 const lookMs = 5;
 
-const kinds: readonly (FileRequest['what'] | undefined)[] = [undefined, 'lock', 'unlock', 'query'];
+const kinds: readonly (FileRequest['what'] | undefined)[] = [undefined, 'lock', 'unlock', 'query', 'cancel'];
 
 /** A question as the kernel wrote it, and what it means; undefined: nothing that is known. */
 export interface DeviceQuestion {
@@ -47,6 +47,10 @@ export function readQuestion(bytes: Buffer): DeviceQuestion {
 /** The question with its answer in it. `numberOf`: of nodes, as the kernel knows them. */
 export function withAnswer(question: Buffer, answer: FileAnswer, numberOf: (node: string) => number): Buffer {
   const bytes = Buffer.from(question);
+  if (readQuestion(question).request?.what === 'cancel') {
+    bytes.writeInt32LE(answer.type === 'cancelled' ? 0 : unknown, at.result);
+    return bytes;
+  }
   bytes.writeInt32LE(answer.type === 'refused' ? refused : answer.type === 'held' ? 1 : 0, at.result);
   if (answer.type !== 'held') return bytes;
   const { by } = answer;

@@ -16,7 +16,7 @@ const record = Type.Object({ change: whole, begun: whole, holders: Type.Record(t
 const number = Type.String({ pattern: '^[0-9]{1,20}$' });
 const fileLock = { node: text, owner: text, pid: whole, start: number, end: number, isExclusive: Type.Boolean() };
 const request = Type.Object({
-  what: Type.Union([Type.Literal('lock'), Type.Literal('unlock'), Type.Literal('query')]),
+  what: Type.Union([Type.Literal('lock'), Type.Literal('unlock'), Type.Literal('query'), Type.Literal('cancel')]),
   file: number,
   owner: text,
   pid: whole,
@@ -41,6 +41,7 @@ const message = Type.Union([
     has: Type.Array(name, { maxItems: lockspacesMax }),
     spaces: Type.Record(text, record, { maxProperties: lockspacesMax }),
     fileLocks: Type.Record(text, whole, { maxProperties: lockspacesMax }),
+    canCancel: Type.Optional(Type.Boolean()),
   }),
   Type.Object({ kind: Type.Literal('wants'), space: name, want }),
   Type.Object({ kind: Type.Literal('stopped'), space: name, change: whole, hasFileLocks: Type.Boolean() }),

@@ -36,7 +36,8 @@ export type Want = 'join' | 'leave';
 
 /** A program's request for a lock on a part of a file (`fcntl`, `lockf`). Numbers are text: they have 64 bits. */
 export interface FileRequest {
-  readonly what: 'lock' | 'unlock' | 'query';
+  /** `cancel`: a signal has interrupted the owner's wait for exactly this lock. */
+  readonly what: 'lock' | 'unlock' | 'query' | 'cancel';
   /** The file's number in its file system. */
   readonly file: string;
   readonly owner: string;
@@ -63,6 +64,8 @@ interface WrittenLock {
 export type FileAnswer =
   | { readonly type: 'done' }
   | { readonly type: 'refused' }
+  /** To a cancel request: the wait has ended without the lock. After any other answer, the lock request is still answered. */
+  | { readonly type: 'cancelled' }
   /** To a query: this lock is in the way. */
   | { readonly type: 'held'; readonly by: WrittenLock };
 
@@ -97,6 +100,8 @@ export type LockMessage =
       readonly spaces: Readonly<Record<string, LockspaceRecord>>;
       /** How many requests for parts of files its tables have seen, by lockspace. */
       readonly fileLocks: Readonly<Record<string, number>>;
+      /** Absent: the sender is an earlier release that does not understand cancel requests. */
+      readonly canCancel?: boolean;
     }
   | { readonly kind: 'fileLock'; readonly space: string; readonly id: string; readonly request: FileRequest }
   | ({ readonly kind: 'fileTable' } & FileTable)

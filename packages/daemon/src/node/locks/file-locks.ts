@@ -5,7 +5,7 @@
  * While somebody who shares the lockspace is away, requests wait: he might give the same lock to another.
  */
 import type { FileAnswer, FileLockNote, FileTable, LockMessage, LocksEffect } from './contract.ts';
-import { close, conflict, type FileRanges, lock, noRanges, onlyOf, type Outcome, unlock } from './ranges.ts';
+import { close, conflict, type FileRanges, lock, noRanges, onlyOf, type Outcome, unlock, waitingFor } from './ranges.ts';
 
 type Asked = Extract<LockMessage, { kind: 'fileLock' }>;
 
@@ -179,6 +179,15 @@ export class FileLocks {
         this.#keep(table, file, isClose ? close(ranges, wanted) : unlock(ranges, wanted, range));
         this.#answer(node, id, { type: 'done' });
         break;
+      case 'cancel': {
+        const cancelled = waitingFor(ranges, wanted);
+        // The kernel forgets the lock request, so it must be neither answered nor sent again.
+        if (cancelled !== undefined && node === this.#parts.self) this.#asked.delete(cancelled.id);
+        const waiting = ranges.waiting.filter((one) => one !== cancelled);
+        this.#keep(table, file, { file: { ...ranges, waiting }, granted: [] });
+        this.#answer(node, id, { type: cancelled === undefined ? 'refused' : 'cancelled' });
+        break;
+      }
       case 'lock': {
         const outcome = lock(ranges, { ...wanted, id }, isPatient);
         if (outcome.answer !== 'waits')

@@ -112,7 +112,7 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
       case 'fileLock': {
         const message = { kind: 'fileLock', space: input.space, id: input.id, request: input.request } as const;
         this.#fileLocks.ask(message);
-        if (this.#isAgreed) this.#send(message);
+        if (this.#isAgreed) this.#sendFileRequest(message);
         break;
       }
       default:
@@ -166,6 +166,7 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
       wants: Object.fromEntries(this.#wants),
       has: [...this.#has],
       fileLocks: this.#fileLocks.counts,
+      canCancel: true,
       spaces: Object.fromEntries([...this.#spaces].map(([name, space]) => [name, space.record])),
     });
   }
@@ -232,7 +233,7 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
       if (sharing.includes(this.#self))
         this.#fileLocks.agreed(name, new Map(sharing.map((node) => [node, this.#reports.get(node)?.fileLocks[name]])));
     }
-    for (const message of this.#fileLocks.unanswered) this.#send(message);
+    for (const message of this.#fileLocks.unanswered) this.#sendFileRequest(message);
     for (const name of this.#spaces.keys()) this.#advance(name);
   }
 
@@ -343,6 +344,16 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
   #save(): void {
     const spaces = Object.fromEntries([...this.#spaces].map(([name, space]) => [name, space.record]));
     this.#effects.push({ type: 'saveLocks', spaces });
+  }
+
+  /**
+   * The kernel expects answers in the order of its requests. So while a member cannot cancel, the request still takes its place in
+   * that order, as a query that changes nothing.
+   */
+  #sendFileRequest(message: Extract<LockMessage, { kind: 'fileLock' }>): void {
+    const isUnderstood =
+      message.request.what !== 'cancel' || [...this.#reports.values()].every(({ canCancel }) => canCancel === true);
+    this.#send(isUnderstood ? message : { ...message, request: { ...message.request, what: 'query' } });
   }
 
   #send(message: LockMessage): void {

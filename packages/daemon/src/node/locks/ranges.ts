@@ -108,6 +108,17 @@ export const unlock = (file: FileRanges, owner: Owner, range: Range): Outcome =>
     held: file.held.flatMap((one) => (isSame(one, owner) ? without(one, range) : [one])),
   });
 
+/** The request of this owner that waits for exactly this lock. */
+export const waitingFor = ({ waiting }: FileRanges, wanted: RangeLock): Waiting | undefined =>
+  waiting.find(
+    (one) =>
+      isSame(one, wanted) &&
+      one.pid === wanted.pid &&
+      one.start === wanted.start &&
+      one.end === wanted.end &&
+      one.isExclusive === wanted.isExclusive,
+  );
+
 /** The owner has closed the file, or was ended while it waited. */
 export const close = (file: FileRanges, owner: Owner): Outcome =>
   settled({

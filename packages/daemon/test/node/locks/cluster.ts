@@ -10,8 +10,10 @@ interface Kernel {
   saved: Readonly<Record<string, LockspaceRecord>>;
   notes: FileLockNote[];
   lastStart: Start | undefined;
+  /** The kernel leaves a lockspace only after its file system is detached, so no program can open a file there. */
+  readonly unmounting: Set<string>;
   /** Programs that hold a lock on the one file of a lockspace, or wait for it. */
-  readonly programs: Map<string, 'asks' | 'holds' | 'gives back'>;
+  readonly programs: Map<string, 'asks' | 'cancels' | 'granted while it cancels' | 'holds' | 'gives back'>;
 }
 
 /** Nodes that hear each other, and the messages under way among them. */
@@ -38,6 +40,7 @@ const noKernel = (): Kernel => ({
   notes: [],
   lastStart: undefined,
   programs: new Map(),
+  unmounting: new Set(),
 });
 
 export class Cluster {
@@ -85,8 +88,9 @@ export class Cluster {
   unmount(name: string, space: string): void {
     const { kernel, isOn } = this.#node(name);
     // What is in use cannot be unmounted.
-    if (isOn && kernel.spaces.get(space)?.members !== undefined && !kernel.programs.has(space))
-      this.#give(name, { type: 'wanted', space, want: 'leave' });
+    if (!isOn || kernel.spaces.get(space)?.members === undefined || kernel.programs.has(space)) return;
+    kernel.unmounting.add(space);
+    this.#give(name, { type: 'wanted', space, want: 'leave' });
   }
 
   /**
@@ -108,6 +112,7 @@ export class Cluster {
   lockFile(name: string, space: string): void {
     const { kernel, isOn } = this.#node(name);
     if (!isOn || kernel.spaces.get(space)?.members === undefined || kernel.programs.has(space)) return;
+    if (kernel.unmounting.has(space)) return;
     kernel.programs.set(space, 'asks');
     this.#askFile(name, space, 'lock');
   }
@@ -119,7 +124,18 @@ export class Cluster {
     this.#askFile(name, space, 'unlock');
   }
 
-  #askFile(name: string, space: string, what: 'lock' | 'unlock'): void {
+  /** A signal reaches the program while it waits for the lock. */
+  interruptWait(name: string, space: string): void {
+    const { kernel, isOn } = this.#node(name);
+    if (!isOn || kernel.programs.get(space) !== 'asks') return;
+    kernel.programs.set(space, 'cancels');
+    this.#askFile(name, space, 'cancel');
+  }
+
+  /** Members whose reports look like those of a release without cancel requests. */
+  readonly earlierRelease = new Set<string>();
+
+  #askFile(name: string, space: string, what: 'lock' | 'unlock' | 'cancel'): void {
     this.#questions += 1;
     const part = { file: '1', owner: '1', pid: 1, start: '0', end: '9' };
     const how = { isExclusive: true, isPatient: true, isClose: false };
@@ -223,6 +239,7 @@ export class Cluster {
     this.split(...this.#parts.map(({ members }) => members));
     for (const [space, { members }] of spaces)
       if (members === undefined) this.#give(name, { type: 'wanted', space, want: 'join' });
+    kernel.unmounting.clear();
   }
 
   // ---- how it goes on ------------------------------------------------------------------------------------------------
@@ -267,9 +284,11 @@ export class Cluster {
   #do(node: Node, effect: LocksEffect): void {
     const { name, kernel } = node;
     switch (effect.type) {
-      case 'send':
-        this.#parts.find(({ members }) => members.includes(name))?.queue.push({ from: name, message: effect.message });
+      case 'send': {
+        const message = this.earlierRelease.has(name) ? { ...effect.message, canCancel: undefined } : effect.message;
+        this.#parts.find(({ members }) => members.includes(name))?.queue.push({ from: name, message });
         break;
+      }
       case 'stopLocks': {
         if (!kernel.spaces.has(effect.space)) throw new Error(`${name} has no ${effect.space} to stop`);
         this.#stopping.push({ node, boots: node.boots, space: effect.space, change: effect.change });
@@ -283,6 +302,9 @@ export class Cluster {
       case 'releaseLocks':
         kernel.spaces.delete(effect.space);
         kernel.programs.delete(effect.space);
+        kernel.unmounting.delete(effect.space);
+        // The host performs kernel operations in order: a stop cannot complete after a later release.
+        this.#stopping = this.#stopping.filter((one) => one.node !== node || one.space !== effect.space);
         break;
       case 'saveLocks':
         kernel.saved = effect.spaces;
@@ -294,7 +316,10 @@ export class Cluster {
       case 'answerFileLock': {
         const [what, space = ''] = effect.id.split(' ');
         if (!kernel.programs.has(space)) break; // answered before the daemon was restarted
-        if (what === 'unlock') kernel.programs.delete(space);
+        const state = kernel.programs.get(space);
+        if (what === 'unlock' || effect.answer.type === 'cancelled') kernel.programs.delete(space);
+        else if (what === 'cancel') kernel.programs.set(space, state === 'cancels' ? 'asks' : 'holds');
+        else if (state === 'cancels') kernel.programs.set(space, 'granted while it cancels');
         else if (kernel.programs.get(space) === 'asks') kernel.programs.set(space, 'holds');
         const holders = this.holders(space);
         if (holders.length > 1) throw new Error(`${holders.join(' and ')} have locked the same file`);
