@@ -78,7 +78,12 @@ export function fenceCommand(call: FenceCall): AgentCommand {
     ([name, value]) => !isForFencer(name) && !(name === target?.argument && value === 'dynamic'),
   );
   const oneLine = (value: string): string => value.replaceAll('\n', ' ');
-  const environment: Record<string, string> = { ...baseEnvironment(call.places), PYTHONWARNINGS: 'ignore' };
+  const environment: Record<string, string> = {
+    ...baseEnvironment(call.places),
+    PYTHONWARNINGS: 'ignore',
+    // With this value, the fence-agents library drops its own timeouts of 3 to 20 s and leaves the deadline to the cluster.
+    PCMK_service: 'pacemaker-fenced',
+  };
   if (call.located.kind === 'external') {
     const action = externalActions[call.action] ?? call.action;
     return {

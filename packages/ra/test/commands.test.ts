@@ -144,6 +144,12 @@ describe('how each class is called', () => {
     expect(asked({ corosync_cmap_path: '/opt/cmap' })).toBe('action=on\ncorosync_cmap_path=/opt/cmap\n');
   });
 
+  test('a fence agent leaves timeouts to the cluster, as it does under Pacemaker', () => {
+    const located = { kind: 'fence', path: '/usr/sbin/fence_virsh' } as const;
+    const { environment } = fenceCommand({ located, places, action: 'off', parameters: {} });
+    expect(environment['PCMK_service']).toBe('pacemaker-fenced');
+  });
+
   test('a fence agent reads its parameters from standard input, and none that are meant for the fencer', () => {
     const parameters = { ip: '10.0.0.9', pcmk_host_map: 'a:1', action: 'reboot', passwd: 'two\nlines' };
     const target = { node: 'alpha', argument: 'plug', value: '7' };
