@@ -51,7 +51,6 @@ export interface StartProcess {
   readonly sparesChildren?: boolean;
   /** Each stream keeps so much of its beginning and as much of its end; the rest is read and dropped. */
   readonly outputLimitBytes: number;
-  readonly workingDirectory?: string;
   /** What it starts, and leaves behind, can be recognised by this number; from 1. */
   readonly mark?: number;
   /** It runs as the cluster's own user, without the rights of the host. */

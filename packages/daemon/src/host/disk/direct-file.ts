@@ -4,6 +4,7 @@
  * this is for threads and processes that nothing else needs.
  */
 import { closeSync, constants, existsSync, fstatSync, openSync, readFileSync, readSync, writeSync } from 'node:fs';
+import { deviceNumber } from '../system/device-number.ts';
 
 /** `O_DIRECT` wants memory that begins where a page begins, which only WebAssembly promises. */
 declare const WebAssembly: {
@@ -36,9 +37,9 @@ export class DirectFile {
 
   /** Of a device; 512 for a file. */
   get sectorBytes(): number {
-    const status = fstatSync(this.#file);
+    const status = fstatSync(this.#file, { bigint: true });
     if (!status.isBlockDevice()) return 512;
-    const device = `/sys/dev/block/${status.rdev >> 8}:${status.rdev & 0xff}`;
+    const device = `/sys/dev/block/${deviceNumber(status.rdev).join(':')}`;
     const place = [`${device}/queue`, `${device}/../queue`].find((folder) => existsSync(folder));
     return place === undefined ? 512 : Number(readFileSync(`${place}/logical_block_size`, 'utf8'));
   }

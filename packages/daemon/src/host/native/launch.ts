@@ -40,7 +40,6 @@ interface SpawnCalls {
   readonly spawn: Call;
   readonly actionsInit: Call;
   readonly actionsDup: Call;
-  readonly actionsChangeFolder: Call;
   readonly actionsDestroy: Call;
   readonly attributesInit: Call;
   readonly attributesFlags: Call;
@@ -66,7 +65,6 @@ function declareSpawn(call: (declaration: string) => Call): SpawnCalls {
     spawn: call('int posix_spawn(_Out_ int *, const char *, void *, void *, const char **, const char **)'),
     actionsInit: call('int posix_spawn_file_actions_init(void *)'),
     actionsDup: call('int posix_spawn_file_actions_adddup2(void *, int, int)'),
-    actionsChangeFolder: call('int posix_spawn_file_actions_addchdir_np(void *, const char *)'),
     actionsDestroy: call('int posix_spawn_file_actions_destroy(void *)'),
     attributesInit: call('int posix_spawnattr_init(void *)'),
     attributesFlags: call('int posix_spawnattr_setflags(void *, int16)'),
@@ -122,7 +120,6 @@ function launchBy(c: SpawnCalls): Launch {
       c.actionsDup(actions, input?.[0] ?? silence, 0);
       c.actionsDup(actions, output[1], 1);
       c.actionsDup(actions, errors[1], 2);
-      if (program.workingDirectory !== undefined) c.actionsChangeFolder(actions, program.workingDirectory);
       c.attributesInit(attributes);
       c.attributesDefaults(attributes, Buffer.alloc(structureBytes, 0xff));
       c.attributesMask(attributes, Buffer.alloc(structureBytes));

@@ -15,7 +15,6 @@ interface Program {
   readonly arguments: readonly string[];
   /** All of it: nothing is inherited. */
   readonly environment: Readonly<Record<string, string>>;
-  readonly workingDirectory?: string;
   /** Otherwise it reads from /dev/null. */
   readonly isTold: boolean;
 }
@@ -52,7 +51,6 @@ export const launchByFork: Launch = (program, ended) => {
       detached: true,
       env: program.environment,
       stdio: [program.isTold ? 'pipe' : 'ignore', 'pipe', 'pipe'],
-      ...(program.workingDirectory === undefined ? {} : { cwd: program.workingDirectory }),
     });
   } catch (error) {
     // Arguments that no system call could take, such as a NUL in a parameter.

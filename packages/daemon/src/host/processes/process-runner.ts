@@ -101,7 +101,6 @@ export class ProcessRunner {
         PATH: this.#pathBefore + (effect.environment['PATH'] ?? basicEnvironment.PATH),
       },
       isTold: effect.stdin !== '',
-      ...(effect.workingDirectory === undefined ? {} : { workingDirectory: effect.workingDirectory }),
     };
     // Resources and fence devices that share an agent do not count against each other.
     const kind = `${program} ${effect.mark ?? effect.secretsOf ?? ''}`;

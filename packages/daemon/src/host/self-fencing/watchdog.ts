@@ -7,6 +7,7 @@
  */
 import { closeSync, constants, fstatSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { watchdogControl } from '../native/watchdog-control.ts';
+import { deviceNumber } from '../system/device-number.ts';
 
 /** `/dev/watchdog` is the first watchdog under a number of its own, without attributes. */
 const [legacyMajor, legacyMinor] = [10, 130];
@@ -54,13 +55,6 @@ function countdownInSysfs(file: number): number | undefined {
   } catch {
     return undefined; // a kernel without it
   }
-}
-
-/** Major and minor number, as Linux packs them: each has a lower and an upper part. */
-export function deviceNumber(packed: bigint): readonly [major: number, minor: number] {
-  const major = ((packed >> 8n) & 0xfffn) | ((packed >> 32n) & ~0xfffn);
-  const minor = (packed & 0xffn) | ((packed >> 12n) & 0xffff_ff00n);
-  return [Number(major), Number(minor)];
 }
 
 const folderOf = ([major, minor]: readonly [number, number]): string =>

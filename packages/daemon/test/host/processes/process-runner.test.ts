@@ -103,13 +103,12 @@ describe.each(ways)('the process runner, starting programs %s', (_, launch) => {
     expect(ended.stdout.trim()).toBe('LC_ALL OCF_ROOT PATH PWD');
   });
 
-  test('makes it the leader of a session of its own, with every signal as it is by default, in the folder named', async () => {
-    const script = 'cut -d" " -f1,5,6 /proc/$$/stat; grep -E "^Sig(Blk|Ign)" /proc/self/status; pwd';
-    const ended = await run(shell(script, { workingDirectory: '/usr' }));
-    const [ids = '', blocked, ignored, folder] = ended.stdout.split('\n');
+  test('makes it the leader of a session of its own, with every signal as it is by default', async () => {
+    const script = 'cut -d" " -f1,5,6 /proc/$$/stat; grep -E "^Sig(Blk|Ign)" /proc/self/status';
+    const ended = await run(shell(script));
+    const [ids = '', blocked, ignored] = ended.stdout.split('\n');
     expect(new Set(ids.trim().split(/\s+/u)).size).toBe(1);
     expect([blocked, ignored]).toEqual(['SigBlk:\t0000000000000000', 'SigIgn:\t0000000000000000']);
-    expect(folder).toBe('/usr');
   });
 
   test('leaves no file of its own open in the agent, and none of the agent in itself', async () => {

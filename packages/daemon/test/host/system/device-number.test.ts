@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { deviceNumber } from '../../../src/host/self-fencing/watchdog.ts';
+import { deviceNumber } from '../../../src/host/system/device-number.ts';
 
 test('numbers of devices are read as Linux packs them, also beyond 255', () => {
   expect(deviceNumber(statSync('/dev/null', { bigint: true }).rdev)).toEqual([1, 3]);
