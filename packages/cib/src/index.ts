@@ -66,6 +66,7 @@ export {
   whyNotFenced,
 } from './configuration/fencing-limit.ts';
 export { isFenceHost, readHostList, readHostMap } from './configuration/fence-hosts.ts';
+export { nodelistIndexOf, withNodelistIndexes } from './configuration/nodelist-index.ts';
 export { namedResources } from './configuration/named-resources.ts';
 export { allPrimitives, membersOf } from './configuration/primitives.ts';
 export {

@@ -77,6 +77,10 @@ const all = (section: Section | undefined, name: string): readonly Section[] =>
 /** Tokens that long are somebody's answer to a slow network. */
 const slowTokenMs = 10_000;
 
+/** In the order of the file. */
+export const nodeIdsOf = (conf: Section): readonly string[] =>
+  all(all(conf, 'nodelist')[0], 'node').map(({ values }) => values.get('nodeid') ?? '');
+
 export function translate(conf: Section, around: Surroundings): Result<Translated, string> {
   const [totem] = all(conf, 'totem');
   const [quorum] = all(conf, 'quorum');

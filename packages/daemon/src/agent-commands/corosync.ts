@@ -13,7 +13,7 @@ import {
   success,
 } from './call/command-context.ts';
 import { calendarDate } from './call/dates.ts';
-import { numericId } from './call/numeric-id.ts';
+import { nodelistIndex, numericId } from './call/numeric-id.ts';
 
 /** The release of Corosync whose programs these are like. */
 const likeVersion = '3.1.7';
@@ -206,11 +206,14 @@ export function cmapctl(call: AgentCall, context: CommandContext): CommandOutput
     });
   const members = new Set(membership?.members.map(({ node }) => node));
   const rows = [
-    ...nodes.flatMap(([id, name]) => [
-      `nodelist.node.${id}.name (str) = ${name}`,
-      `nodelist.node.${id}.nodeid (u32) = ${id}`,
-      ...addressesOf(name).map(([link, address]) => `nodelist.node.${id}.ring${link}_addr (str) = ${address}`),
-    ]),
+    ...nodes.flatMap(([id, name]) => {
+      const key = `nodelist.node.${nodelistIndex(context, name)}`;
+      return [
+        `${key}.name (str) = ${name}`,
+        `${key}.nodeid (u32) = ${id}`,
+        ...addressesOf(name).map(([link, address]) => `${key}.ring${link}_addr (str) = ${address}`),
+      ];
+    }),
     ...nodes.flatMap(([id, name]) => {
       const addresses = addressesOf(name).map(([link, address]) => `r(${link}) ip(${address})`);
       return [

@@ -4,7 +4,7 @@
  * Attributes are set before the configuration: once that is there, agents are asked what runs, and what they say then of their
  * own scores is newer and stays. Tickets come in the same change as the constraints that ask for them.
  */
-import type { Cib, Configuration } from '@systole/cib';
+import { type Cib, type Configuration, withNodelistIndexes } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { fromConfiguration } from '@systole/answers/language/items';
 import { isDevice } from '@systole/answers/lint/finding';
@@ -23,6 +23,8 @@ import {
   runningIn,
   withMaintenance,
 } from '../../takeover/adoption.ts';
+import { scsiNodelist } from '../../takeover/scsi-keys.ts';
+import { scsiEvidence } from './scsi-evidence.ts';
 
 /** The cluster before an import, and as it will be. */
 export interface After {
@@ -69,10 +71,12 @@ export async function adoptServices(
 ): Promise<AdoptionReport | undefined> {
   const adoption = adoptionOf(saved);
   const before = runningIn(saved, Date.now());
+  const nodelist = scsiNodelist(saved.configuration, scsiEvidence((await context.client.status()).node));
+  if (!nodelist.ok) throw new SystoleError('refused', `nothing was imported: ${nodelist.error.text}; ${nodelist.error.cure}`);
 
   const after: Cib = {
     ...cib,
-    configuration: withMaintenance(cib.configuration, true),
+    configuration: withMaintenance(withNodelistIndexes(cib.configuration, nodelist.value), true),
     status: { ...cib.status, tickets: mergedTickets(cib, adoption) },
   };
   if (!context.options.isDryRun) await setAttributes(context, adoption, live);

@@ -8,6 +8,8 @@ import { formatAgentName } from '@systole/ra';
 import { absenceOf } from '../../shell/installed-agents.ts';
 import type { TakeoverFinding } from '../../takeover/finding.ts';
 import { graceFindings } from './grace.ts';
+import { scsiNodelist } from '../../takeover/scsi-keys.ts';
+import { scsiEvidence } from '../configure/scsi-evidence.ts';
 
 /** Administrators' programs are found whoever asks. */
 export const environment = { ...process.env, PATH: `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin` };
@@ -37,6 +39,7 @@ export const checkMachine = (cib: Cib): readonly TakeoverFinding[] => [
   ...sharedFileSystems(),
   ...watchdog(),
   ...graceFindings(cib.configuration),
+  ...scsiKeys(cib),
   ...units(cib),
   ...monitoring(),
 ];
@@ -95,6 +98,12 @@ function sharedFileSystems(): readonly TakeoverFinding[] {
 function watchdog(): readonly TakeoverFinding[] {
   const problem = says('systemctl', 'is-active', '--quiet', 'sbd') === undefined ? undefined : sbdStopProblem(textOf);
   return problem === undefined ? [] : [{ head: 'lost', about: 'sbd', ...problem }];
+}
+
+function scsiKeys({ configuration }: Cib): readonly TakeoverFinding[] {
+  const self = says('crm_node', '--name')?.trim();
+  const nodelist = self === undefined ? undefined : scsiNodelist(configuration, scsiEvidence(self));
+  return nodelist === undefined || nodelist.ok ? [] : [{ head: 'lost', about: 'fence_scsi', ...nodelist.error }];
 }
 
 const isEnabled = (unit: string): boolean => says('systemctl', 'is-enabled', '--quiet', unit) !== undefined;

@@ -1,0 +1,15 @@
+/** Reads what this machine knows about the reservation keys of `fence_scsi`. */
+import { existsSync, readFileSync } from 'node:fs';
+import { corosyncConfPath, nodeIdsOf, parseCorosyncConf } from '../../takeover/corosync-conf.ts';
+import type { ScsiEvidence } from '../../takeover/scsi-keys.ts';
+
+/** Where `fence_scsi` stores the key that it registered: upstream, and in Debian's build. */
+const keyFiles = ['/var/run/cluster/fence_scsi.key', '/var/run/cluster.key'];
+
+const textOf = (path: string): string | undefined => (existsSync(path) ? readFileSync(path, 'utf8').trim() : undefined);
+
+export function scsiEvidence(self: string): ScsiEvidence {
+  const conf = parseCorosyncConf(textOf(corosyncConfPath) ?? '');
+  const ownKey = keyFiles.map(textOf).find((key) => key !== undefined);
+  return { self, ownKey, corosyncIds: conf.ok ? nodeIdsOf(conf.value) : [] };
+}
