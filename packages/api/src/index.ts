@@ -3,6 +3,7 @@ export * from './client.ts';
 export * from './console.ts';
 export * from './console-notice.ts';
 export { draftLinesMax } from './console-requests.ts';
+export { selectMetrics } from './deprecated-metrics.ts';
 export type * from './explanation.ts';
 export type * from './history.ts';
 export * from './console-settings.ts';

@@ -1,6 +1,6 @@
 /** What Prometheus, uptime monitors and load balancers ask: a port of its own, with a token of its own. */
 import { createHash, timingSafeEqual } from 'node:crypto';
-import { type ConsoleSettings, monitoringRoutes as paths, type OpenToAll } from '@systole/api';
+import { type ConsoleSettings, monitoringRoutes as paths, type OpenToAll, selectMetrics } from '@systole/api';
 import { type Context, Hono } from 'hono';
 import type { AskDaemon, DaemonAnswer } from './daemon.ts';
 
@@ -44,7 +44,10 @@ export function monitoringApp({ settings, ask, own, now }: Sources): Hono {
   app.get(paths.metrics, async (context) => {
     const answer = await ask(paths.metrics).catch(() => undefined);
     if (answer === undefined) return context.text(`${isDown()}\n`, 503);
-    return send(context, { ...answer, body: `${answer.body}\n${own()}` });
+    return send(context, {
+      ...answer,
+      body: `${selectMetrics(answer.body, context.req.query('deprecated'))}\n${own()}`,
+    });
   });
   app.get(paths.health, async (context) => {
     const answer = await ask(paths.health).catch(() => undefined);

@@ -1,5 +1,5 @@
 /** The metrics of this daemon: names, units and what they mean. Values are read when they are asked for. */
-import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
+import { collectDefaultMetrics, Counter, Gauge, Registry } from 'prom-client';
 import type { ClusterNode } from '../node/index.ts';
 import type { DiskHealth } from '@systole/crm';
 import type { Instant } from '@systole/kernel';
@@ -11,6 +11,8 @@ interface Sources {
   readonly unresolvedNames: () => number;
   readonly counters: () => Readonly<Record<string, number>>;
 }
+
+type SetDuration = (labels: Readonly<Record<string, string>>, ms: number) => void;
 
 /** How often the event loop's delay is sampled. The library's own 10 ms wake an idle daemon a hundred times a second. */
 const loopWatchMs = 1000;
@@ -33,6 +35,26 @@ export function ownMetrics({ node, now, disk, unresolvedNames, counters }: Sourc
   };
   const simple = (name: string, help: string, read: () => number): void =>
     gauge(name, help, [], (one) => one.set(read()));
+  /** Registers `NAME_seconds`, and the deprecated `NAME_milliseconds`. */
+  const duration = (name: string, help: string, labels: readonly string[], read: (set: SetDuration) => void): void => {
+    gauge(`${name}_seconds`, help, labels, (one) => read((values, ms) => one.set(values, ms / 1000)));
+    gauge(`${name}_milliseconds`, `deprecated: use systole_${name}_seconds`, labels, (one) =>
+      read((values, ms) => one.set(values, ms)),
+    );
+  };
+  /** Registers a counter whose value is kept elsewhere. */
+  const counter = (name: string, help: string, labels: readonly string[], read: (counter: Counter) => void): void => {
+    const metric: Counter = new Counter({
+      name: `systole_${name}`,
+      help,
+      labelNames: [...labels],
+      registers: [registry],
+      collect(): void {
+        metric.reset();
+        read(metric);
+      },
+    });
+  };
 
   simple('quorate', '1 if this node may act', () => Number(node.controller.state.quorum === 'held'));
   simple('is_dc', '1 if this node is the designated controller', () => Number(node.controller.state.dc === node.self));
@@ -40,23 +62,25 @@ export function ownMetrics({ node, now, disk, unresolvedNames, counters }: Sourc
   simple('members', 'members of the present view', () => node.controller.state.members.length);
   simple('view', 'number of the present view', () => node.controller.state.viewNumber ?? 0);
   simple('cib_epoch', 'changes of the configuration so far', () => node.cib.version.epoch);
-  simple(
-    'transitions_total',
-    'transitions carried out by this node as DC',
-    () => node.controller.transitions.records.at(-1)?.number ?? 0,
-  );
-  gauge('messaging_total', 'what messaging has counted', ['counter'], (one) => {
-    for (const [counter, value] of Object.entries(node.messagingStatus(now()).counters)) one.set({ counter }, value);
+  const transitions = (): number => node.controller.transitions.records.at(-1)?.number ?? 0;
+  counter('dc_transitions_total', 'transitions executed by this node as DC', [], (one) => one.inc(transitions()));
+  simple('transitions_total', 'deprecated: use systole_dc_transitions_total', transitions);
+  const messagingCounts = () => Object.entries(node.messagingStatus(now()).counters);
+  counter('messaging_events_total', 'events counted by messaging', ['event'], (one) => {
+    for (const [event, value] of messagingCounts()) one.inc({ event }, value);
   });
-  gauge('peer_silence_milliseconds', 'since a peer was last heard', ['peer'], (one) => {
+  gauge('messaging_total', 'deprecated: use systole_messaging_events_total', ['counter'], (one) => {
+    for (const [name, value] of messagingCounts()) one.set({ counter: name }, value);
+  });
+  duration('peer_silence', 'since a peer was last heard', ['peer'], (set) => {
     for (const peer of node.messagingStatus(now()).peers) {
-      if (peer.silenceMs !== undefined) one.set({ peer: nameOf(peer.node) }, peer.silenceMs);
+      if (peer.silenceMs !== undefined) set({ peer: nameOf(peer.node) }, peer.silenceMs);
     }
   });
-  gauge('link_rtt_milliseconds', 'smoothed round trip to a peer on a link', ['peer', 'link'], (one) => {
+  duration('link_rtt', 'smoothed round trip to a peer on a link', ['peer', 'link'], (set) => {
     for (const peer of node.messagingStatus(now()).peers) {
       for (const { link, rttMs } of peer.links) {
-        if (rttMs !== undefined) one.set({ peer: nameOf(peer.node), link: String(link) }, rttMs);
+        if (rttMs !== undefined) set({ peer: nameOf(peer.node), link: String(link) }, rttMs);
       }
     }
   });
@@ -79,15 +103,15 @@ export function ownMetrics({ node, now, disk, unresolvedNames, counters }: Sourc
   gauge('messaging_log_entries', 'messages kept for members that may lack them', [], (one) =>
     one.set(messaging().order.logEntries),
   );
-  gauge('messaging_stall_milliseconds', 'longest that messaging stood still in the last minute', [], (one) =>
-    one.set(messaging().stallMs),
+  duration('messaging_stall', 'longest that messaging stood still in the last minute', [], (set) =>
+    set({}, messaging().stallMs),
   );
-  gauge('peer_silence_limit_milliseconds', 'silence at which a peer is suspected at present', ['peer'], (one) => {
-    for (const peer of messaging().peers) one.set({ peer: nameOf(peer.node) }, peer.limitMs);
+  duration('peer_silence_limit', 'silence at which a peer is suspected at present', ['peer'], (set) => {
+    for (const peer of messaging().peers) set({ peer: nameOf(peer.node) }, peer.limitMs);
   });
-  gauge('peer_clock_skew_milliseconds', 'a peer’s wall clock minus this node’s', ['peer'], (one) => {
+  duration('peer_clock_skew', 'a peer’s wall clock minus this node’s', ['peer'], (set) => {
     for (const peer of messaging().peers) {
-      if (peer.clockSkewMs !== undefined) one.set({ peer: nameOf(peer.node) }, peer.clockSkewMs);
+      if (peer.clockSkewMs !== undefined) set({ peer: nameOf(peer.node) }, peer.clockSkewMs);
     }
   });
   gauge('link_up', '1 if a peer is heard on a link', ['peer', 'link'], (one) => {
@@ -101,10 +125,18 @@ export function ownMetrics({ node, now, disk, unresolvedNames, counters }: Sourc
   gauge('state_disk_problem', '1 if the disk under the state directory is in this state', ['state'], (one) => {
     for (const state of ['slow', 'hung', 'failed', 'full']) one.set({ state }, Number(disk.health?.state === state));
   });
-  simple('state_disk_flush_milliseconds', 'duration of the last test write to the state disk', () => disk.flushMs);
+  simple('state_disk_flush_seconds', 'duration of the last test write to the state disk', () => disk.flushMs / 1000);
   simple('unresolved_names', 'host names whose last lookup failed', unresolvedNames);
-  gauge('host_total', 'what the host has counted', ['counter'], (one) => {
-    for (const [counter, value] of Object.entries(counters())) one.set({ counter }, value);
+  const isDuration = (name: string): boolean => name.endsWith('Ms');
+  counter('host_events_total', 'events counted by the daemon', ['event'], (one) => {
+    for (const [event, value] of Object.entries(counters())) if (!isDuration(event)) one.inc({ event }, value);
+  });
+  gauge('host_duration_seconds', 'durations measured by the daemon, such as its longest turn', ['measure'], (one) => {
+    for (const [name, ms] of Object.entries(counters()))
+      if (isDuration(name)) one.set({ measure: name.slice(0, -2) }, ms / 1000);
+  });
+  gauge('host_total', 'deprecated: use systole_host_events_total', ['counter'], (one) => {
+    for (const [name, value] of Object.entries(counters())) one.set({ counter: name }, value);
   });
   return registry;
 }

@@ -5,6 +5,7 @@ import {
   type RotateKeyRequest,
   type TestAlertsRequest,
   routes,
+  selectMetrics,
 } from '@systole/api';
 import type { Backend } from '../request/backend.ts';
 import { untilIdle } from '../request/until-idle.ts';
@@ -17,7 +18,9 @@ const waitMaxMs = 24 * 3_600_000;
 export function clusterRoutes(app: App, backend: Backend): void {
   const { node } = backend;
   app.get(routes.status, async (context) => context.json(await context.var.access.currentStatus()));
-  app.get(routes.metrics, async (context) => context.text(await backend.metrics()));
+  app.get(routes.metrics, async (context) =>
+    context.text(selectMetrics(await backend.metrics(), context.req.query('deprecated'))),
+  );
   app.get(routes.wait, async (context) => {
     const timeout = Math.min(waitMaxMs, Math.max(0, Number(context.req.query('timeout') ?? 30_000) || 0));
     return context.json({ isIdle: await untilIdle(backend, timeout, context.req.raw.signal) });
