@@ -31,6 +31,7 @@ export async function webhookReceiver(
     request.on('end', () => {
       const code = status();
       if (code < 300) received.push({ headers: request.headers, body });
+      if (code === 429) response.setHeader('retry-after', '60');
       response.writeHead(code, code >= 300 && code < 400 ? { location: '/elsewhere' } : {}).end(`answer ${code}\n`);
     });
   });

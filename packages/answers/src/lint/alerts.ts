@@ -1,4 +1,5 @@
 /** Alerts that would tell nobody: their program cannot be run, or what is built in does not know whom to tell. */
+import { isWebhookFormat, webhookFormats } from '@systole/api/webhook-formats';
 import type { Alert, Configuration } from '@systole/cib';
 import { didYouMean } from '../language/suggest.ts';
 import { type Finding, values } from './finding.ts';
@@ -10,7 +11,7 @@ export const lintAlerts = (
 ): readonly Finding[] =>
   alerts.flatMap((alert): readonly Finding[] => {
     const { id, path } = alert;
-    if (path.startsWith('systole:')) return builtIn(alert);
+    if (path.startsWith('systole:')) return [...builtIn(alert), ...formatFindings(alert)];
     if (!path.includes('/')) return []; // found by the daemon's PATH
     if (!path.startsWith('/'))
       return [error(id, `${path} is not a whole path`, 'begin it with /; the program is needed on every node')];
@@ -57,4 +58,19 @@ function builtIn({ id, path, recipients: named, parameters }: Alert): readonly F
   return all
     .filter((to) => to !== secret && !kind.isOne(to))
     .map((to) => error(id, `"${to}" is no address for ${path}`, `write it like ${kind.example}`));
+}
+
+/** A recipient's attributes override those of its alert. */
+function formatFindings({ id, path, recipients: named, parameters }: Alert): readonly Finding[] {
+  if (path !== 'systole:webhook') return [];
+  const attributeSets = named.length === 0 ? [[]] : named.map((recipient) => recipient.parameters);
+  return attributeSets.flatMap((own): readonly Finding[] => {
+    const valueOf = (name: string): string | undefined => values(own, name) ?? values(parameters, name);
+    const format = valueOf('format') ?? 'json';
+    if (format === 'pagerduty' && valueOf('routing_key') === undefined)
+      return [error(id, 'format=pagerduty has no routing_key', "add routing_key with the service's integration key")];
+    if (isWebhookFormat(format)) return [];
+    const text = `alert ${id}: "${format}" is not a webhook format, so JSON is sent${didYouMean(format, webhookFormats)}`;
+    return [{ level: 'warning', id, text, advice: `use one of ${webhookFormats.join(', ')}` }];
+  });
 }

@@ -2,18 +2,35 @@
 import { readFileSync } from 'node:fs';
 import { type IncomingMessage, request as requestPlain } from 'node:http';
 import { request as requestSecure } from 'node:https';
+import { isWebhookFormat } from '@systole/api/webhook-formats';
 import type { Order } from './order.ts';
+import { webhookBodies } from './webhook-bodies.ts';
+
+/** The receiver has refused the message. */
+export class WebhookRefusal extends Error {
+  /** How long it asks the sender to wait; undefined if it does not say. */
+  readonly retryAfterMs: number | undefined;
+
+  constructor(message: string, retryAfter = '') {
+    super(message);
+    const ms = /^\d+$/.test(retryAfter) ? Number(retryAfter) * 1000 : Date.parse(retryAfter) - Date.now();
+    this.retryAfterMs = ms > 0 ? ms : undefined;
+  }
+}
 
 /** What is told of a refusal. */
 const answerCharactersMax = 200;
 
 /** @throws Error if the answer is none of success. */
-export async function sendWebhook({ settings, message }: Order): Promise<void> {
+export async function sendWebhook(order: Order): Promise<void> {
+  const { settings } = order;
   const to = settings.get('to') || (settings.get('url') ?? '');
   const url = URL.canParse(to) ? new URL(to) : undefined;
   if (url?.protocol !== 'http:' && url?.protocol !== 'https:')
     throw new Error(`"${to}" is no address that begins with http:// or https://`);
-  const body = JSON.stringify(settings.get('format') === 'text' ? { text: message.text } : message);
+  const format = settings.get('format') ?? 'json';
+  // `verify` reports an unknown format. An alert in the default format is better than none.
+  const body = JSON.stringify(webhookBodies[isWebhookFormat(format) ? format : 'json'](order));
   const [authorization, ca] = [settings.get('authorization'), settings.get('ca')];
   const options = {
     method: 'POST',
@@ -36,5 +53,5 @@ export async function sendWebhook({ settings, message }: Order): Promise<void> {
   for await (const part of answer) if (said.length < answerCharactersMax) said += String(part);
   if (statusCode >= 200 && statusCode < 300) return;
   const why = said.slice(0, answerCharactersMax).replaceAll(/\s+/g, ' ').trim();
-  throw new Error(`HTTP ${statusCode}${why === '' ? '' : `: ${why}`}`);
+  throw new WebhookRefusal(`HTTP ${statusCode}${why === '' ? '' : `: ${why}`}`, answer.headers['retry-after']);
 }

@@ -45,6 +45,8 @@ const pendingMax = 500;
 const keptMs = 3_600_000;
 /** Between attempts; the last one counts for all that follow. */
 const waitsMs = [5000, 30_000, 60_000, 300_000];
+/** The longest `Retry-After` that is honoured. It leaves time for another attempt before events expire. */
+const retryAfterMaxMs = keptMs / 2;
 const settleMs = 2000;
 /** The new view has one CIB by then, and can be spoken to. */
 const reportMs = 300;
@@ -192,7 +194,9 @@ export class MessageSender {
       this.#settle(outbox, sending.events);
       return;
     }
-    const waitMs = waitsMs[Math.min(outbox.attempts, waitsMs.length - 1)] ?? 0;
+    const backoffMs = waitsMs[Math.min(outbox.attempts, waitsMs.length - 1)] ?? 0;
+    const requestedMs = Number(/^retry-after-ms=(\d+)$/m.exec(ended.stdout)?.[1] ?? 0);
+    const waitMs = Math.max(backoffMs, Math.min(requestedMs, retryAfterMaxMs));
     outbox.attempts += 1;
     outbox.nextAt = later(this.#context.now, waitMs);
     const what = sending.events.length === 1 ? 'an event' : `${sending.events.length} events`;

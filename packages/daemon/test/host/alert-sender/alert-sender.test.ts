@@ -19,12 +19,13 @@ const message: AlertMessage = {
   omitted: 0,
 };
 
-/** Answers with what the program said on standard error, or nothing. */
-function send(settings: Readonly<Record<string, string>>): Promise<string> {
-  const child = spawn(process.execPath, [program], { stdio: ['pipe', 'ignore', 'pipe'] });
+/** Answers with what the program printed if it failed, or nothing. */
+function send(settings: Readonly<Record<string, string>>, env: NodeJS.ProcessEnv = {}): Promise<string> {
+  const child = spawn(process.execPath, [program], { env });
   const lines = Object.entries(settings).map(([name, value]) => `${name}=${value}`);
   child.stdin.end(`${lines.join('\n')}\n\n${JSON.stringify(message)}`);
   let said = '';
+  child.stdout.on('data', (part: Buffer) => (said += part.toString()));
   child.stderr.on('data', (part: Buffer) => (said += part.toString()));
   return new Promise((resolve) => child.once('close', (code) => resolve(code === 0 ? '' : `${code}: ${said.trim()}`)));
 }
@@ -34,7 +35,10 @@ test('a webhook is given the message, or its text alone, with what identifies th
   const hook = { by: 'systole:webhook', to: `http://127.0.0.1:${receiver.port}/hook?a=b=c` };
   expect(await send({ ...hook, authorization: 'Bearer x=y' })).toBe('');
   expect(await send({ ...hook, format: 'text' })).toBe('');
-  expect(receiver.received.map(({ body }) => JSON.parse(body) as unknown)).toEqual([message, { text: message.text }]);
+  expect(receiver.received.map(({ body }) => JSON.parse(body) as unknown)).toEqual([
+    message,
+    { text: `[web] ${message.text}` },
+  ]);
   expect(receiver.received[0]?.headers).toMatchObject({
     'content-type': 'application/json',
     authorization: 'Bearer x=y',
@@ -52,6 +56,38 @@ test('an answer that is none of success is a failure, a redirect too', async () 
   expect(await send({ by: 'systole:pigeon', to: 'x' })).toBe(
     '1: systole:pigeon is unknown; there are systole:webhook and systole:mail',
   );
+}, 30_000);
+
+test('chat and paging services get the body that they expect', async () => {
+  await using receiver = await webhookReceiver();
+  const hook = { by: 'systole:webhook', to: `http://127.0.0.1:${receiver.port}/`, routing_key: 'R1' };
+  for (const format of ['slack', 'discord', 'teams', 'pagerduty']) expect(await send({ ...hook, format })).toBe('');
+  const firstLine = { inlines: [{ type: 'TextRun', text: '[web] n1 is lost: not heard any more' }] };
+  expect(receiver.received.map(({ body }) => JSON.parse(body) as unknown)).toMatchObject([
+    { text: `[web] ${message.text}`, mrkdwn: false },
+    { content: `\\[web\\] ${message.text}`, allowed_mentions: { parse: [] } },
+    { type: 'message', attachments: [{ content: { type: 'AdaptiveCard', body: [firstLine, {}, {}] } }] },
+    {
+      routing_key: 'R1',
+      event_action: 'trigger',
+      payload: { summary: message.subject, source: 'n2', severity: 'info' },
+    },
+  ]);
+}, 30_000);
+
+test("a receiver's Retry-After is passed on to the daemon", async () => {
+  await using receiver = await webhookReceiver(() => 429);
+  const printed = await send({ by: 'systole:webhook', to: `http://127.0.0.1:${receiver.port}/` });
+  expect(printed).toContain('HTTP 429');
+  expect(printed).toContain('retry-after-ms=60000');
+}, 30_000);
+
+test("a webhook goes through the site's proxy", async () => {
+  await using proxy = await webhookReceiver();
+  const target = `127.0.0.1:${await freePort()}`;
+  const env = { NODE_USE_ENV_PROXY: '1', http_proxy: `http://127.0.0.1:${proxy.port}` };
+  expect(await send({ by: 'systole:webhook', to: `http://${target}/` }, env)).toBe('');
+  expect(proxy.received.map(({ headers }) => headers.host)).toEqual([target]);
 }, 30_000);
 
 test('electronic post has a subject, a sender and all of the text', async () => {

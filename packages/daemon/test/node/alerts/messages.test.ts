@@ -40,6 +40,8 @@ class Members {
   readonly leaving = new Set<string>();
   /** A receiver that does not answer, for those members. */
   readonly dead = new Set<string>();
+  /** What the sender prints on standard output when it fails. */
+  refusalOutput = '';
   #here: Member[] = [];
   #view = 0;
   #count = 0;
@@ -155,7 +157,7 @@ class Members {
           type: 'processEnded',
           id: effect.id,
           outcome: { type: 'exited', code: isDead ? 1 : 0 },
-          stdout: '',
+          stdout: isDead ? this.refusalOutput : '',
           stderr: isDead ? 'connect ECONNREFUSED' : '',
           startedAt: epoch(start + this.now),
           durationMs: 1,
@@ -278,6 +280,19 @@ describe('a receiver that does not answer', () => {
       'n1 alert.failed: alert chat to https://chat.example.com/… was not told of an event, next attempt in 5 s: its program ended with exit code 1 (connect ECONNREFUSED)',
       'n1 alert.failed: alert chat to https://chat.example.com/… was not told of an event, next attempt in 30 s: its program ended with exit code 1 (connect ECONNREFUSED)',
     ]);
+  });
+
+  test('is not asked again before its Retry-After', () => {
+    const members = new Members('n1');
+    members.dead.add('n1');
+    members.refusalOutput = 'retry-after-ms=60000\n';
+    members.ended('web', 'n1');
+    members.wait(6000);
+    members.dead.clear();
+    members.wait(55_000);
+    expect(members.texts).toEqual([]);
+    members.wait(5000);
+    expect(members.texts).toEqual(['n1: started on n1: web']);
   });
 
   test('for an hour is given up, event by event, and the log has them', () => {
