@@ -33,7 +33,9 @@ async function schedule(policy: number, atPriority: number): Promise<string | un
   const { calls: setScheduler, problem } = await callC((c) => c.func('int sched_setscheduler(int, int, void *)'));
   if (setScheduler === undefined) return `koffi cannot be used: ${problem}`;
   const result: unknown = setScheduler(0, policy | resetOnFork, new Int32Array([atPriority]));
-  return result === 0 ? undefined : 'the system refuses SCHED_RR (LimitRTPRIO)';
+  return result === 0
+    ? undefined
+    : 'the system refuses SCHED_RR (check LimitRTPRIO; on RHEL 8, also CPUWeight, CPUQuota and CPUAccounting in any unit)';
 }
 
 /**
