@@ -2,7 +2,11 @@ import { importCib, withNodelistIndexes } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { scsiNodelist } from '../src/takeover/scsi-keys.ts';
 
-function configuration({ type = 'fence_scsi', parameter = 'name="devices" value="/dev/sda"', ids = ['10', '2', '3'] } = {}) {
+function configuration({
+  type = 'fence_scsi',
+  parameter = 'name="devices" value="/dev/sda"',
+  ids = ['10', '2', '3'],
+} = {}) {
   const nodes = ids.map((id, index) => `<node id="${id}" uname="n${index + 1}"/>`).join('');
   const device = `<primitive id="disks" class="stonith" type="${type}"><instance_attributes id="p"><nvpair id="a" ${parameter}/></instance_attributes></primitive>`;
   const read = importCib(

@@ -27,10 +27,14 @@ for (const name of readdirSync(boots)) if (name !== boot) rmSync(join(boots, nam
 const node = process.env[nodeVariable] ?? '';
 const log = createLogger('info', node, '');
 const socket = join(sharedInside, 'systole.sock');
-const places = await agentPlaces({ agents: [], socket }, join(runtimeInside, 'packages'), log);
+const places = await agentPlaces(
+  { agents: [], environment: containerEnvironment(), socket },
+  join(runtimeInside, 'packages'),
+  log,
+);
 await runExecutor({
   settings: { node, run, state: join(run, 'state'), socket, onLost: 'keep', lostAfterMs: 0 },
-  places: { ...places, node: nodeInside, inherited: containerEnvironment() },
+  places: { ...places, node: nodeInside },
   log,
   listen: async (executor) => {
     const server = createServer((link) => executor.accept(link));

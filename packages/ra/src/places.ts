@@ -34,7 +34,7 @@ export interface AgentPlaces {
   readonly alertSender?: string;
   /** A program that runs JavaScript, for the helper programs where nothing quicker can talk to the socket. */
   readonly node?: string;
-  /** In a container: its environment, which agents get as well. */
+  /** More variables for agents: those of `environment_file`, or a container's own environment. */
   readonly inherited?: Readonly<Record<string, string>>;
   /** Absent on a machine that is no member. */
   readonly replicas?: ReplicaPlaces;

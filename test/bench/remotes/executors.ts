@@ -10,7 +10,7 @@ import { createLogger } from '../../../packages/daemon/src/host/system/log.ts';
 import { root } from '../../support/repository.ts';
 
 const log = createLogger('error', 'remotes', 'lab');
-const common = await agentPlaces({ agents: [], socket: '' }, join(root, 'packages'), log);
+const common = await agentPlaces({ agents: [], environment: {}, socket: '' }, join(root, 'packages'), log);
 process.setMaxListeners(0);
 
 async function serve(file: string): Promise<void> {

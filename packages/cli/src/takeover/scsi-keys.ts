@@ -30,7 +30,10 @@ function derivesKeysFromNodelist({ resources }: Configuration): boolean {
 }
 
 /** Node names in the order from which the keys were derived; empty if no order has to be recorded. */
-export function scsiNodelist(saved: Configuration, evidence: ScsiEvidence): Result<readonly string[], Pick<TakeoverFinding, 'text' | 'cure'>> {
+export function scsiNodelist(
+  saved: Configuration,
+  evidence: ScsiEvidence,
+): Result<readonly string[], Pick<TakeoverFinding, 'text' | 'cure'>> {
   const { self, ownKey, corosyncIds } = evidence;
   const members = saved.nodes.filter(({ type = 'member' }) => type === 'member');
   // Pacemaker's node ids are numbers. A cluster that was adopted before has its indexes already.
@@ -38,7 +41,9 @@ export function scsiNodelist(saved: Configuration, evidence: ScsiEvidence): Resu
   if (!isPacemakers || !derivesKeysFromNodelist(saved)) return ok([]);
 
   const ids = members.map(({ id }) => id);
-  const order = ids.every((id) => corosyncIds.includes(id)) ? corosyncIds : ids.toSorted((a, b) => Number(a) - Number(b));
+  const order = ids.every((id) => corosyncIds.includes(id))
+    ? corosyncIds
+    : ids.toSorted((a, b) => Number(a) - Number(b));
   const nodelist = order.map((id) => members.find((node) => node.id === id)?.name ?? '');
   if (ownKey === undefined) return ok(nodelist);
 

@@ -16,6 +16,7 @@ import { type InputBounds, inputBounds } from '../host/policy/policy-inputs.ts';
 import { addressOf, arbiterPort, type HostAndPort } from './address.ts';
 import { checkHost, checkMulticast, checkPeers } from './check-addresses.ts';
 import { checkNodeNames } from './check-node-names.ts';
+import { readEnvironmentFile } from './environment-file.ts';
 import {
   clusterName,
   duration,
@@ -149,6 +150,7 @@ const schema = Type.Object(
       ),
     ),
     agents: Type.Optional(Type.Array(text, { maxItems: 64 })),
+    environment_file: Type.Optional(text),
     api: Type.Optional(
       Type.Object(
         {
@@ -310,6 +312,8 @@ export interface DaemonConfiguration {
   };
   readonly site?: SiteSettings;
   readonly agents: readonly string[];
+  /** Variables for agents, fence agents and alerts. They may hold secrets. */
+  readonly environment: Readonly<Record<string, string>>;
   readonly socket: string;
   readonly socketGroup?: string;
   readonly console: ConsoleConfiguration;
@@ -356,6 +360,7 @@ function complete(file: File): Result<DaemonConfiguration, readonly string[]> {
     quorum: quorumOf(file),
     ...(written.site === undefined ? {} : { site: siteSettings(file, written.site) }),
     agents: (written.agents ?? []).map(absolute),
+    environment: readEnvironmentFile(file),
     socket: written.api?.socket === undefined ? join(run, 'systole.sock') : absolute(written.api.socket),
     ...(group === undefined ? {} : { socketGroup: group }),
     console: consoleConfiguration(file),

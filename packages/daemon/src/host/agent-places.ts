@@ -9,7 +9,7 @@ import type { Logger } from './system/log.ts';
 
 /** `packages`: the folder of Systole's own agents, beside this program. Begins to serve announcements for them. */
 export async function agentPlaces(
-  { agents, socket }: Pick<DaemonConfiguration, 'agents' | 'socket'>,
+  { agents, socket, environment }: Pick<DaemonConfiguration, 'agents' | 'socket' | 'environment'>,
   packages: string,
   log: Logger,
 ): Promise<AgentPlaces> {
@@ -19,6 +19,7 @@ export async function agentPlaces(
   return {
     ...searchedFirst(agents, standard),
     socket,
+    inherited: environment,
     node: process.execPath,
     alertSender: ownProgram(packages, 'alert-sender'),
     agentState,

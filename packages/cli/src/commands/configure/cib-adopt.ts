@@ -72,7 +72,8 @@ export async function adoptServices(
   const adoption = adoptionOf(saved);
   const before = runningIn(saved, Date.now());
   const nodelist = scsiNodelist(saved.configuration, scsiEvidence((await context.client.status()).node));
-  if (!nodelist.ok) throw new SystoleError('refused', `nothing was imported: ${nodelist.error.text}; ${nodelist.error.cure}`);
+  if (!nodelist.ok)
+    throw new SystoleError('refused', `nothing was imported: ${nodelist.error.text}; ${nodelist.error.cure}`);
 
   const after: Cib = {
     ...cib,

@@ -8,6 +8,7 @@ import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { SystoleError } from '@systole/kernel';
+import { formatEnvironment } from '@systole/ra/environment-file';
 import { stringify } from 'yaml';
 import type { Context } from '../../shell/context.ts';
 import {
@@ -18,9 +19,10 @@ import {
   type Translated,
 } from '../../takeover/corosync-conf.ts';
 import { corosyncGrace } from '../../takeover/corosync-grace.ts';
+import { siteEnvironment } from '../../takeover/site-environment.ts';
 import { FOLDER, newKey, readToken, writeKey, writeToken } from '../cluster/setup.ts';
 import { networkPreflight } from '../cluster/preflight.ts';
-import { says } from './machine.ts';
+import { says, textOf } from './machine.ts';
 
 /** Corosync has 5405. */
 const PORT = 5415;
@@ -34,8 +36,16 @@ export async function begin(context: Context, [text]: readonly string[]): Promis
     throw new SystoleError('refused', `${file} exists: this machine is a node of a cluster of Systole already`);
   const { settings, notes } = await translated();
   const joined = text === undefined ? undefined : readToken(text);
-  const content = `# One node of a Systole cluster, made from ${corosyncConf}. docs/configuration.md explains every field.\n${stringify({ ...settings, key: join(FOLDER, 'key') })}`;
+  const environment = siteEnvironment(textOf);
+  const hasEnvironment = Object.keys(environment.variables).length > 0;
+  const environmentFile = join(FOLDER, 'environment');
+  const paths = { key: join(FOLDER, 'key'), ...(hasEnvironment ? { environment_file: environmentFile } : {}) };
+  const content = `# One node of a Systole cluster, made from ${corosyncConf}. docs/configuration.md explains every field.\n${stringify({ ...settings, ...paths })}`;
   for (const note of notes) context.remark(`note: ${note}`);
+  for (const line of environment.skipped)
+    context.remark(
+      `note: ${line} is not a NAME=value line and is not copied; add what agents need to ${environmentFile}`,
+    );
   if (context.options.isDryRun) {
     context.answer({ file, settings }, `would write ${file}:\n${content}\nand run: systemctl start systoled`);
     return;
@@ -51,6 +61,7 @@ export async function begin(context: Context, [text]: readonly string[]): Promis
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     writeFileSync(join(folder, 'beside'), '');
     writeKey(join(FOLDER, 'key'), key);
+    if (hasEnvironment) writeFileSync(environmentFile, formatEnvironment(environment.variables), { mode: 0o600 });
     rmSync(`${file}.member`, { force: true }); // what a daemon noted of a previous file here: this node is a new one
     writeFileSync(file, content, { mode: 0o644, flag: 'wx' });
   }

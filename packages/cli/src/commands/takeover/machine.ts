@@ -145,7 +145,7 @@ function monitoring(): readonly TakeoverFinding[] {
   }));
 }
 
-const textOf = (path: string): string => {
+export const textOf = (path: string): string => {
   try {
     return readFileSync(path, 'utf8');
   } catch {

@@ -4,6 +4,7 @@ import { remotePort } from '@systole/cib';
 import { formatDuration, type Result } from '@systole/kernel';
 import { Type } from 'typebox';
 import { checkHost } from '../../configuration/check-addresses.ts';
+import { readEnvironmentFile } from '../../configuration/environment-file.ts';
 import {
   clusterName,
   duration,
@@ -28,6 +29,7 @@ const schema = Type.Object(
     /** Where agents of this machine ask the cluster. */
     socket: Type.Optional(text),
     agents: Type.Optional(Type.Array(text, { maxItems: 64 })),
+    environment_file: Type.Optional(text),
     on_lost: Type.Optional(Type.Enum(['keep', 'stop', 'reset'])),
     lost_after: Type.Optional(duration),
     log: Type.Optional(Type.Enum(['error', 'warn', 'info', 'debug'])),
@@ -45,6 +47,7 @@ export interface RemoteSettings {
   readonly run: string;
   readonly socket: string;
   readonly agents: readonly string[];
+  readonly environment: Readonly<Record<string, string>>;
   readonly onLost: 'keep' | 'stop' | 'reset';
   readonly lostAfterMs: number;
   readonly logLevel: 'error' | 'warn' | 'info' | 'debug';
@@ -77,6 +80,7 @@ export function readRemoteFile(path: string): Result<RemoteSettings, readonly st
     run: absolute(written.run ?? '/run/systole-remote'),
     socket: absolute(written.socket ?? '/run/systole/systole.sock'),
     agents: (written.agents ?? []).map(absolute),
+    environment: readEnvironmentFile(file),
     onLost: written.on_lost ?? 'keep',
     lostAfterMs,
     logLevel: written.log ?? 'info',

@@ -17,6 +17,10 @@ const pacemakerVersion = '3.0.2';
 const isReserved = (name: string): boolean => /^(?:PATH$|LD_|CRM_alert_|SYSTOLE_)/.test(name);
 const isVariable = (name: string): boolean => /^[A-Za-z_][A-Za-z0-9_]*$/.test(name);
 
+/** The variables of the node's `environment_file`. */
+export const siteVariables = ({ inherited = {} }: Pick<AgentPlaces, 'inherited'>): Readonly<Record<string, string>> =>
+  Object.fromEntries(Object.entries(inherited).filter(([name]) => !isReserved(name)));
+
 export interface AgentCall {
   readonly event: TellableEvent;
   readonly recipient: Recipient;
@@ -24,7 +28,7 @@ export interface AgentCall {
   readonly sequence: number;
   readonly timeZone: string;
   /** For the helper programs that agents call: they ask this node's daemon. */
-  readonly helpers: { readonly self: string; readonly places: Pick<AgentPlaces, 'socket' | 'node'> };
+  readonly helpers: { readonly self: string; readonly places: Pick<AgentPlaces, 'socket' | 'node' | 'inherited'> };
 }
 
 export function agentEnvironment({
@@ -48,6 +52,7 @@ export function agentEnvironment({
     ...factsOf(event),
   };
   return {
+    ...siteVariables(helpers.places),
     ...Object.fromEntries(Object.entries(parameters).filter(([name]) => isVariable(name) && !isReserved(name))),
     ...Object.fromEntries(Object.entries(told).map(([name, value]) => [`CRM_alert_${name}`, String(value)])),
     SYSTOLE_alert_id: id,

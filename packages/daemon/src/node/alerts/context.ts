@@ -19,7 +19,7 @@ export interface AlertsOptions {
   readonly clusterName: string;
   /** Dates in rules and timestamps are in this zone. */
   readonly timeZone: string;
-  readonly places: Pick<AgentPlaces, 'socket' | 'node' | 'alertSender'>;
+  readonly places: Pick<AgentPlaces, 'socket' | 'node' | 'alertSender' | 'inherited'>;
   readonly wallClock: () => Epoch;
   readonly cib: () => Cib;
   readonly isDc: () => boolean;

@@ -1,6 +1,6 @@
 /** The program that tells one recipient: an alert agent, or the one that sends messages. */
 import type { StartProcess } from '@systole/kernel';
-import { agentEnvironment } from './agent-environment.ts';
+import { agentEnvironment, siteVariables } from './agent-environment.ts';
 import type { AlertsOptions } from './context.ts';
 import type { AlertMessage } from './message-text.ts';
 import type { Recipient } from './recipients.ts';
@@ -45,7 +45,8 @@ export function messageProgram(
     ...programFor(recipient),
     id,
     argv: [places.node ?? 'node', places.alertSender ?? ''],
-    environment: {},
+    // Without these two, Node ignores the site's proxy and the machine's certificate authorities.
+    environment: { NODE_USE_ENV_PROXY: '1', NODE_USE_SYSTEM_CA: '1', ...siteVariables(places) },
     stdin: `${lines.join('\n')}\n\n${JSON.stringify(message)}`,
   };
 }

@@ -5,7 +5,17 @@
  * While somebody who shares the lockspace is away, requests wait: he might give the same lock to another.
  */
 import type { FileAnswer, FileLockNote, FileTable, LockMessage, LocksEffect } from './contract.ts';
-import { close, conflict, type FileRanges, lock, noRanges, onlyOf, type Outcome, unlock, waitingFor } from './ranges.ts';
+import {
+  close,
+  conflict,
+  type FileRanges,
+  lock,
+  noRanges,
+  onlyOf,
+  type Outcome,
+  unlock,
+  waitingFor,
+} from './ranges.ts';
 
 type Asked = Extract<LockMessage, { kind: 'fileLock' }>;
 

@@ -10,7 +10,11 @@ const spaces = ['fs', 'vg'] as const;
 const names = ['n1', 'n2', 'n3', 'n4'];
 
 type Happening =
-  | { readonly what: 'mount' | 'unmount' | 'lockFile' | 'unlockFile' | 'interruptWait'; readonly node: string; readonly space: string }
+  | {
+      readonly what: 'mount' | 'unmount' | 'lockFile' | 'unlockFile' | 'interruptWait';
+      readonly node: string;
+      readonly space: string;
+    }
   | { readonly what: 'fence' | 'crash' | 'boot' | 'restart'; readonly node: string }
   | { readonly what: 'split'; readonly sides: readonly number[]; readonly counts: readonly number[] }
   | { readonly what: 'messages'; readonly count: number };
@@ -23,7 +27,10 @@ const happening = (size: number): fc.Arbitrary<Happening> => {
   return fc.oneof(
     { weight: 4, arbitrary: fc.record({ what: fc.constant('mount' as const), ...use }) },
     { weight: 2, arbitrary: fc.record({ what: fc.constant('unmount' as const), ...use }) },
-    { weight: 8, arbitrary: fc.record({ what: fc.constantFrom('lockFile', 'lockFile', 'unlockFile', 'interruptWait'), ...use }) },
+    {
+      weight: 8,
+      arbitrary: fc.record({ what: fc.constantFrom('lockFile', 'lockFile', 'unlockFile', 'interruptWait'), ...use }),
+    },
     { weight: 3, arbitrary: fc.record({ what: fc.constantFrom('fence', 'crash', 'boot', 'restart'), node }) },
     { weight: 3, arbitrary: fc.record({ what: fc.constant('split' as const), sides, counts }) },
     {

@@ -1,0 +1,23 @@
+/** The `environment_file` setting: variables that the site's agents and webhooks need, such as a proxy or cloud credentials. */
+import { readFileSync } from 'node:fs';
+import { parseEnvironment } from '@systole/ra/environment-file';
+import type { SettingsFile } from './settings-file.ts';
+
+/** Problems are added to `file`. They never quote a line, which may hold a secret. */
+export function readEnvironmentFile(
+  file: SettingsFile<{ readonly environment_file?: string }>,
+): Readonly<Record<string, string>> {
+  if (file.written.environment_file === undefined) return {};
+  const path = file.absolute(file.written.environment_file);
+  let text: string;
+  try {
+    text = readFileSync(path, 'utf8');
+  } catch (error) {
+    file.refuse(['environment_file'], `cannot be read: ${(error as Error).message}`);
+    return {};
+  }
+  const { variables, invalidLines } = parseEnvironment(text);
+  for (const line of invalidLines)
+    file.refuse(['environment_file'], `has an invalid line (${path}:${line}); write NAME=value or NAME="value"`);
+  return variables;
+}
