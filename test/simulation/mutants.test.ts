@@ -1,5 +1,5 @@
 /** The laws are tested too: nodes that are broken on purpose must be caught, each by the law that is there for it. */
-import { explainFailure, type Plan, type PlanEntry, run } from '@systole/simulator';
+import { explainFailure, type Fault, type Plan, type PlanEntry, run } from '@systole/simulator';
 import { describe, expect, test } from 'vitest';
 import { type MutantName, mutants } from './mutants.ts';
 import { plan } from './plan.ts';
@@ -75,9 +75,22 @@ const parted = remotely(
   { nodes: 2, quorum: 'twoNode' },
 );
 
+const badDisks: readonly Fault[] = [
+  { kind: 'diskSlow', node: 2, flushMs: 700, forMs: 10_000 },
+  { kind: 'diskHung', node: 1, forMs: 10_000 },
+  { kind: 'diskReadOnly', node: 2, forMs: 10_000 },
+];
+const stopBeside = (disk: Fault): Plan =>
+  plan([
+    [2, disk],
+    [3, { kind: 'leave', node: 3, forMs: 8000 }],
+  ]);
+const waitsForItsDisk: MutantName = 'heartbeats wait for the membership record';
+
 const cases: readonly { readonly mutant: MutantName; readonly plan: Plan; readonly law: RegExp }[] = [
   { mutant: 'a fence device is not asked, and its success assumed', plan: cutOff, law: /S8|S1/ },
   { mutant: 'a message on a disk counts before its time', plan: cutOffForGood({ fenceDisks: 1 }), law: /S8/ },
+  ...badDisks.map((disk) => ({ mutant: waitsForItsDisk, plan: stopBeside(disk), law: /S25/ })),
   { mutant: 'a stop is not awaited', plan: standby, law: /S1/ },
   { mutant: 'a change is acknowledged before it is on disk', plan: powerCut, law: /S6/ },
   { mutant: 'a restart forgets the CIB', plan: plan([[4, { kind: 'powerAll', forMs: 1000 }]]), law: /S6/ },

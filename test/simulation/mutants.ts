@@ -131,7 +131,24 @@ const runsHere = around((effect) => {
   };
 });
 
+/** Holds back all its effects while its membership record is being saved. */
+const waitsForItsDisk: MakeNode = (start) => {
+  const node = createNode(start);
+  const held: NodeEffect[] = [];
+  let awaited: number | undefined;
+  const step: SimNode['step'] = (input, now) => {
+    if (input.type === 'saved' && input.token === awaited) awaited = undefined;
+    held.push(...node.step(input, now));
+    if (awaited !== undefined) return [];
+    const save = held.find((effect) => effect.type === 'saveMembership');
+    awaited = save?.token;
+    return held.splice(0, save === undefined ? held.length : held.indexOf(save) + 1);
+  };
+  return { ...others(node), step };
+};
+
 export const mutants = {
+  'heartbeats wait for the membership record': mutant(waitsForItsDisk),
   'a fence device is not asked, and its success assumed': mutant(
     around((effect) => {
       const isFencing = effect.type === 'startProcess' && /^action=(?:off|reboot)$/m.test(effect.stdin);

@@ -28,6 +28,39 @@ const locks = ['--locks'];
 
 export const variants: readonly Variant[] = [
   {
+    name: 'a restarted node reuses the numbers of views that it had not saved',
+    file: 'messaging/src/membership/restart-floor.ts',
+    find: 'quorum.memory.lineage === 0 ? 0 : floor;',
+    replace: '0 * floor;',
+    seeds: 600,
+    took: 0,
+  },
+  {
+    name: 'a vote counts only when the view is on disk',
+    file: 'messaging/src/quorum/saved-record.ts',
+    find: '?? 0) + reservedViews;',
+    replace: '?? 0);',
+    seeds: 1000,
+    took: 0,
+  },
+  {
+    name: 'a failed lookup forgets the last good address',
+    file: 'daemon/src/node/names/name-cache.ts',
+    find: 'entry.error = error;',
+    replace: 'entry.addresses = [];',
+    seeds: 1000,
+    took: 0,
+    with: devices,
+  },
+  {
+    name: 'a change that waits for slow disks is acknowledged at its delivery',
+    file: 'daemon/src/node/routing/unconfirmed-changes.ts',
+    find: 'view === this.#durable.view && sequence <= this.#durable.sequence',
+    replace: 'sequence > 0',
+    seeds: 1000,
+    took: 0,
+  },
+  {
     name: 'a DC rests after it has cleared failures',
     file: 'crm/src/controller.ts',
     find: 'this.#loop.planAgainAfterwards(clearedCauses.failures);',

@@ -9,6 +9,7 @@ import { nothingWaitsNeedlessly } from './s29-no-waiting.ts';
 import { refusedIsAbsent } from './s30-refused.ts';
 import { keepsDeadlines } from './s31-deadlines.ts';
 import { graceLaws } from './s26-grace.ts';
+import { slownessIsHarmless } from './s25-slowness.ts';
 import { oneMachineAName } from './s16-one-name.ts';
 import { exclusive } from './s1-exclusive.ts';
 import { oneDc } from './s10-one-dc.ts';
@@ -51,6 +52,7 @@ export const safetyLaws = (settings: ClusterSettings): readonly Law[] => [
   asStarted(),
   restsWhenDone(),
   ...graceLaws(settings),
+  slownessIsHarmless(settings),
   nothingWaitsNeedlessly(),
   refusedIsAbsent(),
   keepsDeadlines(),

@@ -2,7 +2,7 @@
  * S9: a partition that has lost quorum does what no-quorum-policy says, in time; where a watchdog is the only fencing, its
  * machine goes down if it does not.
  *
- * Times count while nothing else speaks against it: a pause, a slow disk or a broken agent may make any stop late, and a
+ * Times count while nothing else speaks against it: a pause or a broken agent may make any stop late, and a
  * stop that failed leaves its service to the fencing that only the others can do.
  */
 import { readClusterOptions } from '@systole/cib';
@@ -156,14 +156,10 @@ function disturbedBy(fault: Fault, now: number): number {
   switch (fault.kind) {
     case 'pause':
     case 'agent':
-    case 'diskFull':
-    case 'diskSlow':
     case 'starved':
       return now + fault.forMs;
     case 'stun':
       return now + fault.leadMs + fault.forMs;
-    case 'powerAll':
-      return now + (fault.stallMs ?? 0);
     case 'operator': {
       const { command } = fault;
       const isLeftAlone =

@@ -93,6 +93,11 @@ export type Fault =
   | { readonly kind: 'rot'; readonly node: number; readonly record: RecordName; readonly isTotal?: boolean }
   /** Of some or all records of a node nothing is left, a part, or an earlier one in one of its two files. */
   | { readonly kind: 'diskLoss'; readonly node: number; readonly record: RecordName | 'all'; readonly loss: Loss }
+  /** Writes wait until the fault ends, as on a frozen file system. */
+  | { readonly kind: 'diskHung'; readonly node: number; readonly forMs: number }
+  | { readonly kind: 'diskReadOnly'; readonly node: number; readonly forMs: number }
+  /** The arbiter's name does not resolve. */
+  | { readonly kind: 'dnsDown'; readonly forMs: number }
   | { readonly kind: 'diskSlow'; readonly node: number; readonly flushMs: number; readonly forMs: number }
   | { readonly kind: 'agent'; readonly fault: AgentFault; readonly forMs: number }
   | { readonly kind: 'serviceDies'; readonly resource: string }

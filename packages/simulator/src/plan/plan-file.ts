@@ -107,6 +107,9 @@ const faults: Readonly<Record<FaultKind, TObject>> = {
   diskFull: Type.Object({ node, forMs: ms }),
   diskLoss: Type.Object({ node, record: oneOf('cib', 'membership', 'all'), loss: oneOf('gone', 'cut', 'old') }),
   rot: Type.Object({ node, record: oneOf('cib', 'membership'), isTotal: Type.Optional(Type.Boolean()) }),
+  diskHung: Type.Object({ node, forMs: ms }),
+  diskReadOnly: Type.Object({ node, forMs: ms }),
+  dnsDown: Type.Object({ forMs: ms }),
   diskSlow: Type.Object({ node, flushMs: ms, forMs: ms }),
   agent: Type.Object({
     fault: Type.Object(

@@ -7,6 +7,7 @@ import { between, draw, pick, share } from '../determinism/random-choices.ts';
 import { bundleId, firstGuest, firstRemote, remoteMachines } from './machine-numbers.ts';
 import { withGrace } from './grace.ts';
 import { remoteFaultsFor } from './remote-faults.ts';
+import { withDegradedPrelude } from './degraded-machines.ts';
 import { rareFaultsFor } from './rare-faults.ts';
 import { type Plan, type PlanEntry } from './plan.ts';
 import {
@@ -89,7 +90,7 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): Plan {
   const outside = [...remoteMachines(settings.remotes), ...guestMachines(settings)];
   const ofRemotes = remoteFaultsFor(seed, settings, outside, faultsMs);
   const all = [...entries, ...rare, ...ofRemotes].toSorted((a, b) => byNumber(a.at, b.at));
-  return withGrace({ seed, settings, faultsMs, entries: all }, limits.hasGrace === true);
+  return withGrace(withDegradedPrelude({ seed, settings, faultsMs, entries: all }), limits.hasGrace === true);
 }
 
 const faultKinds = [
@@ -271,6 +272,9 @@ function faultFor(kind: FaultKind, seed: number, index: number, settings: Cluste
     case 'slotsAnew':
     case 'rot':
     case 'diskLoss':
+    case 'diskHung':
+    case 'diskReadOnly':
+    case 'dnsDown':
     case 'remoteCut':
     case 'remoteCrash':
     case 'remotePause':

@@ -7,6 +7,7 @@ import { between, pick, share } from '../determinism/random-choices.ts';
 import { type PlanEntry } from './plan.ts';
 import { type ClusterSettings, hasArbiter, primitivesOf } from './settings.ts';
 import type { Fault } from './fault.ts';
+import { degradedMachine, unsavedViews } from './degraded-machines.ts';
 import { interruptedMigration } from './interrupted-migration.ts';
 import { reconfiguration } from './reconfiguration.ts';
 import { votePassedOn } from './vote-passed-on.ts';
@@ -37,6 +38,8 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
       return [[0, { kind: 'stun', leadMs, forMs, cutMs: pick([200, 600, 2000, 10_000], seed, 'stunCut', index) }]];
     },
   },
+  degradedMachine: { share: 0.2, make: degradedMachine },
+  unsavedViews: { share: 0.06, make: unsavedViews },
   /** A machine is cloned and the clone switched on, while something may befall the one that was there. */
   copied: {
     share: 0.15,

@@ -16,6 +16,9 @@ import type { Fault } from '../plan/fault.ts';
 import type { QuorumDevice } from './quorum-device/quorum-device.ts';
 import type { Services } from './services/services.ts';
 
+/** Longer than any run. */
+const HUNG_FLUSH_MS = 10_000_000;
+
 export interface FaultyParts {
   readonly events: EventQueue;
   readonly machines: MachineControl;
@@ -186,9 +189,23 @@ export function inject(fault: Fault, parts: FaultyParts): void {
       undo(fault.forMs, () => (disk.isFull = false));
       break;
     }
+    case 'diskReadOnly': {
+      const { disk } = machines.get(fault.node);
+      disk.isReadOnly = true;
+      undo(fault.forMs, () => (disk.isReadOnly = false));
+      break;
+    }
+    case 'dnsDown': {
+      const server = device?.nameServer;
+      if (server === undefined) break;
+      server.isDown = true;
+      undo(fault.forMs, () => (server.isDown = false));
+      break;
+    }
+    case 'diskHung':
     case 'diskSlow': {
       const { disk } = machines.get(fault.node);
-      disk.flushMs = fault.flushMs;
+      disk.flushMs = fault.kind === 'diskSlow' ? fault.flushMs : HUNG_FLUSH_MS;
       undo(fault.forMs, () => (disk.flushMs = 1));
       break;
     }

@@ -305,6 +305,7 @@ export class World {
     this.#locks?.rest();
     device?.arbiter?.start();
     device?.paths?.heal();
+    if (device?.nameServer !== undefined) device.nameServer.isDown = false;
     network.heal();
     agents.heal();
     fence.heal();

@@ -3,7 +3,7 @@
  *
  * The host writes aside, flushes, renames and flushes the folder, so a file is the old one or the new one; what a power
  * cut does is decide which. An unflushed tail of a log may be lost or torn in the middle of a record; the last good
- * record is then the end. Full: writes fail. Slow: the flush takes long.
+ * record is then the end. Full or read-only: writes fail. Slow: the flush takes long.
  */
 import { decodeSlot, encodeRecord, encodeSlot, type Found, newestRecord, newestSlot } from '@systole/daemon/node';
 import type { EventQueue } from '../../determinism/event-queue.ts';
@@ -61,6 +61,7 @@ export class Disk {
   #writes = 0;
   #freeAt = 0;
   isFull = false;
+  isReadOnly = false;
   #flushMs = 1;
 
   constructor(seed: number, machine: number, events: EventQueue) {
@@ -184,7 +185,7 @@ export class Disk {
 
   #queue(apply: () => void, done: (written: Written) => void): void {
     this.#writes += 1;
-    if (this.isFull) {
+    if (this.isFull || this.isReadOnly) {
       this.#events.after(1, () => done({ ok: false }));
       return;
     }

@@ -141,6 +141,7 @@ export class MachineControl {
     for (const copy of this.#copies.keys()) this.powerOff(copy, 'the copy is noticed');
     for (const machine of [...this.#machines.values(), ...this.#remotes.values()]) {
       machine.disk.isFull = false;
+      machine.disk.isReadOnly = false;
       machine.disk.flushMs = 1;
       machine.lagMs = 0;
       machine.submitDelayMs = 0;

@@ -13,6 +13,7 @@ import type { Seal } from '@systole/messaging';
 import { type DeviceOptions, DiskWitness, HttpWitness } from '@systole/quorum';
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import { Arbiter } from './arbiter.ts';
+import { arbiterResolver, type NameServer } from './arbiter-name.ts';
 import { HttpObject } from './http-object.ts';
 import type { Machine } from '../machines/machine.ts';
 import { arbiterAddress, type Network } from '../network/network.ts';
@@ -31,6 +32,8 @@ export interface Client {
 
 export interface QuorumDevice {
   readonly arbiter?: Arbiter;
+  /** Resolves the arbiter's name. */
+  readonly nameServer?: NameServer;
   /** To the witness. */
   readonly paths?: StoragePaths;
   /** The view that its note asks its next claimants to remember. */
@@ -51,15 +54,18 @@ export function quorumDevice(device: DeviceOptions, parts: QuorumDeviceParts): Q
   switch (device.kind) {
     case 'arbiter': {
       const arbiter = new Arbiter(parts);
+      const nameServer = { isDown: false };
       return {
         arbiter,
+        nameServer,
         notedView: () => arbiter.notedView,
         connect: ({ machine, start: { configuration, ports }, incarnation }) => {
           const { clusterName: cluster, keys } = configuration.messaging;
           const { random, seal } = ports;
+          const hasAddress = arbiterResolver(machine, nameServer);
           return new SimulatedArbiterConnection(
             { cluster, self: nodeIdOf(machine.name), keys, arbiters: 1, device, incarnation, seal, random },
-            (datagram) => network.unicast(machine.id, 0, arbiterAddress, datagram),
+            (datagram) => (hasAddress() ? network.unicast(machine.id, 0, arbiterAddress, datagram) : undefined),
           );
         },
       };

@@ -1,0 +1,94 @@
+/**
+ * S25: a healthy node is never fenced, and a healthy service never stopped, because a machine is slow.
+ *
+ * A node whose disk is slow, hung, read-only or full, or whose name server is down, counts as healthy. The law applies from the
+ * first fault for as long as nothing else could be to blame: one disk at most is bad, and nodes crash, lose power or leave one at
+ * a time, in a cluster that is meant to survive that. No healthy node may then be reset, be dropped from a healthy node's view or
+ * lose quorum; and until a node fails, no service of a cluster at rest may stop.
+ */
+import type { Fault } from '../plan/fault.ts';
+import { type ClusterSettings, hasArbiter } from '../plan/settings.ts';
+import type { WorldEvent } from '../reporting/world-event.ts';
+import { machineName } from '../world/machines/machine-names.ts';
+import { nodeIdOf } from '@systole/daemon/node';
+import { LastReports } from './last-reports.ts';
+import type { Law, TrueWorld } from './law.ts';
+
+/** A witness gives its vote to the survivor only after the lease of the lost node has ended. */
+const survivesOneFailure = (settings: ClusterSettings): boolean =>
+  settings.nodes >= 3 || settings.quorum === 'twoNode' || hasArbiter(settings);
+
+export function slownessIsHarmless(settings: ClusterSettings): Law {
+  const lastReports = new LastReports();
+  const failed = new Set<number>();
+  let badDisk: number | undefined;
+  let phase: 'before' | 'applies' | 'over' = 'before';
+  let isAtRest = false;
+
+  const isHealthy = (machine: number): boolean => machine <= settings.nodes && !failed.has(machine);
+
+  /** Every node is a member with quorum, and the cluster has finished recovering. */
+  const isWhole = (): boolean =>
+    isAtRest &&
+    lastReports.all.length === settings.nodes &&
+    lastReports.all.every(({ quorum, members }) => quorum === 'held' && members.length === settings.nodes);
+
+  /** Notes the fault. False if it could be to blame for an outage. */
+  const isTolerated = (fault: Fault): boolean => {
+    switch (fault.kind) {
+      case 'diskSlow':
+      case 'diskHung':
+      case 'diskReadOnly':
+      case 'diskFull':
+        badDisk ??= fault.node;
+        return badDisk === fault.node;
+      case 'dnsDown':
+        return true;
+      case 'crash':
+      case 'power':
+      case 'leave': {
+        const isAlone = isWhole();
+        failed.add(fault.node);
+        isAtRest = false;
+        return isAlone && survivesOneFailure(settings);
+      }
+      default:
+        return false;
+    }
+  };
+
+  const harmIn = (event: WorldEvent, world: TrueWorld): string | undefined => {
+    if (!('machine' in event) || !isHealthy(event.machine)) return undefined;
+    const name = world.nameOf(event.machine);
+    if (event.type === 'power' && !event.isOn) return `${name} is healthy and goes down: ${event.why}`;
+    if (event.type === 'service' && event.after === 'stopping' && failed.size === 0 && isAtRest)
+      return `${event.instance} is stopped on ${name}, though no node has failed`;
+    if (event.type !== 'seen' || event.seen.part !== 'messaging') return undefined;
+    const { effect } = event.seen;
+    if (effect.type === 'quorum' && effect.state.state === 'lost')
+      return `${name} is healthy and loses quorum: ${effect.state.reason}`;
+    if (effect.type !== 'view') return undefined;
+    const machines = Array.from({ length: settings.nodes }, (_, index) => index + 1);
+    const dropped = machines
+      .filter(isHealthy)
+      .find((machine) => effect.departed.some(({ node }) => node === nodeIdOf(machineName(machine))));
+    return dropped === undefined ? undefined : `${name} drops ${world.nameOf(dropped)}, which is healthy`;
+  };
+
+  return {
+    id: 'S25',
+    statement: 'a healthy node is never fenced, and a healthy service never stopped, because a machine is slow',
+    see: (event, world) => {
+      if (phase === 'over') return undefined;
+      lastReports.see(event, world.now);
+      if (event.type === 'fault') phase = isTolerated(event.fault) ? 'applies' : 'over';
+      if (event.type === 'quiet') phase = 'over';
+      const harm = phase === 'applies' ? harmIn(event, world) : undefined;
+      if (event.type === 'seen' && event.seen.part === 'crm') {
+        const { effect } = event.seen;
+        if (effect.type === 'report' && effect.event === 'cluster.settled') isAtRest = true;
+      }
+      return harm;
+    },
+  };
+}

@@ -1,0 +1,73 @@
+/** Machines that are slow or half dead: a bad state disk, or no name server, while something else fails. */
+import { between, pick, share } from '../determinism/random-choices.ts';
+import type { Fault } from './fault.ts';
+import type { Plan } from './plan.ts';
+import { type ClusterSettings, hasArbiter } from './settings.ts';
+
+type Timed = readonly [ms: number, fault: Fault];
+
+const PRELUDE_SHARE = 0.2;
+/** Long enough for a name to be looked up again, and for a machine to boot and another one to fail. */
+const PRELUDE_MS = 24_000;
+
+function badDisk(seed: number, index: number, node: number, forMs: number): Fault {
+  const kind = pick(['diskSlow', 'diskSlow', 'diskHung', 'diskReadOnly'] as const, seed, 'badDisk', index);
+  if (kind !== 'diskSlow') return { kind, node, forMs };
+  return { kind, node, flushMs: pick([400, 700, 5000], seed, 'badDiskFlush', index), forMs };
+}
+
+/** Among the other faults of a seed. */
+export function degradedMachine(seed: number, settings: ClusterSettings, index: number): readonly Timed[] {
+  const forMs = between(2000, 25_000, seed, 'degradedFor', index);
+  const disk = badDisk(seed, index, between(1, settings.nodes, seed, 'degraded', index), forMs);
+  return [[0, hasArbiter(settings) && share(seed, 'degradedDns', index) < 0.4 ? { kind: 'dnsDown', forMs } : disk]];
+}
+
+/**
+ * A node confirms views that never reach its disk, while another node is down. Then it loses power together with all who know
+ * of those views, and is back before them.
+ */
+export function unsavedViews(seed: number, { nodes }: ClusterSettings, index: number): readonly Timed[] {
+  if (nodes < 3) return [];
+  const all = Array.from({ length: nodes }, (_, each) => each + 1);
+  const diskless = pick(all, seed, 'unsaved', index);
+  const absent = all.filter((node) => node !== diskless).slice(0, Math.floor((nodes - 1) / 2));
+  const witnesses = all.filter((node) => node !== diskless && !absent.includes(node));
+  const endsAt = between(5000, 7000, seed, 'unsavedFor', index);
+  return [
+    [0, { kind: 'diskHung', node: diskless, forMs: endsAt + 100 }],
+    ...absent.map((node): Timed => [100, { kind: 'power', node, forMs: endsAt }]),
+    ...[1000, 2200, 3400].map((at): Timed => [at, { kind: 'partition', side: [diskless], forMs: 700 }]),
+    [endsAt, { kind: 'power', node: diskless, forMs: 200 }],
+    ...witnesses.map((node): Timed => [endsAt, { kind: 'power', node, forMs: 20_000 }]),
+  ];
+}
+
+/**
+ * Some plans begin with a phase in which one machine is degraded and nodes fail one at a time, with no other fault that could
+ * excuse an outage: that is where law S25 applies. The rest of the plan follows it.
+ */
+export function withDegradedPrelude(plan: Plan): Plan {
+  const { seed, settings, faultsMs, entries } = plan;
+  if (settings.nodes < 2 || share(seed, 'prelude') >= PRELUDE_SHARE) return plan;
+  const node = (name: string): number => between(1, settings.nodes, seed, name);
+  const failure = (name: string): Fault => ({
+    kind: pick(['leave', 'crash', 'power'] as const, seed, name, 'kind'),
+    node: node(name),
+    forMs: between(500, 3000, seed, name, 'for'),
+  });
+  const prelude: readonly Timed[] = [
+    [1000, badDisk(seed, -1, node('preludeDisk'), PRELUDE_MS - 2000)],
+    ...(hasArbiter(settings) ? [[1000, { kind: 'dnsDown', forMs: PRELUDE_MS - 1000 }] as const] : []),
+    ...(share(seed, 'preludeEarly') < 0.7 ? [[between(1500, 5000, seed, 'preludeAt'), failure('preludeFirst')] as const] : []),
+    [between(17_000, 19_000, seed, 'preludeAgainAt'), failure('preludeSecond')],
+  ];
+  return {
+    ...plan,
+    faultsMs: faultsMs + PRELUDE_MS,
+    entries: [
+      ...prelude.map(([at, fault]) => ({ at, fault })),
+      ...entries.map((entry) => ({ ...entry, at: entry.at + PRELUDE_MS })),
+    ],
+  };
+}
