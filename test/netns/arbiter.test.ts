@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { run, sleep, until } from '../lab/command.ts';
 import { Machine } from '../lab/namespaces.ts';
 import { root } from '../support/repository.ts';
-import { notHere, openCluster, type TestCluster } from './cluster.ts';
+import { type ClusterOptions, notHere, openCluster, type TestCluster } from './cluster.ts';
 
 const binaries = join(root, 'node_modules', '.bin');
 const service = `
@@ -15,10 +15,11 @@ property fencing-enabled=true
 `;
 
 /** The arbiter's machine is the caller's to switch off. */
-function openWith(arbiter: Machine): Promise<TestCluster> {
+function openWith(arbiter: Machine, options: ClusterOptions = {}): Promise<TestCluster> {
   return openCluster(service, {
     nodes: ['n1', 'n2'],
     quorum: { device: { arbiter: ['10.77.0.240'] } },
+    ...options,
     beforeDaemons: async (lab) => {
       await arbiter.boot();
       await lab.network.connect(arbiter, '10.77.0.240/24');
@@ -68,6 +69,36 @@ describe.skipIf(notHere !== undefined)('two nodes and an arbiter on a third site
       // Without the arbiter as well, one of two is no majority any more.
       await arbiter.powerOff();
       await until('quorum is lost', async () => (await cluster.lab.status(survivor))?.quorate === false, 30_000);
+    } finally {
+      await arbiter.powerOff();
+    }
+  });
+
+  test('fail over while the name of the arbiter does not resolve, also after a restart of the survivor', async () => {
+    const arbiter = new Machine('arbiter');
+    // Each machine has its own hosts file. Its name server is on its own loopback interface, where none listens.
+    const prepare = [
+      'echo 10.77.0.240 arbiter.lab.test >/run/hosts && mount --bind /run/hosts /etc/hosts',
+      'echo nameserver 127.0.0.1 >/run/resolv.conf && mount --bind /run/resolv.conf /etc/resolv.conf &&',
+    ].join(' && ');
+    await using cluster = await openWith(arbiter, { prepare, quorum: { device: { arbiter: ['arbiter.lab.test'] } } });
+    try {
+      const { lab } = cluster;
+      const first = await cluster.runsOn('address');
+      const survivor = first === 'n1' ? 'n2' : 'n1';
+      await lab.machine(survivor).run('truncate', '--size=0', '/run/hosts');
+      await lab.signalDaemon(survivor, 'SIGTERM');
+      await lab.daemon(survivor).ended;
+      lab.restartDaemon(survivor);
+      await lab.settled([survivor, first]);
+      const warning = new RegExp(`node ${survivor} cannot resolve arbiter.lab.test .*using its last address, 10.77.0.240`);
+      await lab.until('the other node shows the problem', async () =>
+        warning.test((await lab.trySystole(first, ['status'])).stdout),
+      );
+
+      await lab.powerOff(first);
+      expect(await cluster.runsOn('address', survivor, first)).toBe(survivor);
+      expect(cluster.watch.overlaps()).toEqual([]);
     } finally {
       await arbiter.powerOff();
     }

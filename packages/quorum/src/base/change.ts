@@ -1,9 +1,9 @@
 /**
  * Changes of the base, and which one is due.
  *
- * A change travels as an ordered entry of an active quorate view. Members store it as pending *before* they acknowledge
- * its receipt and adopt it when it is stable, so a quorum of the old and of the new base knows it before anyone counts
- * by it. A change that may have been chosen in an earlier view is proposed again before any other (Paxos: a new ballot
+ * A change travels as an ordered entry of an active quorate view. Members store it as pending, and adopt it
+ * when it is durable: on the disks of a quorum of the old and of the new base. Nobody counts by it before
+ * that. A change that may have been chosen in an earlier view is proposed again before any other (Paxos: a new ballot
  * takes over the value of the highest one reported).
  */
 import { type Base, byNumber, type NodeId, type Voter } from '@systole/kernel';

@@ -1,7 +1,7 @@
 /**
  * The rules of quorum as one object that messaging plugs in: pure functions of the memory and the view they are given.
  *
- * Messaging carries the memories in promises and installations, saves them before they count, measures the lease and
+ * Messaging carries the memories in promises and installations, saves them, measures the lease and
  * orders changes of the base; this package answers. It satisfies messaging's `QuorumPolicy` by its shape alone, so that
  * neither package imports the other.
  */
@@ -36,7 +36,7 @@ export interface QuorumDecision {
   readonly votes: number;
   readonly needed: number;
   readonly total: number;
-  /** To be on disk before this node counts as quorate. */
+  /** What this node remembers from now on. */
   readonly memory: QuorumMemory;
   /** False with two_node, where the other side may hold quorum as well. */
   readonly exclusive: boolean;

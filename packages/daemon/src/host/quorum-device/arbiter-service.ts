@@ -32,6 +32,8 @@ export class ArbiterService {
   readonly #alarm = new Alarm(() => this.#queue(() => this.#server.step({ type: 'tick' }, this.#now())));
   readonly #refusals = new Map<DatagramRefusal | 'malformed', number>();
   #turn: Promise<void> = Promise.resolve();
+  /** A grant whose save has failed. The core already counts on it, so no verdict may leave until it is on disk. */
+  #unsaved: ArbiterEffect | undefined;
 
   private constructor(parts: ArbiterServiceOptions, saved: GrantRecord | undefined) {
     this.#parts = parts;
@@ -89,12 +91,14 @@ export class ArbiterService {
   #queue(step: () => readonly ArbiterEffect[]): void {
     this.#turn = this.#turn.then(async () => {
       try {
+        if (this.#unsaved !== undefined) await this.#carryOut(this.#unsaved);
         for (const effect of step()) await this.#carryOut(effect);
       } catch (error) {
         // The grant is not on disk, so it was not told; the members ask again.
         this.#parts.log('arbiter.notSaved', `cannot keep the grant: ${String(error)}`, {
           cluster: this.#parts.cluster,
         });
+        return; // until the next report
       }
       const wakeAt = this.#server.wakeAt(this.#now());
       if (wakeAt !== undefined) this.#alarm.set(wakeAt - this.#now());
@@ -104,7 +108,9 @@ export class ArbiterService {
   async #carryOut(effect: ArbiterEffect): Promise<void> {
     const { cluster, store, log, send } = this.#parts;
     if (effect.type === 'save') {
+      this.#unsaved = effect;
       await store.save(recordOf(cluster), JSON.stringify(effect.record));
+      this.#unsaved = undefined;
       const { view, members } = effect.record;
       log('arbiter.granted', `${cluster}: the vote goes to view ${view.number}`, {
         cluster,

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import type { Server } from 'node:net';
 import process from 'node:process';
 import type { AgentPlaces } from '@systole/ra';
-import { RemoteNode, type RemoteRecord } from '../../node/index.ts';
+import { RemoteNode } from '../../node/index.ts';
 import { kernelEvents } from '../native/kernel-events.ts';
 import { nativeLaunch } from '../native/launch.ts';
 import { launchByFork } from '../processes/launch.ts';
@@ -18,6 +18,7 @@ import { resetMachine } from '../system/machine-reset.ts';
 import { serveAgents } from './agent-socket.ts';
 import { Executor } from './executor.ts';
 import type { RemoteSettings } from './remote-file.ts';
+import { TermRecord } from './term-record.ts';
 
 interface ExecutorSetup {
   readonly settings: Pick<RemoteSettings, 'node' | 'state' | 'run' | 'socket' | 'onLost' | 'lostAfterMs'>;
@@ -27,19 +28,15 @@ interface ExecutorSetup {
   readonly listen: (executor: Executor) => Promise<Server>;
 }
 
-const recordName = 'remote';
-
 /** Fulfilled after SIGTERM or SIGINT; rejected when a rule that must hold does not. */
 export async function runExecutor({ settings, places, log, listen }: ExecutorSetup): Promise<void> {
   const store = await RecordStore.open(settings.state, (text) => log.error({ event: 'record.damaged' }, text));
-  const saved = await store.load(recordName);
-  if (saved.type === 'damaged')
-    log.error({ event: 'record.damaged' }, `${saved.message}; whom this node obeyed is forgotten`);
-  const record = saved.type === 'present' ? (JSON.parse(saved.content) as RemoteRecord) : undefined;
   const previousRun = new PreviousRun(settings.run);
   const { resources, survivors, problems } = previousRun.read();
   for (const problem of problems) log.warn({ event: 'record.damaged' }, problem);
   const hasBooted = hasRebooted(settings.run);
+  const term = new TermRecord({ store, run: settings.run, log });
+  const record = await term.load(hasBooted);
   rememberBoot(settings.run);
   const { calls: launch = launchByFork } = await nativeLaunch();
   const { calls: events } = await kernelEvents();
@@ -69,7 +66,7 @@ export async function runExecutor({ settings, places, log, listen }: ExecutorSet
     helpers: places.helpers,
     launch,
     kernelEvents: events,
-    save: (record) => store.save(recordName, JSON.stringify(record)),
+    save: (obeyed) => term.save(obeyed),
     resetSelf: (reason) => {
       log.fatal({ event: 'node.reset' }, `resetting this machine: ${reason}`);
       const problem = resetMachine('reset');

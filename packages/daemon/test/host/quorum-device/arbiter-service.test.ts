@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { seededRandom } from '@systole/kernel';
 import { arbiterKey, cryptoSeal, ArbiterChannel, type ClusterKey } from '@systole/messaging';
 import { type ArbiterReport, type ArbiterVerdict, decodeVerdict, encodeReport } from '@systole/quorum';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { ArbiterService } from '../../../src/host/quorum-device/arbiter-service.ts';
 import { systemClock } from '../../../src/host/system/clock.ts';
 import { RecordStore } from '../../../src/host/storage/record-store.ts';
@@ -74,6 +74,24 @@ describe('the arbiter of a cluster', () => {
     expect(verdicts.at(-1)).toMatchObject({ vote: 'grant', leaseMs: 3000 });
     await service.close();
     expect(await store.load(`grant-${Buffer.from('demo').toString('hex')}`)).toMatchObject({ type: 'present' });
+  });
+
+  test('tells no grant that its disk has refused, until a later save succeeds', async () => {
+    const verdicts: ArbiterVerdict[] = [];
+    const member = memberOf(1);
+    const service = await open(verdicts, member);
+    const save = vi.spyOn(store, 'save').mockRejectedValue(new Error('EROFS'));
+    const base = { generation: 0, revision: 0, voters: voters.slice(0, 1), deviceVotes: 1 };
+    const ask = (number: number): Promise<void> => {
+      service.received(member.seal(encodeReport(report(1, { number, base }))), from);
+      return service.close();
+    };
+    for (const number of [1, 2, 3]) await ask(number);
+    expect(verdicts).toEqual([]);
+    save.mockRestore();
+    await ask(4);
+    await service.close();
+    expect(verdicts).toMatchObject([{ vote: 'grant' }]);
   });
 
   test('does not listen to who has only the cluster key, or poses as another', async () => {

@@ -1,3 +1,5 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { expect, test } from 'vitest';
 import { LogOutput } from '../../../src/host/system/log-output.ts';
 
@@ -33,4 +35,21 @@ test('lines that could not be written are reported after the next write that suc
   output.write('kept\n');
   finish();
   expect(dropped).toEqual([1]);
+});
+
+test('a program whose standard output nobody reads keeps running', async () => {
+  const program = `
+    import { createLogger } from ${JSON.stringify(import.meta.resolve('../../../src/host/system/log.ts'))};
+    const log = createLogger('info', 'n1', 'test');
+    for (let line = 0; line < 2000; line++) log.info('x'.repeat(1000));
+    setImmediate(() => process.stderr.write('alive', () => process.exit(0)));
+  `;
+  const child = spawn(process.execPath, ['--input-type=module', '-e', program]);
+  try {
+    const [[said], [code]] = await Promise.all([once(child.stderr, 'data'), once(child, 'exit')]);
+    expect([String(said), code]).toEqual(['alive', 0]);
+  } finally {
+    child.kill('SIGKILL');
+    child.stdout.destroy();
+  }
 });
