@@ -91,7 +91,9 @@ describe.skipIf(notHere !== undefined)('two nodes and an arbiter on a third site
       await lab.daemon(survivor).ended;
       lab.restartDaemon(survivor);
       await lab.settled([survivor, first]);
-      const warning = new RegExp(`node ${survivor} cannot resolve arbiter.lab.test .*using its last address, 10.77.0.240`);
+      const warning = new RegExp(
+        `node ${survivor} cannot resolve arbiter.lab.test .*using its last address, 10.77.0.240`,
+      );
       await lab.until('the other node shows the problem', async () =>
         warning.test((await lab.trySystole(first, ['status'])).stdout),
       );

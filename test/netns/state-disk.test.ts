@@ -11,16 +11,23 @@ const prepare = [
 ].join(' && ');
 
 /** ext4 reacts to an error by turning read-only, even while files are open for writing. */
-const turnReadOnly = 'device=$(findmnt -no SOURCE /run/state) && echo test >/sys/fs/ext4/${device#/dev/}/trigger_fs_error';
+const turnReadOnly =
+  'device=$(findmnt -no SOURCE /run/state) && echo test >/sys/fs/ext4/${device#/dev/}/trigger_fs_error';
 
 describe.skipIf(notHere !== undefined)('a bad state disk', () => {
   test('is reported, and costs neither quorum nor a service when another node stops or dies', async () => {
     await using cluster = await openCluster(web, { prepare, settings: { state: '/run/state/systole' } });
     const { lab } = cluster;
-    const report = async (node: string): Promise<StatusReport> => (await cluster.status(node)) as unknown as StatusReport;
+    const report = async (node: string): Promise<StatusReport> =>
+      (await cluster.status(node)) as unknown as StatusReport;
     const shows = (node: string, code: string): Promise<boolean> =>
-      lab.until(`${node} shows ${code}`, async () => (await report(node)).troubles?.some((one) => one.code === code), 60_000);
-    const change = (node: string, value: number) => lab.trySystole(node, ['configure', 'property', `batch-limit=${value}`]);
+      lab.until(
+        `${node} shows ${code}`,
+        async () => (await report(node)).troubles?.some((one) => one.code === code),
+        60_000,
+      );
+    const change = (node: string, value: number) =>
+      lab.trySystole(node, ['configure', 'property', `batch-limit=${value}`]);
     expect(await cluster.runsOn('www')).toBe('n1');
     const since = lab.log.length;
     const logged = (...events: readonly string[]): readonly string[] =>
@@ -38,7 +45,10 @@ describe.skipIf(notHere !== undefined)('a bad state disk', () => {
       await lab.signalDaemon('n3', 'SIGTERM');
       await lab.daemon('n3').ended;
       await shows('n2', 'disk.hung');
-      expect(await change('n2', 8)).toMatchObject({ code: 1, stderr: expect.stringMatching(/n1: the disk .* is hung/) });
+      expect(await change('n2', 8)).toMatchObject({
+        code: 1,
+        stderr: expect.stringMatching(/n1: the disk .* is hung/),
+      });
       expect(await report('n2')).toMatchObject({ quorate: true });
       lab.restartDaemon('n3');
       await lab.settled(['n1', 'n2', 'n3']);

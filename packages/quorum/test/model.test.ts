@@ -211,3 +211,33 @@ describe('further from a base that is half decided', () => {
     expect(explore(policy, { nodes: 4, depth: 3 + deeper, after: halfDecided }).violation).toBeUndefined();
   });
 });
+
+describe('with slow disks', () => {
+  const proposed = ['view of 1 2 3 4', 'view of 1 2 3', 'node 1 proposes', 'node 1 receives'];
+  const shrunk = [
+    ...proposed,
+    'node 2 receives',
+    'node 3 receives',
+    'node 1 delivers',
+    'node 2 delivers',
+    'node 3 delivers',
+  ];
+  const again = [...shrunk, 'view of 1 2', 'node 1 proposes', 'node 1 receives'];
+
+  test.for(['highest', 'lowest'] as const)(
+    'a change of the base needs only a quorum of disks (tie breaker %o)',
+    (tie) => {
+      const policy = policyOf(4, { ...shrinking, autoTieBreaker: tie });
+
+      for (const after of [proposed, shrunk, again])
+        expect(explore(policy, { nodes: 4, depth: 2 + deeper, after, slowDisks: 'quorum' }).violation).toBeUndefined();
+    },
+  );
+
+  test('and one disk would not be enough', () => {
+    const policy = policyOf(4, { ...shrinking, autoTieBreaker: 'highest' });
+    const after = [...proposed, 'node 1 delivers', 'node 2 delivers'];
+
+    expect(explore(policy, { nodes: 4, depth: 3, after, slowDisks: 'any' }).violation).toBeDefined();
+  });
+});

@@ -24,6 +24,8 @@ interface ViewState {
 
 interface NodeState {
   readonly memory: QuorumMemory;
+  /** With `slowDisks`: the last memory that is certain to be on disk. Absent before its first quorate view. */
+  readonly saved?: QuorumMemory;
   readonly highest: number;
   /** Undefined after a restart, until a view takes it in. */
   readonly view: ViewState | undefined;
@@ -52,6 +54,11 @@ export interface ModelOptions {
   readonly chain?: boolean;
   /** There is a device, and it grants whom it likes: whatever its algorithm is, it does nothing worse. */
   readonly device?: boolean;
+  /**
+   * A change is delivered as soon as a quorum has received (and saved) it, and a restart loses every base and pending change
+   * that the node has learned in another way. `'any'` is a broken rule: one disk is enough.
+   */
+  readonly slowDisks?: 'quorum' | 'any';
 }
 
 interface Visited {
@@ -65,8 +72,8 @@ interface History {
 }
 
 export function explore(policy: Policy, options: ModelOptions): ModelResult {
-  const { nodes, depth, restarts = true, statesMax = Infinity, chain = true, after: prefix = [] } = options;
-  const next = (from: ModelState): Generator<Step> => steps(policy, from, restarts, chain, options.device === true);
+  const { nodes, depth, statesMax = Infinity, after: prefix = [] } = options;
+  const next = (from: ModelState): Generator<Step> => steps(policy, from, options);
   const fresh: NodeState = { memory: policy.start(undefined), highest: 0, view: undefined };
   let start: ModelState = { nodes: Array.from({ length: nodes }, () => fresh), lastQuorate: undefined };
   for (const wanted of prefix) {
@@ -101,17 +108,27 @@ interface Step {
   readonly broken?: string;
 }
 
-function* steps(
-  policy: Policy,
-  state: ModelState,
-  restarts: boolean,
-  chain: boolean,
-  hasDevice: boolean,
-): Generator<Step> {
+/** Whether enough disks have the view's change, as judged by a member with `memory`. */
+function isDurable(policy: Policy, view: ViewState, memory: QuorumMemory, { slowDisks }: ModelOptions): boolean {
+  if (view.change === undefined || view.received.length === 0) return false;
+  if (view.received.length === view.members.length || slowDisks === 'any') return true;
+  const withChange = policy.changeReceived(view.change, memory, asView(view));
+  return slowDisks === 'quorum' && policy.enough(view.received, withChange, false, view.decision);
+}
+
+/** View numbers survive, by their reservation. */
+function afterRestart({ memory, saved }: NodeState): QuorumMemory {
+  if (saved === undefined) return memory;
+  const { pending: _unsaved, ...rest } = memory;
+  return { ...rest, base: saved.base, ...(saved.pending === undefined ? {} : { pending: saved.pending }) };
+}
+
+function* steps(policy: Policy, state: ModelState, options: ModelOptions): Generator<Step> {
+  const { restarts = true, chain = true, device: hasDevice = false, slowDisks } = options;
   const all = state.nodes.map((_, index) => index + 1);
   for (let mask = 1; mask < 2 ** all.length; mask += 1) {
     const members = all.filter((node) => (mask & (1 << (node - 1))) !== 0);
-    yield checked(policy, `view of ${members.join(' ')}`, form(policy, state, members), chain);
+    yield checked(policy, `view of ${members.join(' ')}`, form(policy, state, members, slowDisks !== undefined), chain);
   }
   if (hasDevice) {
     for (const view of new Set(state.nodes.map((node) => node.view))) {
@@ -135,9 +152,10 @@ function* steps(
     if (view.change !== undefined && !view.received.includes(node)) {
       const after = replaceView(state, view, { ...view, received: [...view.received, node].toSorted((a, b) => a - b) });
       const remembered = policy.changeReceived(view.change, memory, asView(view));
-      yield checked(policy, `node ${node} receives`, setNode(after, node, { memory: remembered }), chain);
+      const saved = slowDisks === undefined ? {} : { saved: remembered };
+      yield checked(policy, `node ${node} receives`, setNode(after, node, { memory: remembered, ...saved }), chain);
     }
-    if (view.change !== undefined && view.received.length === view.members.length && !view.delivered.includes(node)) {
+    if (view.change !== undefined && !view.delivered.includes(node) && isDurable(policy, view, memory, options)) {
       const delivered = [...view.delivered, node].toSorted((a, b) => a - b);
       const moved = policy.changeDelivered(view.change, memory, asView(view));
       yield checked(
@@ -150,13 +168,13 @@ function* steps(
     if (restarts) {
       yield {
         action: `node ${node} restarts`,
-        state: setNode(state, node, { memory: policy.start(memory), view: undefined }),
+        state: setNode(state, node, { memory: policy.start(afterRestart(at(state, node))), view: undefined }),
       };
     }
   }
 }
 
-function form(policy: Policy, state: ModelState, members: readonly number[]): ModelState {
+function form(policy: Policy, state: ModelState, members: readonly number[], isSlow: boolean): ModelState {
   const number = Math.max(...members.map((node) => at(state, node).highest)) + 1;
   const reports = members.map((node) => ({ node, memory: at(state, node).memory }));
   const bare = { tag: { number }, members: members.map((node) => ({ node })) };
@@ -170,7 +188,9 @@ function form(policy: Policy, state: ModelState, members: readonly number[]): Mo
   const view: ViewState = { number, members, reports, decision, received: [], delivered: [], isGranted: false };
   const nodes = state.nodes.map((node, index): NodeState => {
     const memory = memories[members.indexOf(index + 1)];
-    return memory === undefined ? node : { memory, highest: number, view };
+    if (memory === undefined) return node;
+    const saved = node.saved ?? (isSlow && memory.lineage > 0 ? memory : undefined);
+    return { memory, ...(saved === undefined ? {} : { saved }), highest: number, view };
   });
   return { ...state, nodes };
 }
@@ -263,8 +283,10 @@ function told(history: History | undefined): readonly string[] {
 function keyOf(state: ModelState): string {
   const numbers = new Set<number>([0]);
   const views: ViewState[] = [];
-  for (const { memory, highest, view } of state.nodes) {
+  for (const { memory, saved, highest, view } of state.nodes) {
     numbers
+      .add(saved?.lineage ?? 0)
+      .add(saved?.pending?.viewNumber ?? 0)
       .add(memory.lineage)
       .add(highest)
       .add(memory.pending?.viewNumber ?? 0);
@@ -279,8 +301,8 @@ function keyOf(state: ModelState): string {
   const memoryKey = ({ base, pending, lineage, lastQuorateMembers, waiting }: QuorumMemory): string =>
     `${baseKey(base)}${pending === undefined ? '' : `p${baseKey(pending.base)}@${rank(pending.viewNumber)}`}l${rank(lineage)}[${lastQuorateMembers.join('')}]${waiting ? 'w' : ''}`;
   const nodes = state.nodes.map(
-    ({ memory, highest, view }) =>
-      `${memoryKey(memory)}h${rank(highest)}v${view === undefined ? '' : views.indexOf(view)}`,
+    ({ memory, saved, highest, view }) =>
+      `${memoryKey(memory)}${saved === undefined ? '' : `s${memoryKey(saved)}`}h${rank(highest)}v${view === undefined ? '' : views.indexOf(view)}`,
   );
   const viewKeys = views.map(
     (view) =>

@@ -14,9 +14,9 @@ import { nodeIdOf } from '@systole/daemon/node';
 import { LastReports } from './last-reports.ts';
 import type { Law, TrueWorld } from './law.ts';
 
-/** A witness gives its vote to the survivor only after the lease of the lost node has ended. */
+/** Survivors that need a witness's vote may have to wait for the lease of the previous view, however fast their disks are. */
 const survivesOneFailure = (settings: ClusterSettings): boolean =>
-  settings.nodes >= 3 || settings.quorum === 'twoNode' || hasArbiter(settings);
+  hasArbiter(settings) || settings.quorum === 'twoNode' || (settings.nodes >= 3 && settings.quorum !== 'arbiterLast');
 
 export function slownessIsHarmless(settings: ClusterSettings): Law {
   const lastReports = new LastReports();

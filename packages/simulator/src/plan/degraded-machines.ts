@@ -59,7 +59,9 @@ export function withDegradedPrelude(plan: Plan): Plan {
   const prelude: readonly Timed[] = [
     [1000, badDisk(seed, -1, node('preludeDisk'), PRELUDE_MS - 2000)],
     ...(hasArbiter(settings) ? [[1000, { kind: 'dnsDown', forMs: PRELUDE_MS - 1000 }] as const] : []),
-    ...(share(seed, 'preludeEarly') < 0.7 ? [[between(1500, 5000, seed, 'preludeAt'), failure('preludeFirst')] as const] : []),
+    ...(share(seed, 'preludeEarly') < 0.7
+      ? [[between(1500, 5000, seed, 'preludeAt'), failure('preludeFirst')] as const]
+      : []),
     [between(17_000, 19_000, seed, 'preludeAgainAt'), failure('preludeSecond')],
   ];
   return {

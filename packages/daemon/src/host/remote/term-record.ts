@@ -55,7 +55,10 @@ export class TermRecord {
       return onDisk; // the run directory is full: only the disk can keep the record
     }
     const logged = onDisk.catch((error: unknown) =>
-      log.error({ event: 'record.failed', err: error }, 'could not save the term on the state disk; it is kept until the next reboot'),
+      log.error(
+        { event: 'record.failed', err: error },
+        'could not save the term on the state disk; it is kept until the next reboot',
+      ),
     );
     return Promise.race([logged, sleep(diskWaitMs)]);
   }

@@ -16,7 +16,8 @@ export function arbiterResolver(machine: Machine, server: NameServer): () => boo
     const now = machine.monotonic();
     if (cache.takeDue(now) !== undefined) {
       if (server.isDown) cache.failed(NAME, 'EAI_AGAIN', now);
-      else if (cache.resolved(NAME, ['192.0.2.1'], now)) machine.disk.replace('addresses', cache.table, () => undefined);
+      else if (cache.resolved(NAME, ['192.0.2.1'], now))
+        machine.disk.replace('addresses', cache.table, () => undefined);
     }
     return cache.addressesOf(NAME).length > 0;
   };
