@@ -216,6 +216,19 @@ const controller = {
   },
   maintained: { type: 'maintained', nodes: { r1: true } },
   newRemotes: { type: 'newRemotes', nodes: ['r1'] },
+  waiting: {
+    type: 'waiting',
+    actions: [
+      {
+        operation: 'start',
+        resource: 'web',
+        node: 'n1',
+        waitsFor: { operation: 'start', resource: 'db', node: 'n1' },
+        cause: 'limit',
+      },
+    ],
+    unlisted: 0,
+  },
   settled: { type: 'settled', asOf: { view: 1, sequence: 2 }, transitionId: 'tr_1' },
 } satisfies OneOfEach<ControllerMessage, 'type'>;
 

@@ -51,6 +51,7 @@ import {
   type ControllerMessage,
   type Perform,
   type Position,
+  type WaitingActions,
 } from './context/messages.ts';
 import {
   configurationChanged,
@@ -90,6 +91,8 @@ export interface ControllerState {
   readonly isSettled: boolean;
   /** What keeps this node, the DC, from planning, until then at most. */
   readonly waiting?: PlanningWait;
+  /** What the DC's actions wait for, as it has last reported. */
+  readonly waitingActions: WaitingActions;
   readonly isLeaving: boolean;
 }
 
@@ -208,6 +211,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       members: view?.members ?? [],
       isAgreed: this.#agreement.isReached,
       isSettled: this.#isSettled(),
+      waitingActions: this.#loop.waitingActions,
       isLeaving: this.#gracefulLeave.isUnderWay,
       ...(this.#loop.waiting === undefined ? {} : { waiting: this.#loop.waiting }),
     };
@@ -679,7 +683,11 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       case 'alerted':
         this.#context.emit(message);
         break;
+      case 'waiting':
+        this.#loop.waitingDelivered(from, message);
+        break;
       case 'settled':
+        this.#loop.waitingDelivered(from);
         if (position.view === this.#agreement.view?.number) this.#settledAsOf = message.asOf;
         if (this.#isSettled()) this.#report('info', 'cluster.settled', 'nothing is left to do');
         break;

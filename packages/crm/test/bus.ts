@@ -214,6 +214,14 @@ export class Bus {
     return this.effects(name, 'report').filter((one) => one.event === event);
   }
 
+  /** True if the oldest transition with operations in flight is no longer the current one. */
+  wasAborted(dc: string): boolean {
+    const { records, current } = this.node(dc).controller.transitions;
+    const unfinished = records.find(({ endedAt }) => endedAt === undefined);
+    if (unfinished === undefined) throw new Error(`${dc} has no unfinished transition`);
+    return unfinished.id !== current?.id;
+  }
+
   /** One digest, if the replicas of these nodes are the same. */
   digests(names: readonly string[]): ReadonlySet<string> {
     return new Set(names.map((name) => cibDigest(this.cib(name))));

@@ -332,7 +332,7 @@ describe('the DC', () => {
     bus.run();
     writeAttribute(bus, 'score');
     writeAttribute(bus, 'log-position');
-    expect(bus.node('alpha').controller.transitions.progress?.isAborting).toBe(false);
+    expect(bus.wasAborted('alpha')).toBe(false);
 
     finish(bus, 'beta', 'web', 'start', 0, bus.effects('beta', 'execute')[0]?.operationId ?? '');
     const asked = bus.effects('alpha', 'schedule').length;
@@ -350,7 +350,7 @@ describe('the DC', () => {
     bus.setOption('alpha', 'r1', 'cluster-name', 'x');
     bus.run();
     writeAttribute(bus, 'score');
-    expect(bus.node('alpha').controller.transitions.progress?.isAborting).toBe(true);
+    expect(bus.wasAborted('alpha')).toBe(true);
     finish(bus, 'beta', 'web', 'start', 0, bus.effects('beta', 'execute')[0]?.operationId ?? '');
     expect(bus.effects('gamma', 'execute')).toEqual([]);
   });
@@ -373,7 +373,7 @@ describe('the DC', () => {
     setTicket(true);
     setTicket(false);
     expect(bus.cib('alpha').status.tickets).toMatchObject([{ isGranted: false }]);
-    expect(bus.node('alpha').controller.transitions.progress?.isAborting).toBe(true);
+    expect(bus.wasAborted('alpha')).toBe(true);
   });
 
   test('begins nothing more when the policy engine fails with a new attribute', () => {
@@ -383,7 +383,7 @@ describe('the DC', () => {
     bus.run();
     bus.planFailure = 'no memory';
     writeAttribute(bus, 'score');
-    expect(bus.node('alpha').controller.transitions.progress?.isAborting).toBe(true);
+    expect(bus.wasAborted('alpha')).toBe(true);
   });
 
   test('plans anew when an action fails, and the failure is counted at all members', () => {
@@ -463,6 +463,7 @@ describe('the DC', () => {
     bus.setOption('alpha', 'r1', 'cluster-name', 'x');
     bus.run();
     bus.view(['gamma'], { quorum: 'lost' });
+    finish(bus, 'gamma', 'web', 'start', 0, bus.effects('gamma', 'execute')[0]?.operationId ?? '');
     bus.view(three);
 
     expect(bus.node('alpha').controller.state.state).toBe('dc.idle');
@@ -563,7 +564,8 @@ describe('the DC', () => {
     bus.view(['beta', 'alpha', 'gamma']);
 
     expect(bus.node('alpha').controller.transitions.progress).toBeUndefined();
-    expect(bus.node('beta').controller.state.state).toBe('dc.idle');
+    expect(bus.node('alpha').controller.transitions.running).toEqual([]);
+    expect(bus.node('beta').controller.state.state).toBe('dc.waiting');
   });
 });
 

@@ -1,6 +1,5 @@
 import type { OperationRecord } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
-import { withoutMoving } from '../src/dc/moving-resources.ts';
 import { nodeState } from '../src/index.ts';
 import { action, Bus, transition } from './bus.ts';
 
@@ -94,18 +93,4 @@ describe('a resource that migrates by the order of a DC that is gone', () => {
     expect(bus.effects('gamma', 'forget')).toEqual([{ type: 'forget', resource: 'vm' }]);
     expect(bus.reports('beta', 'migration.lost')).toHaveLength(1);
   });
-});
-
-test('what waits for an action of a resource that moves is held back, and the rest keeps its order', () => {
-  const planned = transition(
-    [action('a', 'stop', 'vm'), action('a', 'stop', 'web'), action('b', 'start', 'web'), action('b', 'start', 'db')],
-    [
-      [0, 3],
-      [1, 2],
-    ],
-  );
-  const { actions, orderings } = withoutMoving(planned, [{ resource: 'vm', from: 'a', to: 'b' }]);
-  expect(actions.map(({ key }) => key)).toEqual(['web_stop_0', 'web_start_0']);
-  expect(orderings).toEqual([[0, 1]]);
-  expect(withoutMoving(planned, [{ resource: 'other', from: 'a', to: 'b' }])).toBe(planned);
 });

@@ -88,7 +88,12 @@ describe('the history', () => {
 
   test('has an operation that may make a resource active from the moment it is ordered', () => {
     expect(ids(withPending(start, pending))).toEqual(['web_pending_0']);
-    expect(ids(withPending(start, { ...pending, operation: 'stop' }))).toEqual([]);
+    expect(ids(withPending(start, { ...pending, operation: 'monitor' }))).toEqual([]);
+  });
+
+  test.each(['stop', 'demote'])('has a pending %s only when all members record it', (operation) => {
+    expect(ids(withPending(start, { ...pending, operation }))).toEqual(['web_pending_0']);
+    expect(ids(withPending(start, { ...pending, operation }, false))).toEqual([]);
   });
 
   test('keeps the last result beside what is pending, and drops that with the next', () => {

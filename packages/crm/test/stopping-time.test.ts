@@ -101,7 +101,6 @@ describe('without fencing', () => {
         quorum: 'held',
         firstQuorateAt: instant(1000),
         exclusiveAt: instant(2000),
-        isFinishing: false,
         backoffLeftMs: 0,
         now: instant(now),
       });

@@ -63,12 +63,11 @@ test('a ticket that is not renewed ends a transition that is under way', () => {
   bus.plan = () => transition([action('beta', 'start')]);
   bus.setOption('alpha', 'r1', 'cluster-name', 'x');
   bus.run();
-  const { transitions } = bus.node('alpha').controller;
-  expect(transitions.progress?.isAborting).toBe(false);
+  expect(bus.wasAborted('alpha')).toBe(false);
   bus.now = 20_000;
   bus.give('alpha', { type: 'timerExpired', id: 'crm.tickets' });
   bus.run();
-  expect(transitions.progress?.isAborting).toBe(true);
+  expect(bus.wasAborted('alpha')).toBe(true);
 });
 
 test('a timer that is early, or a clock that was set back, says nothing and is started again', () => {

@@ -75,7 +75,6 @@ test('after a cold start, a node that is known only by its mark gets dc-deadtime
       quorum: 'held',
       firstQuorateAt: instant(1000),
       exclusiveAt: undefined,
-      isFinishing: false,
       backoffLeftMs: 0,
       now: instant(now),
     });

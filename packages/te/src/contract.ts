@@ -6,7 +6,7 @@ import type { Transition, TransitionAction } from '@systole/pe';
 export type AfterAbort = 'restart' | 'stop' | 'shutdown';
 
 export type TransitionInput =
-  /** Begins a transition. One that is under way must have ended before. */
+  /** Begins a transition. The previous one must have ended or been aborted. */
   | { readonly type: 'start'; readonly transitionId: string; readonly transition: Transition }
   /** What became of an action that was asked for. Late answers of earlier transitions are ignored. */
   | {
@@ -18,8 +18,8 @@ export type TransitionInput =
       readonly exitCode?: number;
     }
   /**
-   * News that the transition did not foresee. Actions whose priority is less than `priority` are not begun any more;
-   * those under way are waited for, since the state after half a stop is unknown.
+   * An event that the current transition did not foresee. From now on it begins only notifications with at least `priority`.
+   * Its operations in flight continue, and the next transition may start meanwhile.
    */
   | { readonly type: 'abort'; readonly reason: string; readonly priority: number; readonly then: AfterAbort }
   /** It is not known yet whether news aborts: until `goOn` or `abort` only what an abort would let begin does. */
@@ -36,6 +36,17 @@ export type TransitionEffect =
     }
   | StartTimer
   | StopTimer
+  /** The current transition was aborted and still has operations in flight. `transitionEnded` follows their results. */
+  | {
+      readonly type: 'transitionAborted';
+      readonly transitionId: string;
+      readonly reason: string;
+      readonly failed: number;
+    }
+  /** No result arrived within the timeout of the action plus `cluster-delay`. The action counts as failed. */
+  | { readonly type: 'actionOverdue'; readonly transitionId: string; readonly index: number }
+  /** An action of a transition that had already been aborted has failed. */
+  | { readonly type: 'lateFailure'; readonly reason: string }
   | TransitionEnded;
 
 export interface TransitionEnded {

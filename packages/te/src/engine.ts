@@ -1,11 +1,14 @@
 /**
- * Carries one transition out at a time. An action begins when all that it waits for is done; pseudo-actions are done as
- * soon as they begin. The first failure, and any news that the transition did not foresee, ends it: what is under way
- * is waited for, and then the policy engine looks at the status anew. A transition never repairs itself.
+ * Executes transitions. An action begins when all that it waits for is done; pseudo-actions are done as soon as they begin.
+ * The first failure, or any event that the transition did not foresee, aborts it. A transition never repairs itself.
+ *
+ * Only one transition is current. An aborted one stays until its operations in flight have finished and their notifications
+ * are sent, but it does not delay the next. The caller must leave conflicting actions out of that next transition.
  */
 import { type Instant, invariant, type Subsystem, unreachable } from '@systole/kernel';
 import type { TransitionAction } from '@systole/pe';
 import type { AfterAbort, TransitionEffect, TransitionEnded, TransitionInput } from './contract.ts';
+import { Load } from './load.ts';
 import { Progress } from './progress.ts';
 
 /**
@@ -26,34 +29,51 @@ interface Abort {
   readonly then: AfterAbort;
 }
 
-interface Current {
+interface Execution {
   readonly id: string;
   readonly progress: Progress;
   abort?: Abort;
   isHeld: boolean;
 }
 
-export class TransitionEngine implements Subsystem<TransitionInput, TransitionEffect> {
-  #current: Current | undefined;
+/** An action that has not begun. Without `blocker`, it waits because of a concurrency limit. */
+export interface BlockedAction {
+  readonly action: TransitionAction;
+  readonly blocker?: TransitionAction;
+}
 
-  /** The transition under way, for status. */
-  get current():
-    | { readonly id: string; readonly counts: Progress['counts']; readonly isAborting: boolean }
-    | undefined {
-    if (this.#current === undefined) return undefined;
-    const { id, progress, abort } = this.#current;
-    return { id, counts: progress.counts, isAborting: abort !== undefined };
+export class TransitionEngine implements Subsystem<TransitionInput, TransitionEffect> {
+  readonly #load = new Load();
+  /** The current transition and the aborted ones that have not ended, oldest first. */
+  readonly #executions = new Map<string, Execution>();
+  #current: Execution | undefined;
+
+  /** The transition that is being executed and has not been aborted. */
+  get current(): { readonly id: string; readonly counts: Progress['counts'] } | undefined {
+    return this.#current === undefined ? undefined : { id: this.#current.id, counts: this.#current.progress.counts };
+  }
+
+  /** The actions of the current transition that have not begun. */
+  blocked(): readonly BlockedAction[] {
+    if (this.#current === undefined) return [];
+    const { progress } = this.#current;
+    const { actions } = progress.transition;
+    return [...progress.blockers()].flatMap(([index, first]) => {
+      const [action, blocker] = [actions[index], actions[first ?? -1]];
+      return action === undefined ? [] : [{ action, ...(blocker === undefined ? {} : { blocker }) }];
+    });
   }
 
   step(input: TransitionInput, _now: Instant): readonly TransitionEffect[] {
     const effects: TransitionEffect[] = [];
     switch (input.type) {
       case 'start':
-        invariant(this.#current === undefined, 'one transition at a time');
-        this.#current = { id: input.transitionId, progress: new Progress(input.transition), isHeld: false };
+        invariant(this.#current === undefined, 'one current transition at a time');
+        this.#current = { id: input.transitionId, progress: new Progress(input.transition, this.#load), isHeld: false };
+        this.#executions.set(input.transitionId, this.#current);
         break;
       case 'actionEnded':
-        if (this.#current?.id === input.transitionId) this.#actionEnded(this.#current, input, effects);
+        this.#actionEnded(input, effects);
         break;
       case 'abort':
         if (this.#current !== undefined) this.#abort(this.#current, input);
@@ -63,51 +83,55 @@ export class TransitionEngine implements Subsystem<TransitionInput, TransitionEf
         if (this.#current !== undefined) this.#current.isHeld = input.type === 'hold';
         break;
       case 'timerExpired':
-        this.#timerExpired(input.id);
+        this.#timerExpired(input.id, effects);
         break;
       default:
         return unreachable(input);
     }
-    if (this.#current !== undefined) this.#goOn(this.#current, effects);
+    for (const execution of this.#executions.values()) this.#goOn(execution, effects);
     return effects;
   }
 
-  #actionEnded(
-    current: Current,
-    input: Extract<TransitionInput, { type: 'actionEnded' }>,
-    effects: TransitionEffect[],
-  ): void {
-    const { progress } = current;
-    if (!progress.isRunning(input.action)) return; // it was given up before, or answered twice
+  #actionEnded(input: Extract<TransitionInput, { type: 'actionEnded' }>, effects: TransitionEffect[]): void {
+    const execution = this.#executions.get(input.transitionId);
+    if (execution?.progress.isRunning(input.action) !== true) return; // it was given up before, or answered twice
+    const { progress } = execution;
     const action = progress.transition.actions[input.action];
     invariant(action !== undefined, 'an action under way is one of the transition');
-    effects.push({ type: 'stopTimer', id: timerOf(current, input.action) });
+    effects.push({ type: 'stopTimer', id: timerOf(execution, input.action) });
     if (input.outcome === 'done' || action.canFail === true) {
       progress.done(input.action);
       return;
     }
-    progress.failed(input.action);
     const what =
       input.outcome === 'timedOut'
         ? 'timed out'
         : `failed${input.exitCode === undefined ? '' : ` with ${input.exitCode}`}`;
-    this.#abort(current, { reason: `${describe(action)} ${what}`, priority: abortAll, then: 'restart' });
+    this.#fail(execution, input.action, `${describe(action)} ${what}`, effects);
   }
 
-  #timerExpired(id: string): void {
-    const current = this.#current;
-    const index = current?.progress.running().find((candidate) => timerOf(current, candidate) === id);
-    if (current === undefined || index === undefined) return;
-    const action = current.progress.transition.actions[index];
-    current.progress.failed(index);
-    const name = action === undefined ? id : describe(action);
-    this.#abort(current, { reason: `no answer to ${name} in time`, priority: abortAll, then: 'restart' });
+  #timerExpired(id: string, effects: TransitionEffect[]): void {
+    for (const execution of this.#executions.values()) {
+      const { progress } = execution;
+      const index = progress.running().find((candidate) => timerOf(execution, candidate) === id);
+      const action = progress.transition.actions[index ?? -1];
+      if (index === undefined || action === undefined) continue;
+      effects.push({ type: 'actionOverdue', transitionId: execution.id, index });
+      this.#fail(execution, index, `no answer to ${describe(action)} in time`, effects);
+    }
   }
 
-  #abort(current: Current, next: Abort): void {
-    current.isHeld = false;
-    const before = current.abort;
-    current.abort =
+  /** A failure in an aborted transition also aborts the current one, which was planned without knowing of it. */
+  #fail(execution: Execution, index: number, reason: string, effects: TransitionEffect[]): void {
+    execution.progress.failed(index);
+    this.#abort(this.#current ?? execution, { reason, priority: abortAll, then: 'restart' });
+    if (execution !== this.#current) effects.push({ type: 'lateFailure', reason });
+  }
+
+  #abort(execution: Execution, next: Abort): void {
+    execution.isHeld = false;
+    const before = execution.abort;
+    execution.abort =
       before === undefined
         ? { reason: next.reason, priority: next.priority, then: next.then }
         : {
@@ -118,26 +142,40 @@ export class TransitionEngine implements Subsystem<TransitionInput, TransitionEf
   }
 
   /** Begins all that may begin, and ends the transition when nothing is under way and nothing more may begin. */
-  #goOn(current: Current, effects: TransitionEffect[]): void {
-    const { progress } = current;
-    const floor = current.abort?.priority ?? (current.isHeld ? abortAll : Number.NEGATIVE_INFINITY);
-    for (let index = progress.begin(floor); index !== undefined; index = progress.begin(floor)) {
+  #goOn(execution: Execution, effects: TransitionEffect[]): void {
+    const { id, progress, abort, isHeld } = execution;
+    const floor = abort?.priority ?? (isHeld ? abortAll : undefined);
+    const isAllowed = (action: TransitionAction): boolean => floor === undefined || survivesAbort(action, floor);
+    for (let index = progress.begin(isAllowed); index !== undefined; index = progress.begin(isAllowed)) {
       const action = progress.transition.actions[index];
       invariant(action !== undefined, 'an action that begins is one of the transition');
       if (action.kind === 'pseudo') {
         progress.done(index);
       } else {
-        effects.push({ type: 'startTimer', id: timerOf(current, index), delayMs: answerTimeoutMs(current, action) });
-        effects.push({ type: 'runAction', transitionId: current.id, index, action });
+        const delayMs = answerTimeoutMs(execution, action);
+        effects.push({ type: 'startTimer', id: timerOf(execution, index), delayMs });
+        effects.push({ type: 'runAction', transitionId: id, index, action });
       }
     }
-    if (progress.counts.running > 0 || (current.isHeld && progress.counts.waiting > 0)) return;
+    const { running, waiting, failed } = progress.counts;
+    // An action may be ready and wait for a limit that the operations of another transition have used up.
+    const hasEnded = running === 0 && !(isHeld && waiting > 0) && !(this.#load.isBusy && progress.hasReady(isAllowed));
+    if (hasEnded) {
+      this.#executions.delete(id);
+      effects.push(ended(execution));
+    }
+    if (execution !== this.#current || (!hasEnded && abort === undefined)) return;
     this.#current = undefined;
-    effects.push(ended(current));
+    if (!hasEnded && abort !== undefined)
+      effects.push({ type: 'transitionAborted', transitionId: id, reason: abort.reason, failed });
   }
 }
 
-function ended({ id, progress, abort }: Current): TransitionEnded {
+/** Only notifications: the next transition is planned without knowing what an aborted one would still begin. */
+const survivesAbort = ({ kind, operation, priority = 0 }: TransitionAction, floor: number): boolean =>
+  priority >= floor && (kind === 'pseudo' || operation === 'notify');
+
+function ended({ id, progress, abort }: Execution): TransitionEnded {
   const { done, failed, waiting } = progress.counts;
   const base = { type: 'transitionEnded', transitionId: id, done, failed, skipped: waiting } as const;
   if (abort !== undefined) {
@@ -148,11 +186,11 @@ function ended({ id, progress, abort }: Current): TransitionEnded {
   return { ...base, outcome: 'failed', then: 'restart', reason: `${waiting} actions wait for each other in a loop` };
 }
 
-const timerOf = (current: Current, index: number): string => `te.${current.id}.${index}`;
+const timerOf = (execution: Execution, index: number): string => `te.${execution.id}.${index}`;
 
 /** How long to wait for an answer: what the action may take, and the time messages may take both ways. */
-function answerTimeoutMs(current: Current, action: TransitionAction): number {
-  const { clusterDelayMs, fencingTimeoutMs } = current.progress.transition.settings;
+function answerTimeoutMs(execution: Execution, action: TransitionAction): number {
+  const { clusterDelayMs, fencingTimeoutMs } = execution.progress.transition.settings;
   const own = action.timeoutMs ?? timeoutDefaultMs;
   const startDelay = Number(action.meta['start_delay'] ?? 0);
   return (

@@ -1,2 +1,2 @@
-export { abortAll, TransitionEngine } from './engine.ts';
+export { abortAll, type BlockedAction, TransitionEngine } from './engine.ts';
 export type { TransitionEffect, TransitionInput } from './contract.ts';

@@ -4,6 +4,7 @@
  */
 import { invariant } from '@systole/kernel';
 import type { Transition, TransitionAction } from '@systole/pe';
+import type { Load } from './load.ts';
 
 type State = 'waiting' | 'running' | 'done' | 'failed';
 
@@ -15,11 +16,11 @@ export class Progress {
   /** Ready to begin, highest priority first; ties go to the lower index. */
   readonly #ready: number[];
   readonly #count = { waiting: 0, running: 0, done: 0, failed: 0 };
-  readonly #migrations = new Map<string, number>();
-  /** Operations of agents under way, by node. */
-  readonly #operations = new Map<string, number>();
+  readonly #load: Load;
 
-  constructor(transition: Transition) {
+  /** `load` is shared with aborted transitions that still have operations in flight. */
+  constructor(transition: Transition, load: Load) {
+    this.#load = load;
     const size = transition.actions.length;
     const successors: number[][] = Array.from({ length: size }, () => []);
     this.transition = transition;
@@ -49,24 +50,40 @@ export class Progress {
     return [...this.#states.entries()].filter(([, state]) => state === 'running').map(([index]) => index);
   }
 
+  /** True if an allowed action has all its predecessors done and has not begun. */
+  hasReady(isAllowed: (action: TransitionAction) => boolean): boolean {
+    return this.#ready.some((index) => isAllowed(this.#action(index)));
+  }
+
+  /** For each action that has not begun, an action in flight that it waits for; undefined where only a limit holds it back. */
+  blockers(): ReadonlyMap<number, number | undefined> {
+    const blockers = new Map<number, number | undefined>();
+    const follow = (roots: readonly (readonly [number, number | undefined])[]): void => {
+      const reached = new Map(roots);
+      for (const [index, blocker] of reached) {
+        if (!this.isRunning(index)) blockers.set(index, blocker);
+        for (const then of this.#successors[index] ?? [])
+          if (!reached.has(then) && !blockers.has(then)) reached.set(then, blocker);
+      }
+    };
+    follow(this.running().map((index) => [index, index]));
+    follow(this.#ready.map((index) => [index, undefined]));
+    return blockers;
+  }
+
   /**
    * Takes the next action that may begin, and counts it as running. Undefined if none may: all wait for others, or
-   * limits are reached, or all that are ready have less than `priorityFloor`.
+   * limits are reached, or `isAllowed` rejects all that are ready.
    */
-  begin(priorityFloor: number): number | undefined {
-    const { batchLimit } = this.transition.settings;
+  begin(isAllowed: (action: TransitionAction) => boolean): number | undefined {
     const position = this.#ready.findIndex((index) => {
       const action = this.#action(index);
-      if ((action.priority ?? 0) < priorityFloor) return false;
-      if (action.kind === 'pseudo') return true;
-      return (
-        (batchLimit <= 0 || this.#count.running < batchLimit) && this.#isNodeFree(action) && this.#mayMigrate(action)
-      );
+      return isAllowed(action) && this.#load.admits(action, this.transition.settings);
     });
     const [index] = position < 0 ? [] : this.#ready.splice(position, 1);
     if (index !== undefined) {
       this.#enter(index, 'running');
-      this.#countBusy(this.#action(index), 1);
+      this.#load.count(this.#action(index), 1);
     }
     return index;
   }
@@ -91,7 +108,7 @@ export class Progress {
   #leaveRunning(index: number, state: 'done' | 'failed'): void {
     invariant(this.isRunning(index), 'only an action under way can end');
     this.#enter(index, state);
-    this.#countBusy(this.#action(index), -1);
+    this.#load.count(this.#action(index), -1);
   }
 
   #enter(index: number, state: State): void {
@@ -106,31 +123,8 @@ export class Progress {
     return action;
   }
 
-  #isNodeFree({ kind, node = '' }: TransitionAction): boolean {
-    const { nodeActionLimit = Infinity } = this.transition.settings;
-    return kind !== 'rsc' || (this.#operations.get(node) ?? 0) < nodeActionLimit;
-  }
-
-  #mayMigrate(action: TransitionAction): boolean {
-    const { migrationLimit } = this.transition.settings;
-    if (migrationLimit < 0 || !isMigration(action)) return true;
-    return [action.source, action.target].every((node) => (this.#migrations.get(node ?? '') ?? 0) < migrationLimit);
-  }
-
-  #countBusy(action: TransitionAction, by: number): void {
-    const { kind, node = '' } = action;
-    if (kind === 'rsc') this.#operations.set(node, (this.#operations.get(node) ?? 0) + by);
-    if (!isMigration(action)) return;
-    for (const node of [action.source, action.target]) {
-      this.#migrations.set(node ?? '', (this.#migrations.get(node ?? '') ?? 0) + by);
-    }
-  }
-
   #sort(): void {
     const priority = (index: number): number => this.#action(index).priority ?? 0;
     this.#ready.sort((a, b) => priority(b) - priority(a) || a - b);
   }
 }
-
-const isMigration = (action: TransitionAction): boolean =>
-  action.operation === 'migrate_to' || action.operation === 'migrate_from';

@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { abortAll, TransitionEngine, type TransitionEffect, type TransitionInput } from '../src/index.ts';
 
 const now = instant(0);
+const abort = { type: 'abort', reason: 'a node is lost', priority: abortAll, then: 'restart' } as const;
 
 const action = (key: string, more: Partial<TransitionAction> = {}): TransitionAction => ({
   kind: 'rsc',
@@ -47,6 +48,9 @@ function play(graph: Transition) {
       give({ type: 'actionEnded', transitionId: 't', action: index, outcome }),
     begun: () => seen.filter((effect) => effect.type === 'runAction').map((effect) => effect.index),
     ended: () => seen.find((effect) => effect.type === 'transitionEnded'),
+    seen,
+    engine,
+    keys: () => seen.filter((effect) => effect.type === 'runAction').map((effect) => effect.action.key),
     timers: () => seen.filter((effect) => effect.type === 'startTimer'),
   };
 }
@@ -147,19 +151,11 @@ describe('a transition', () => {
     expect(run.ended()?.outcome).toBe('complete');
   });
 
-  test('goes on with actions above the priority of an abort', () => {
-    const run = play(
-      transition(
-        [action('a'), action('urgent', { priority: 500 }), action('late')],
-        [
-          [0, 1],
-          [0, 2],
-        ],
-      ),
-    );
-    run.give({ type: 'abort', reason: 'news', priority: 100, then: 'restart' });
+  test('begins no operation after an abort, even of a resource with the highest priority', () => {
+    const run = play(transition([action('a'), action('urgent', { priority: abortAll })], [[0, 1]]));
+    run.give(abort);
     run.answer(0);
-    expect(run.begun()).toEqual([0, 1]);
+    expect(run.begun()).toEqual([0]);
   });
 
   test('still tells what was done when it is aborted: notifications have the highest priority there is', () => {
@@ -168,7 +164,7 @@ describe('a transition', () => {
         [
           action('promote'),
           action('promoted', { kind: 'pseudo', priority: abortAll }),
-          action('notify', { priority: abortAll }),
+          action('notify', { operation: 'notify', priority: abortAll }),
           action('start'),
         ],
         [
@@ -244,5 +240,45 @@ describe('a transition', () => {
       ),
     );
     expect(run.ended()).toMatchObject({ outcome: 'failed', reason: '2 actions wait for each other in a loop' });
+  });
+});
+
+describe('an aborted transition with operations in flight', () => {
+  function aborted(next: Transition, first = transition([action('long')], [])): ReturnType<typeof play> {
+    const run = play(first);
+    run.give(abort);
+    run.give({ type: 'start', transitionId: 'next', transition: next });
+    return run;
+  }
+
+  test('does not delay the next one, and ends when its results have arrived', () => {
+    const run = aborted(transition([action('other')], []));
+    expect(run.seen).toContainEqual(expect.objectContaining({ type: 'transitionAborted', transitionId: 't' }));
+    expect(run.keys()).toEqual(['long', 'other']);
+    expect(run.ended()).toBeUndefined();
+    run.answer(0);
+    expect(run.ended()).toMatchObject({ transitionId: 't', done: 1 });
+    expect(run.engine.current?.id).toBe('next');
+  });
+
+  test.each([
+    ['fails', { type: 'actionEnded', transitionId: 't', action: 0, outcome: 'failed' }],
+    ['has no result in time', { type: 'timerExpired', id: 'te.t.0' }],
+  ] as const)('aborts the next one when an operation %s', (_, input) => {
+    const run = aborted(transition([action('other'), action('later')], [[0, 1]]));
+    run.give(input);
+    run.give({ type: 'actionEnded', transitionId: 'next', action: 0, outcome: 'done' });
+    expect(run.seen).toContainEqual(expect.objectContaining({ type: 'lateFailure' }));
+    expect(run.keys()).toEqual(['long', 'other']);
+  });
+
+  test('counts towards the limits of the next one, which do not apply to fencing', () => {
+    const fence = action('fence', { kind: 'fence', operation: 'reboot', node: 'beta' });
+    const run = aborted(transition([action('other'), fence], [], { batchLimit: 1 }));
+    expect(run.keys()).toEqual(['long', 'fence']);
+    run.give({ type: 'actionEnded', transitionId: 'next', action: 1, outcome: 'done' });
+    expect(run.engine.blocked()).toEqual([{ action: action('other') }]);
+    run.answer(0);
+    expect(run.keys()).toEqual(['long', 'fence', 'other']);
   });
 });

@@ -54,3 +54,6 @@ export const recordsFencingFailures = 10;
 
 /** From this one on, the status keeps shutdown locks (`status/shutdown-locks.ts`). */
 export const keepsShutdownLocks = 10;
+
+/** From this one on a stop or demotion is recorded as pending when it is ordered (`status/operations.ts`). */
+export const recordsPendingStops = 10;

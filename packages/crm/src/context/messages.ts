@@ -21,6 +21,7 @@
  * | `relayed` | the holder of a remote node | what the node has told: one of the messages above |
  * | `maintained` | the DC | which remote nodes are in maintenance |
  * | `newRemotes` | the DC | remote nodes that this cluster begins to know: nothing of it has run there |
+ * | `waiting` | the DC | what its actions wait for, for `status`. The DC has the lowest feature set, so all members know this message |
  * | `settled` | the DC | the status as of a position is what the policy engine wants |
  */
 import type { Change, CibVersion, Configuration, OperationResult, ReplicaState, ResourceHistory } from '@systole/cib';
@@ -231,6 +232,29 @@ interface NewRemotes {
   readonly nodes: readonly string[];
 }
 
+/** An operation of a resource on a node. Without `resource`: the fencing or the shutdown of the node. */
+export interface NamedOperation {
+  readonly operation: string;
+  readonly resource?: string;
+  readonly node: string;
+}
+
+/** An action that has not begun. It waits either for an operation in flight, or because of a cluster property. */
+export interface WaitingAction extends NamedOperation {
+  readonly waitsFor?: NamedOperation;
+  readonly cause?: 'limit' | 'transition-delay';
+}
+
+export interface WaitingActions {
+  readonly actions: readonly WaitingAction[];
+  /** How many more there are. */
+  readonly unlisted: number;
+}
+
+interface Waiting extends WaitingActions {
+  readonly type: 'waiting';
+}
+
 interface Settled {
   readonly type: 'settled';
   readonly asOf: Position;
@@ -259,6 +283,7 @@ export type ControllerMessage =
   | Relayed
   | Maintained
   | NewRemotes
+  | Waiting
   | Settled;
 
 // Peers are authenticated and run this program, perhaps of another version: what is checked here is that a message has
@@ -301,6 +326,7 @@ const version = Type.Object({ adminEpoch: Type.Integer(), epoch: Type.Integer(),
 const names = Type.Array(text, { maxItems: 4096 });
 const fenceAction = Type.Union([Type.Literal('off'), Type.Literal('reboot'), Type.Literal('on')]);
 const whole = Type.Integer({ minimum: 0 });
+const namedOperation = { operation: text, resource: Type.Optional(text), node: text };
 
 const shapes: Readonly<Record<ControllerMessage['type'], ReturnType<typeof Type.Object>>> = {
   hello: Type.Object({
@@ -387,6 +413,16 @@ const shapes: Readonly<Record<ControllerMessage['type'], ReturnType<typeof Type.
   }),
   maintained: Type.Object({ nodes: Type.Record(text, Type.Boolean()) }),
   newRemotes: Type.Object({ nodes: Type.Array(text) }),
+  waiting: Type.Object({
+    actions: Type.Array(
+      Type.Object({
+        ...namedOperation,
+        waitsFor: Type.Optional(Type.Object(namedOperation)),
+        cause: Type.Optional(text),
+      }),
+    ),
+    unlisted: whole,
+  }),
   settled: Type.Object({ asOf: Type.Object({ view: whole, sequence: whole }), transitionId: Type.Optional(text) }),
 };
 

@@ -8,7 +8,9 @@
  *
  * The DC's loop: `integrating` until the partition is fit to be planned for; then `scheduling`, `executing`, and again
  * until nothing is left to do; `unplanned` while the policy engine fails, until it is asked again. News during scheduling
- * makes its answer stale; news during executing aborts, but for settings with which the same had been planned.
+ * makes its answer stale; news during executing aborts, but for settings with which the same had been planned. An abort does
+ * not wait for operations in flight. `waiting`: nothing can begin now, but the cluster is not idle, because operations are in
+ * flight or `transition-delay` applies.
  */
 import { effect } from '@systole/kernel';
 import { assign, setup } from 'xstate';
@@ -18,7 +20,7 @@ export type ControllerEvent =
   | { readonly type: 'viewActivated' }
   /** All members have the same CIB. */
   | { readonly type: 'agreed'; readonly dc: string }
-  /** The partition can be planned for: quorum is decided, no member is still joining, no old transition is under way. */
+  /** The partition can be planned for: quorum is decided, and no member is still joining. */
   | { readonly type: 'fit' }
   /** It cannot any more: quorum is uncertain. */
   | { readonly type: 'unfit' }
@@ -26,10 +28,11 @@ export type ControllerEvent =
   | { readonly type: 'news'; readonly reason: string }
   /** The transition under way may go on; but another one may be needed after it. */
   | { readonly type: 'outdated' }
-  | { readonly type: 'scheduled'; readonly isEmpty: boolean }
+  | { readonly type: 'scheduled'; readonly next: 'executing' | 'waiting' | 'idle' }
   /** The policy engine has no answer for this CIB: it is not known whether anything is left to do. */
   | { readonly type: 'planFailed' }
-  | { readonly type: 'transitionEnded'; readonly isDone: boolean }
+  /** It has ended or was aborted. `isWaiting`: results of operations are still expected. */
+  | { readonly type: 'transitionEnded'; readonly isDone: boolean; readonly isWaiting: boolean }
   | { readonly type: 'recheck' };
 
 interface ControllerInput {
@@ -58,6 +61,7 @@ export const controllerMachine = setup({
     carryOut: effect<Record<string, never>>(),
     abortTransition: effect<{ readonly reason: string }>(),
     settle: effect<Record<string, never>>(),
+    wait: effect<Record<string, never>>(),
     lookAgain: effect<Record<string, never>>(),
     setStale: assign({ isStale: true }),
     setFresh: assign({ isStale: false }),
@@ -67,7 +71,11 @@ export const controllerMachine = setup({
   guards: {
     isSelf: ({ context, event }) => event.type === 'agreed' && event.dc === context.self,
     isStale: ({ context }) => context.isStale,
-    isEmpty: ({ event }) => event.type === 'scheduled' && event.isEmpty,
+    isEmpty: ({ event }) => event.type === 'scheduled' && event.next === 'idle',
+    mustWait: ({ context, event }) =>
+      event.type === 'scheduled'
+        ? event.next === 'waiting'
+        : event.type === 'transitionEnded' && event.isDone && event.isWaiting && !context.isStale,
     isDone: ({ context, event }) => event.type === 'transitionEnded' && event.isDone && !context.isStale,
   },
 }).createMachine({
@@ -109,6 +117,7 @@ export const controllerMachine = setup({
             scheduled: [
               { guard: 'isStale', target: 'integrating' },
               { guard: 'isEmpty', target: 'idle' },
+              { guard: 'mustWait', target: 'waiting' },
               { target: 'executing' },
             ],
             planFailed: [{ guard: 'isStale', target: 'integrating' }, { target: 'unplanned' }],
@@ -127,8 +136,16 @@ export const controllerMachine = setup({
                 { type: 'abortTransition', params: { reason: 'membership or quorum has changed' } },
               ],
             },
-            transitionEnded: [{ guard: 'isDone', target: 'idle' }, { target: 'integrating' }],
+            transitionEnded: [
+              { guard: 'mustWait', target: 'waiting' },
+              { guard: 'isDone', target: 'idle' },
+              { target: 'integrating' },
+            ],
           },
+        },
+        waiting: {
+          entry: { type: 'wait', params: {} },
+          on: { news: 'integrating', unfit: 'integrating', recheck: 'integrating' },
         },
         unplanned: {
           entry: { type: 'lookAgain', params: {} },

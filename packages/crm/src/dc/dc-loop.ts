@@ -2,24 +2,32 @@
  * Runs the state machine of `controller.machine.ts`: gives it the events, and carries out its actions with
  * `dc-transitions.ts`, `planning-readiness.ts`, and the agreement on a CIB.
  */
-import { type Instant, later, start, stateName, step, unreachable } from '@systole/kernel';
+import type { TransitionAction } from '@systole/pe';
+import { elapsed, type Instant, later, start, stateName, step, unreachable } from '@systole/kernel';
 import type { CrmInput, CrmOptions } from '../context/contract.ts';
 import { type ControllerEvent, controllerMachine } from './controller.machine.ts';
 import type { CrmContext } from '../context/crm-context.ts';
 import type { DcTransitions } from './dc-transitions.ts';
-import { movingResources } from './moving-resources.ts';
+import { TransitionDelay } from './transition-delay.ts';
+import { noWaitingActions, waitingActions } from './waiting-actions.ts';
 import type { PlanningReadiness } from './planning-readiness.ts';
 import { report } from '../context/reports.ts';
 import type { FencingGrace } from '../member/fencing-grace.ts';
 import type { LocalQuorum } from '../member/local-quorum.ts';
 import type { View } from '../replication/view.ts';
-import type { Position } from '../context/messages.ts';
+import type { Position, WaitingActions } from '../context/messages.ts';
 
 /** After so long a policy engine that failed is asked again, if nothing has changed before: its thread may run again by then. */
 const planRetryMs = 10_000;
 const timerMaxMs = 2 ** 31 - 1;
 const readinessTimer = 'crm.readiness';
 const recheckTimer = 'crm.recheck';
+const replanTimer = 'crm.replan';
+const progressTimer = 'crm.progress';
+/** How often a busy DC reports what its actions wait for, and checks whether its transition has stalled. */
+const progressIntervalMs = 1000;
+/** Results may arrive by the thousand. After each plan the DC waits this many times the planning time before it follows them up. */
+const replanPauseFactor = 4;
 
 export interface DcLoopParts {
   readonly options: CrmOptions;
@@ -41,11 +49,24 @@ export interface PlanningWait {
 
 export class DcLoop {
   readonly #parts: DcLoopParts;
+  readonly #delay: TransitionDelay;
   #waiting: PlanningWait | undefined;
+  /** The actions of the last plan, while `transition-delay` postpones them. */
+  #delayed: { readonly actions: readonly TransitionAction[]; readonly until: Instant } | undefined;
+  /** As the DC has reported them; known on every member. */
+  #waitingActions = noWaitingActions;
+  #askedAt: Instant | undefined;
+  /** The earliest time to plan again because operations have finished. */
+  #replanAt: Instant | undefined;
+  #isReplanTimerRunning = false;
+  #isProgressTimerRunning = false;
+  /** The transition and its progress at the last expiry of the progress timer. */
+  #lastProgress = '';
   #machine: ReturnType<typeof start<typeof controllerMachine>>['snapshot'];
 
   constructor(parts: DcLoopParts) {
     this.#parts = parts;
+    this.#delay = new TransitionDelay(parts.context, parts.options.wallClock);
     this.#machine = start(controllerMachine, { self: parts.options.self }).snapshot;
   }
 
@@ -58,12 +79,26 @@ export class DcLoop {
     return this.state === 'dc.integrating' ? this.#waiting : undefined;
   }
 
+  get waitingActions(): WaitingActions {
+    return this.#waitingActions;
+  }
+
+  /** The DC's report has been delivered; without one, the cluster is idle. */
+  waitingDelivered(from: string, { actions, unlisted }: WaitingActions = noWaitingActions): void {
+    if (from === this.dcName) this.#waitingActions = { actions, unlisted };
+  }
+
   get dcName(): string | undefined {
     return this.#machine.context.dc;
   }
 
   /** The status is another now: what was planned may not be right any more. */
   news(reason: string): void {
+    this.#delay.noteEvent();
+    this.#replan(reason);
+  }
+
+  #replan(reason: string): void {
     if (this.state !== 'following') this.#parts.dc.noteCause(reason);
     if (this.#machine.matches('dc')) this.take({ type: 'news', reason }); // only the DC plans
   }
@@ -75,6 +110,7 @@ export class DcLoop {
       this.news(reason);
       return;
     }
+    this.#delay.noteEvent();
     this.planAgainAfterwards(reason);
     dc.reconsider(reason);
   }
@@ -82,7 +118,9 @@ export class DcLoop {
   /** The transition under way goes on, but more may be to do after it than it knows. */
   planAgainAfterwards(reason: string): void {
     this.#parts.dc.noteCause(reason);
-    this.take({ type: 'outdated' });
+    // In any other state the action belonged to an aborted transition, and a plan may have been requested before its result.
+    if (this.state === 'dc.executing') this.take({ type: 'outdated' });
+    else this.#replan(reason);
   }
 
   take(event: ControllerEvent): void {
@@ -95,6 +133,7 @@ export class DcLoop {
       const text = `${before} → ${after} on ${event.type}`;
       context.emit(report('debug', 'controller.state', text, { from: before, to: after }));
       if (after === 'following') dc.forgetCause();
+      if (after === 'pending') this.#waitingActions = noWaitingActions;
     }
     for (const { type, params } of effects) {
       switch (type) {
@@ -111,12 +150,15 @@ export class DcLoop {
           this.checkReadiness();
           break;
         case 'schedule':
+          this.#askedAt = context.now;
+          this.#delayed = undefined;
           dc.schedule();
           break;
         case 'discardSchedule':
           dc.discardSchedule();
           break;
         case 'carryOut':
+          this.#startProgressTimer();
           dc.carryOut();
           break;
         case 'abortTransition':
@@ -124,6 +166,10 @@ export class DcLoop {
           break;
         case 'settle':
           this.#settle();
+          break;
+        case 'wait':
+          this.#startProgressTimer();
+          this.#rest();
           break;
         case 'lookAgain':
           context.emit({ type: 'startTimer', id: recheckTimer, delayMs: planRetryMs });
@@ -143,7 +189,6 @@ export class DcLoop {
       quorum: quorum.state,
       firstQuorateAt: quorum.firstHeldAt,
       exclusiveAt: quorum.exclusiveAt,
-      isFinishing: dc.progress !== undefined,
       quorumWait: this.#parts.grace.quorumWait(),
       backoffLeftMs: dc.backoffLeftMs(),
       now: context.now,
@@ -170,29 +215,61 @@ export class DcLoop {
     if (dc.takeReconsidered(scheduleId, outcome.type === 'failed' ? undefined : outcome.transition)) return;
     if (outcome.type === 'failed') {
       const text = `nothing is planned: the policy engine failed: ${outcome.message}`;
-      const isAwaited = dc.takePlan(scheduleId, emptyTransition) !== 'stale';
+      const isAwaited = dc.takePlan(scheduleId, emptyTransition) !== undefined;
       const kept = isAwaited ? dc.keepFailure() : undefined;
       context.emit(report('error', 'schedule.failed', text, kept === undefined ? {} : { transition: kept }));
       if (isAwaited) this.take({ type: 'planFailed' });
       return;
     }
     const plan = dc.takePlan(scheduleId, outcome.transition);
-    if (plan === 'stale') return;
+    if (plan === undefined) return;
     dc.hasPlanned();
-    this.take({ type: 'scheduled', isEmpty: plan === 'empty' });
+    this.#replanAt = later(context.now, replanPauseFactor * elapsed(this.#askedAt ?? context.now, context.now));
+    const until = this.#machine.context.isStale ? undefined : this.#delay.delayOf(plan);
+    this.#delayed = until === undefined ? undefined : { actions: plan.actions, until };
+    const isExecuted = until === undefined && plan.actions.length > 0;
+    const next = isExecuted ? 'executing' : dc.pending.awaitsResults() || until !== undefined ? 'waiting' : 'idle';
+    this.take({ type: 'scheduled', next });
   }
 
+  /** After each step: follows up the end of the current transition, and of operations that the last plan was made around. */
   takeTransitionEnd(): void {
     const { dc } = this.#parts;
-    for (let end = dc.takeEnd(); end !== undefined; end = dc.takeEnd()) {
-      this.take({ type: 'transitionEnded', isDone: end.isDone });
-      this.checkReadiness();
+    do {
+      const failure = dc.takeLateFailure();
+      if (failure !== undefined) this.#replan(failure);
+      for (let end = dc.takeEnd(); end !== undefined; end = dc.takeEnd()) {
+        this.take({ type: 'transitionEnded', isDone: end.isDone, isWaiting: end.isDone && dc.pending.awaitsResults() });
+        this.checkReadiness();
+      }
+    } while (this.#followResults());
+  }
+
+  /** Plans again if operations have finished that actions may be waiting for. True if it did. */
+  #followResults(): boolean {
+    const { dc, context } = this.#parts;
+    const { state } = this;
+    if (this.#isReplanTimerRunning || (state !== 'dc.executing' && state !== 'dc.waiting')) return false;
+    const finished = dc.pending.finished();
+    if (finished === undefined) return false;
+    // Notifications leave no record. A transition that is aborted between them and their action would repeat them.
+    if (state === 'dc.executing' && (!finished.isUrgent || dc.isExecuting(isNotification))) return false;
+    const delayMs = elapsed(context.now, this.#replanAt ?? context.now);
+    if (delayMs > 0 && dc.pending.inFlight().length > 0) {
+      this.#isReplanTimerRunning = true;
+      context.emit({ type: 'startTimer', id: replanTimer, delayMs });
+      return false;
     }
+    dc.noteContinuation();
+    this.#replan(finished.reason);
+    return true;
   }
 
   /** True if the timer was one of the DC's loop. */
   timerExpired(id: string): boolean {
     if (id === readinessTimer) this.checkReadiness();
+    else if (id === replanTimer) this.#isReplanTimerRunning = false;
+    else if (id === progressTimer) this.#checkProgress();
     else if (id === recheckTimer) {
       this.#parts.dc.noteCause('time to look again');
       this.take({ type: 'recheck' });
@@ -200,16 +277,56 @@ export class DcLoop {
     return true;
   }
 
+  #startProgressTimer(): void {
+    if (this.#isProgressTimerRunning) return;
+    this.#isProgressTimerRunning = true;
+    this.#parts.context.emit({ type: 'startTimer', id: progressTimer, delayMs: progressIntervalMs });
+  }
+
+  #checkProgress(): void {
+    const { dc, context } = this.#parts;
+    this.#isProgressTimerRunning = false;
+    if (!this.#machine.matches('dc') || this.state === 'dc.idle') return;
+    this.#startProgressTimer();
+    const waiting = waitingActions({
+      held: dc.pending.held,
+      blocked: dc.blocked,
+      delayed: this.#delayed?.actions ?? [],
+    });
+    if (JSON.stringify(waiting) !== JSON.stringify(this.#waitingActions)) context.post({ type: 'waiting', ...waiting });
+    this.#replanIfStalled();
+  }
+
+  /** Work that was left for after the transition must not wait for a long operation in it. */
+  #replanIfStalled(): void {
+    const { dc } = this.#parts;
+    const progress = JSON.stringify(dc.progress ?? null);
+    const isStalled = this.state === 'dc.executing' && progress === this.#lastProgress;
+    this.#lastProgress = progress;
+    if (!isStalled || dc.isExecuting((action) => action.kind === 'fence' || isNotification(action))) return;
+    if (!this.#machine.context.isStale && !dc.isRecheckDue && dc.pending.finished() === undefined) return;
+    dc.noteContinuation();
+    this.#replan('further work is due while a long operation is in flight');
+  }
+
+  /** Nothing is executed now: sets the time for the next plan. */
+  #rest(): void {
+    const { dc, context } = this.#parts;
+    const delayedMs = this.#delayed === undefined ? timerMaxMs : elapsed(context.now, this.#delayed.until);
+    const delayMs = Math.min(dc.rest(this.#delayed !== undefined), delayedMs, timerMaxMs);
+    context.emit({ type: 'startTimer', id: recheckTimer, delayMs });
+  }
+
   #settle(): void {
     const { dc, context, position } = this.#parts;
-    const delayMs = Math.min(dc.rest(), timerMaxMs);
-    context.emit({ type: 'startTimer', id: recheckTimer, delayMs });
-    // What was planned for them is held back, and their end is news.
-    if (movingResources(context.cib()).length > 0 || this.#parts.grace.forPlanning().length > 0) return;
+    this.#rest();
+    if (this.#parts.grace.forPlanning().length > 0) return; // the end of a grace period is news
     const last = dc.records.at(-1)?.id;
     context.post({ type: 'settled', asOf: position(), ...(last === undefined ? {} : { transitionId: last }) });
   }
 }
+
+const isNotification = ({ operation }: TransitionAction): boolean => operation === 'notify';
 
 const emptyTransition = {
   settings: {

@@ -8,28 +8,28 @@
 import { type Cib, clusterOption, watchdogTimeoutMs, withClusterFacts } from '@systole/cib';
 import { elapsed, idMaker, type Instant, later, unreachable } from '@systole/kernel';
 import type { Transition, TransitionAction } from '@systole/pe';
-import { type TransitionEffect, TransitionEngine } from '@systole/te';
+import { type BlockedAction, type TransitionEffect, TransitionEngine } from '@systole/te';
 import { abortAll } from '@systole/te';
 import { historyName } from '../context/transition-action.ts';
 import type { CrmOptions } from '../context/contract.ts';
 import { withFinalProbe, withRemoteStopsFirst } from './final-probe.ts';
 import { asIfPresent, fencedAnyway, withoutAbsent } from './grace-plan.ts';
 import { withGuestsFenced } from './guest-fencing.ts';
-import { movingResources, withoutMoving } from './moving-resources.ts';
+import type { Ordered } from './in-flight.ts';
+import { PendingWork } from './pending-work.ts';
 import { isSamePlan, withSettingsOf } from './same-plan.ts';
 import type { Fenced } from '../context/messages.ts';
 import { report } from '../context/reports.ts';
 import type { CrmContext } from '../context/crm-context.ts';
 import type { FencingGrace, GracePeriod } from '../member/fencing-grace.ts';
 import { causeNote, fencingCause } from '../status/fencing-causes.ts';
-import { nodeId, targetIncarnation } from '../status/node-state.ts';
+import { nodeId, nodeState, targetIncarnation } from '../status/node-state.ts';
 import { failureAttributes } from '../status/operations.ts';
 import { holderOf } from '../status/remote-nodes.ts';
 
-interface Running {
+interface Running extends Ordered {
   readonly transitionId: string;
   readonly index: number;
-  readonly action: TransitionAction;
   /** Set while its order may still be rejected. */
   readonly messageId?: number;
 }
@@ -86,7 +86,10 @@ export class DcTransitions {
   #absent: readonly GracePeriod[] = [];
   readonly #makeId: (prefix: string) => string;
   #engine = new TransitionEngine();
+  readonly pending: PendingWork;
   #planned: Transition | undefined;
+  /** The part of the plan that does not wait for operations in flight. */
+  #executable: Transition | undefined;
   /** The `scheduleId` that the plan answers. */
   #plannedBy = 0;
   /** What the policy engine was last asked to plan for. */
@@ -103,6 +106,9 @@ export class DcTransitions {
   #hasGivenUp = false;
   #records: readonly TransitionRecord[] = [];
   #transitionsWithoutIdle = 0;
+  #isContinuation = false;
+  /** The current transition is the last one before a pause. */
+  #isPauseDue = false;
   #failing = 0;
   #backoffUntil: Instant | undefined;
 
@@ -111,6 +117,10 @@ export class DcTransitions {
     this.#grace = grace;
     this.#context = context;
     this.#makeId = idMaker(options.random);
+    this.pending = new PendingWork(context, {
+      cib: () => asIfPresent(context.cib(), grace.forPlanning()),
+      ordered: () => [...this.#running.values()],
+    });
   }
 
   get records(): readonly TransitionRecord[] {
@@ -124,6 +134,21 @@ export class DcTransitions {
 
   get progress(): TransitionEngine['current'] {
     return this.#engine.current;
+  }
+
+  get blocked(): readonly BlockedAction[] {
+    return this.#engine.blocked();
+  }
+
+  /** True if an action of the current transition that matches is in flight. */
+  isExecuting(matches: (action: TransitionAction) => boolean): boolean {
+    const id = this.#engine.current?.id;
+    return this.#running.values().some(({ transitionId, action }) => transitionId === id && matches(action));
+  }
+
+  /** The time has come at which the policy engine expected something to change by itself. */
+  get isRecheckDue(): boolean {
+    return (this.#planned?.settings.recheckBy ?? Number.POSITIVE_INFINITY) * 1000 < this.#options.wallClock();
   }
 
   /** What is being done now, as this DC has ordered it. */
@@ -156,10 +181,10 @@ export class DcTransitions {
   }
 
   schedule(): void {
-    const { cib, quorum } = this.#context;
-    const header = { ...cib().header, hasQuorum: quorum() === 'held', dcId: nodeId(cib(), this.#options.self) };
     this.#absent = this.#grace.forPlanning();
-    this.#asked = { ...asIfPresent(cib(), this.#absent), header };
+    const cib = this.pending.beginPlan();
+    const hasQuorum = this.#context.quorum() === 'held';
+    this.#asked = { ...cib, header: { ...cib.header, hasQuorum, dcId: nodeId(cib, this.#options.self) } };
     this.#ask(this.#asked);
   }
 
@@ -173,7 +198,7 @@ export class DcTransitions {
       this.#reconsidered.hasMoreNews = true;
       return;
     }
-    if (this.#asked === undefined || this.#engine.current?.isAborting !== false) return;
+    if (this.#asked === undefined || this.#engine.current === undefined) return;
     this.#ask(withSettingsOf(this.#asked, asIfPresent(this.#context.cib(), this.#absent)));
     this.#reconsidered = { scheduleId: this.#scheduleId, reason, hasMoreNews: false };
     this.#feed(this.#engine.step({ type: 'hold' }, this.#context.now));
@@ -197,12 +222,18 @@ export class DcTransitions {
     return true;
   }
 
-  /** The answer of the policy engine, if it is the one that is waited for. */
-  takePlan(scheduleId: number, transition: Transition): 'stale' | 'empty' | 'planned' {
-    if (scheduleId !== this.#scheduleId) return 'stale';
+  /** Takes the answer of the policy engine, and returns what can be executed now. Undefined if it is not the awaited answer. */
+  takePlan(scheduleId: number, transition: Transition): Transition | undefined {
+    if (scheduleId !== this.#scheduleId) return undefined;
     this.#planned = transition;
     this.#plannedBy = scheduleId;
-    return transition.actions.length === 0 ? 'empty' : 'planned';
+    const whole = withGuestsFenced(withRemoteStopsFirst(withFinalProbe(transition), this.#context.cib()));
+    const rest = withoutAbsent(this.pending.takePlan(whole), this.#context.cib(), this.#absent);
+    const hasEffect = ({ kind, maintenance }: TransitionAction): boolean =>
+      kind !== 'pseudo' || maintenance !== undefined;
+    const isAllHeld = this.pending.held.length > 0 && !rest.actions.some(hasEffect);
+    this.#executable = isAllHeld ? { ...rest, actions: [], orderings: [] } : rest;
+    return this.#executable;
   }
 
   /** Keeps the input of the first failure in a row. Further ones come every ten seconds, and would push out all other inputs. */
@@ -225,14 +256,14 @@ export class DcTransitions {
 
   /** Begins the planned transition. */
   carryOut(): void {
-    if (this.#planned === undefined) return;
-    const moving = movingResources(this.#context.cib());
-    for (const node of fencedAnyway(this.#planned, this.#absent)) this.#grace.cancel(node);
-    const whole = withGuestsFenced(withRemoteStopsFirst(withFinalProbe(this.#planned)));
-    const transition = withoutAbsent(withoutMoving(whole, moving), this.#context.cib(), this.#absent);
+    const transition = this.#executable;
+    if (transition === undefined) return;
+    for (const node of fencedAnyway(transition, this.#absent)) this.#grace.cancel(node);
     this.#hasGivenUp = false;
     this.#number += 1;
-    this.#transitionsWithoutIdle += 1;
+    if (!this.#isContinuation) this.#transitionsWithoutIdle += 1;
+    this.#isPauseDue = !this.#isContinuation && this.#transitionsWithoutIdle % transitionsWithoutIdleMax === 0;
+    this.#isContinuation = false;
     const id = this.#makeId('tr');
     const record: TransitionRecord = {
       id,
@@ -265,7 +296,13 @@ export class DcTransitions {
     this.#feed(this.#engine.step({ type: 'abort', reason, priority: abortAll, then: 'restart' }, this.#context.now));
   }
 
+  /** The next transition only continues the work of earlier ones, so it does not count towards a pause. */
+  noteContinuation(): void {
+    this.#isContinuation = true;
+  }
+
   timerExpired(id: string): void {
+    if (this.pending.timerExpired(id)) return;
     this.#feed(this.#engine.step({ type: 'timerExpired', id }, this.#context.now));
   }
 
@@ -345,17 +382,18 @@ export class DcTransitions {
   /** A transition has ended: decides whether the next one waits. */
   #noteEnd(failed: number): void {
     if (failed > 0) this.#failing += 1;
-    const needsBackoff =
-      this.#transitionsWithoutIdle % transitionsWithoutIdleMax === 0 || (failed > 0 && this.#failing >= failingMax);
+    const needsBackoff = this.#isPauseDue || (failed > 0 && this.#failing >= failingMax);
     this.#backoffUntil = needsBackoff ? later(this.#context.now, backoffMs) : undefined;
   }
 
-  /** Nothing is left to do. Returns after how long to plan again all the same. */
-  rest(): number {
+  /** Nothing is executed now. Returns after how long to plan again all the same. `keepsCause`: its plan is only postponed. */
+  rest(keepsCause: boolean): number {
     this.#transitionsWithoutIdle = 0;
+    this.#isContinuation = false;
+    this.#isPauseDue = false;
     this.#failing = 0;
     this.#backoffUntil = undefined;
-    this.#cause = '';
+    if (!keepsCause) this.#cause = '';
     const { wallClock } = this.#options;
     const own = clusterOption(this.#context.cib().configuration, 'cluster-recheck-interval');
     const by = this.#planned?.settings.recheckBy;
@@ -370,7 +408,12 @@ export class DcTransitions {
       this.#running.delete(operationId);
     }
     this.#engine = new TransitionEngine();
+    this.pending.clear();
+    this.#aborted.clear();
+    this.#ended = undefined;
+    this.#lateFailure = undefined;
     this.#planned = undefined;
+    this.#executable = undefined;
     this.#asked = undefined;
     this.#reconsidered = undefined;
     this.#scheduleId += 1;
@@ -378,14 +421,25 @@ export class DcTransitions {
     this.#cause = 'a new DC';
   }
 
-  /** Set when the transition engine has reported the end of a transition; the controller takes it. */
+  /** Set when the current transition has ended or was aborted; the controller takes it. */
   #ended: { readonly isDone: boolean } | undefined;
+  /** Set when an action of an earlier transition has failed; the controller takes it. */
+  #lateFailure: string | undefined;
 
   takeEnd(): { readonly isDone: boolean } | undefined {
     const ended = this.#ended;
     this.#ended = undefined;
     return ended;
   }
+
+  takeLateFailure(): string | undefined {
+    const reason = this.#lateFailure;
+    this.#lateFailure = undefined;
+    return reason;
+  }
+
+  /** Ids of transitions that were aborted and still have operations in flight. */
+  readonly #aborted = new Set<string>();
 
   #feed(effects: readonly TransitionEffect[]): void {
     for (const effect of effects) {
@@ -397,43 +451,56 @@ export class DcTransitions {
         case 'runAction':
           this.#run(effect);
           break;
-        case 'transitionEnded': {
-          const { outcome, reason, done, failed, skipped } = effect;
-          const last = this.#records.at(-1);
-          if (last !== undefined) {
-            const endedAt = Math.floor(this.#options.wallClock() / 1000);
-            const ended = {
-              ...last,
-              endedAt,
-              outcome,
-              done,
-              failed,
-              skipped,
-              ...(reason === undefined ? {} : { reason }),
-            };
-            this.#records = [...this.#records.slice(0, -1), ended];
-          }
-          const text = `transition ${last?.number ?? '?'} ${outcome}${reason === undefined ? '' : `: ${reason}`}`;
-          const level = outcome === 'failed' ? 'error' : 'info';
-          const fields = { transition: effect.transitionId, outcome, done, failed, skipped };
-          this.#context.emit(report(level, 'transition.ended', text, fields));
-          if (reason !== undefined) this.noteCause(reason);
-          this.#running.clear();
-          this.#reconsidered = undefined;
-          this.#noteEnd(failed);
-          // Counted as done, since the same would be planned again at once: a loop in the graph, or a fencing that was given up.
-          this.#ended = { isDone: outcome === 'complete' || outcome === 'failed' || this.#hasGivenUp };
+        case 'actionOverdue': {
+          const operationId = `${effect.transitionId}.${effect.index}`;
+          const running = this.#running.get(operationId);
+          if (running !== undefined) this.pending.giveUp(running);
+          this.#running.delete(operationId);
           break;
         }
+        case 'lateFailure':
+          this.#lateFailure ??= effect.reason;
+          this.#noteEnd(1);
+          break;
+        case 'transitionAborted':
+          this.#aborted.add(effect.transitionId);
+          this.#currentEnded(effect, false);
+          break;
+        case 'transitionEnded':
+          this.#record(effect);
+          // A loop in the graph counts as done, since the same would be planned again at once.
+          if (!this.#aborted.delete(effect.transitionId))
+            this.#currentEnded(effect, effect.outcome === 'complete' || effect.outcome === 'failed');
+          break;
         default:
           return unreachable(effect);
       }
     }
   }
 
+  #currentEnded({ reason, failed }: { readonly reason?: string; readonly failed: number }, isDone: boolean): void {
+    if (reason !== undefined) this.noteCause(reason);
+    this.#reconsidered = undefined;
+    this.#noteEnd(failed);
+    // A fencing that was given up would also be planned again at once.
+    this.#ended = { isDone: isDone || this.#hasGivenUp };
+  }
+
+  #record(effect: Extract<TransitionEffect, { type: 'transitionEnded' }>): void {
+    const { transitionId, outcome, reason, done, failed, skipped } = effect;
+    const endedAt = Math.floor(this.#options.wallClock() / 1000);
+    const end = { endedAt, outcome, done, failed, skipped, ...(reason === undefined ? {} : { reason }) };
+    const number = this.#records.findLast(({ id }) => id === transitionId)?.number;
+    this.#records = this.#records.map((record) => (record.id === transitionId ? { ...record, ...end } : record));
+    const text = `transition ${number ?? '?'} ${outcome}${reason === undefined ? '' : `: ${reason}`}`;
+    const fields = { transition: transitionId, outcome, done, failed, skipped };
+    this.#context.emit(report(outcome === 'failed' ? 'error' : 'info', 'transition.ended', text, fields));
+  }
+
   #run({ transitionId, index, action }: Extract<TransitionEffect, { type: 'runAction' }>): void {
     const operationId = `${transitionId}.${index}`;
-    const running = { transitionId, index, action };
+    const transitionKey = `${index}:${this.#number}:${action.expectedExitCode ?? 0}:${transitionId}`;
+    const running = { transitionId, index, action, transitionKey, orderedBy: this.#options.self };
     this.#running.set(operationId, running);
     if (action.kind === 'fence') {
       this.#fence(operationId, action);
@@ -449,6 +516,11 @@ export class DcTransitions {
     }
     if (action.kind === 'cluster' && action.operation !== 'do_shutdown' && action.operation !== 'lrm_delete') {
       // `maintenance_nodes` and the like are for remote nodes, which are told with their next operation.
+      this.actionEnded(operationId, true, undefined);
+      return;
+    }
+    if (action.operation === 'notify' && nodeState(this.#context.cib(), action.node ?? '')?.inCluster !== 'true') {
+      // An aborted transition still sends its notifications, and the node may have left since it was planned.
       this.actionEnded(operationId, true, undefined);
       return;
     }
@@ -469,8 +541,6 @@ export class DcTransitions {
       this.#refuse(operationId, action, 'without quorum the watchdog would end it');
       return;
     }
-    const { expectedExitCode = 0 } = action;
-    const transitionKey = `${index}:${this.#number}:${expectedExitCode}:${transitionId}`;
     const to = action.node ?? '';
     const messageId = this.#context.post({ type: 'perform', to, operationId, transitionKey, action });
     this.#running.set(operationId, { ...running, messageId });

@@ -13,7 +13,7 @@ import { type GracePeriod, unreachableMark } from '../member/fencing-grace.ts';
 import { isPending, mayRun, newestOf, runsNothing } from '../status/may-run.ts';
 import { editNodeState, nodeState, transientAttributes, withAttributes } from '../status/node-state.ts';
 import { lastFailureId, mayActivate } from '../status/operations.ts';
-import { withoutActions } from './moving-resources.ts';
+import { withoutActions } from './without-actions.ts';
 
 export const asIfPresent = (cib: Cib, periods: readonly GracePeriod[]): Cib =>
   periods.reduce(

@@ -25,8 +25,6 @@ export interface PartitionState {
   readonly firstQuorateAt: Instant | undefined;
   /** From then on no other partition believes itself quorate. */
   readonly exclusiveAt: Instant | undefined;
-  /** Actions of an old transition are still under way. */
-  readonly isFinishing: boolean;
   /** Without quorum, the partition waits until then for this lost node before it applies `no-quorum-policy`. */
   readonly quorumWait?: { readonly node: string; readonly until: Instant } | undefined;
   /** So long the DC still pauses after transitions that failed. */
@@ -68,9 +66,8 @@ export class PlanningReadiness {
   }
 
   barrier(partition: PartitionState): PlanningBarrier {
-    const { cib, view, quorum, isFinishing, now } = partition;
+    const { cib, view, quorum, now } = partition;
     if (view?.agreedAt === undefined || quorum === 'unknown' || quorum === 'uncertain') return announced;
-    if (isFinishing) return announced;
     if (partition.backoffLeftMs > 0) {
       return { type: 'wait', delayMs: partition.backoffLeftMs, reason: 'something fails as fast as it is tried again' };
     }

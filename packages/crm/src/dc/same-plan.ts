@@ -18,6 +18,7 @@ export function isSamePlan(one: Transition, other: Transition): boolean {
     one.actions.length === other.actions.length &&
     one.orderings.length === other.orderings.length &&
     one.actions.every((action, index) => JSON.stringify(action) === JSON.stringify(other.actions[index])) &&
+    JSON.stringify(one.pending) === JSON.stringify(other.pending) &&
     one.orderings.every(
       ([first, then], index) => first === other.orderings[index]?.[0] && then === other.orderings[index][1],
     )

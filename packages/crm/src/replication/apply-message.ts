@@ -12,6 +12,7 @@ import {
   knowsBundles,
   notesArrivals,
   recordsFencingFailures,
+  recordsPendingStops,
   tellsMigrations,
   tellsWatchdogs,
 } from '../context/feature-set.ts';
@@ -100,6 +101,7 @@ export function applyMessage(
     notesArrivals: features >= notesArrivals,
     features,
     recordsFailures: features >= recordsFencingFailures,
+    recordsStops: features >= recordsPendingStops,
     position,
   };
   const result = effectOf(cib, from, message, how);
@@ -118,11 +120,12 @@ interface How {
   readonly notesArrivals: boolean;
   readonly features: number;
   readonly recordsFailures: boolean;
+  readonly recordsStops: boolean;
   readonly position: Position;
 }
 
 function effectOf(cib: Cib, from: string, message: ControllerMessage, how: How): Result<Applied, readonly Conflict[]> {
-  const { keepsOpen, position } = how;
+  const { keepsOpen } = how;
   switch (message.type) {
     case 'change': {
       if (message.ifEpoch !== undefined && message.ifEpoch !== cib.version.epoch) {
@@ -141,7 +144,7 @@ function effectOf(cib: Cib, from: string, message: ControllerMessage, how: How):
       return ok({ cib: counted(cib, unknown), forgotten: arrivals, arrivals: [] });
     }
     case 'perform': {
-      const after = performed(cib, message, position, keepsOpen ? from : undefined);
+      const after = performed(cib, message, how, keepsOpen ? from : undefined);
       return status(cib, how.knowsBundles ? withMachine(after, message.action) : after);
     }
     case 'result': {
@@ -179,6 +182,7 @@ function effectOf(cib: Cib, from: string, message: ControllerMessage, how: How):
     case 'state':
     case 'statePart':
     case 'settled':
+    case 'waiting':
     case 'alerted':
     case 'gaveWay': // into the history of the configuration
       return ok({ cib, forgotten: [], arrivals: [] });
@@ -238,14 +242,14 @@ const counted = (before: Cib, after: Cib): Cib =>
 function performed(
   cib: Cib,
   { to, transitionKey, action }: Perform,
-  position: Position,
+  { position, recordsStops }: How,
   orderedBy: string | undefined,
 ): Cib {
   const agent = agentName(action);
   if (action.kind !== 'rsc' || agent === undefined) return cib;
   // Nobody carries it out.
   if (nodeState(cib, to)?.isRemote === true && holderOf(cib, to) === undefined) return cib;
-  return withPending(withTerm(cib, to, action, position), {
+  const pending = {
     node: to,
     resource: historyName(action),
     agent,
@@ -255,7 +259,8 @@ function performed(
     ...(action.source === undefined ? {} : { migrateSource: action.source }),
     ...(action.target === undefined ? {} : { migrateTarget: action.target }),
     ...(orderedBy === undefined ? {} : { orderedBy }),
-  });
+  };
+  return withPending(withTerm(cib, to, action, position), pending, recordsStops);
 }
 
 /** The connection to a remote node has been closed, or is lost. */

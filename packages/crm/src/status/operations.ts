@@ -3,7 +3,8 @@
  *
  * An operation that may make something run (start, promote, the two halves of a migration) is entered as pending when
  * the DC's order is delivered, that is, at all members before it can begin anywhere: the next DC knows that it may be under
- * way. The entry has an id of its own, so that the last known result stays beside it.
+ * way. The entry has an id of its own, so that the last known result stays beside it. Stops and demotions are entered in the
+ * same way, so that the next DC holds back what depends on them.
  */
 import type { AgentName, Cib, OperationRecord, OperationResult, ResourceHistory } from '@systole/cib';
 import { formatScore, INFINITY, parseScore } from '@systole/cib';
@@ -32,8 +33,17 @@ export interface PendingOperation {
 /** True for operations after which, or during which, the resource may be active. */
 export const mayActivate = (operation: string): boolean => makesActive.has(operation);
 
-export function withPending(cib: Cib, pending: PendingOperation): Cib {
-  if (!mayActivate(pending.operation)) return cib;
+/** True for operations that change whether, where or in which role a resource runs. */
+export const changesState = (operation: string): boolean =>
+  mayActivate(operation) || operation === 'stop' || operation === 'demote';
+
+/** `recordsStops` is false while a member of an earlier release enters only what may activate a resource. */
+export function withPending(cib: Cib, pending: PendingOperation, recordsStops = true): Cib {
+  const isRecorded = recordsStops ? changesState : mayActivate;
+  return isRecorded(pending.operation) ? withPendingRecord(cib, pending) : cib;
+}
+
+export function withPendingRecord(cib: Cib, pending: PendingOperation): Cib {
   const { node, resource, agent, operation, key, transitionKey, migrateSource, migrateTarget, orderedBy } = pending;
   const record: OperationRecord = {
     id: pendingId(resource),

@@ -167,6 +167,8 @@ function checkEntry(plan: Plan, subject: Subject, node: Node, entry: HistoryEntr
     return true;
   }
   if (!isRecurring && !startLike.has(entry.operation)) return true;
+  // A pending record has no digests yet: the parameters are compared when the result has arrived.
+  if (!isRecurring && entry.status === -1 && plan.clusterState.options.isLive) return true;
   if (needsHost(plan, subject)) return false;
   if (followChange(plan, subject, node, entry)) clearFailures(plan, subject, node);
   return true;

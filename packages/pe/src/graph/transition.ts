@@ -9,6 +9,25 @@ export interface Transition {
   readonly actions: readonly TransitionAction[];
   /** Pairs of indexes into `actions`: the first must be complete before the second may start. Without loops. */
   readonly orderings: readonly (readonly [number, number])[];
+  /** Only in a running cluster, and only while operations are pending. */
+  readonly pending?: PendingDependencies;
+}
+
+/** Which actions of a transition must wait for operations that were already in flight when it was planned. */
+export interface PendingDependencies {
+  readonly operations: readonly PendingDependents[];
+  /** Pairs of indexes: while the first (a start or promotion) must wait, the second (a stop or demotion) is postponed too. */
+  readonly restarts: readonly (readonly [number, number])[];
+}
+
+export interface PendingDependents {
+  /** The name of the resource in the history. */
+  readonly resource: string;
+  readonly node: string;
+  /** The timeout that is configured for the pending operation. */
+  readonly timeoutMs: number;
+  /** Indexes of the actions that depend on it directly. */
+  readonly actions: readonly number[];
 }
 
 export interface TransitionSettings {

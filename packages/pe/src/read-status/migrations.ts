@@ -45,9 +45,13 @@ const willBeProbed = (reader: Reader, { id, isRemoved }: DraftPrimitive, node: s
 
 const decisive: ReadonlySet<string> = new Set(['start', 'stop', 'migrate_to', 'migrate_from']);
 
+/** In a running cluster, a stop counts only when it has finished. */
+const isDecisive = ({ options }: Reader, { operation, status }: OperationRecord): boolean =>
+  decisive.has(operation) && !(options.isLive && operation === 'stop' && status === -1);
+
 const hasNewerChange = (reader: Reader, resource: string, node: string, than: OperationRecord): boolean =>
   recordsOf(reader, resource, node).some(
-    (one) => one !== than && decisive.has(one.operation) && compareRecords(one, than) > 0,
+    (one) => one !== than && isDecisive(reader, one) && compareRecords(one, than) > 0,
   );
 
 function foundStoppedAfter(reader: Reader, resource: string, node: string, than: OperationRecord): boolean {

@@ -1,0 +1,102 @@
+/** Operations in flight: those that this DC has ordered, and those that the status records as pending. */
+import { type Cib, parseBoolean } from '@systole/cib';
+import type { TransitionAction } from '@systole/pe';
+import { agentName, historyName } from '../context/transition-action.ts';
+import { isPending } from '../status/may-run.ts';
+import { changesState, withPendingRecord } from '../status/operations.ts';
+
+export interface InFlight {
+  /** The same for an order and for its pending record. */
+  readonly id: string;
+  readonly operation: string;
+  /** Where it runs; for fencing, the target. */
+  readonly node: string;
+  /** The name in the history; absent for fencing. */
+  readonly resource?: string;
+  /** The two nodes of a live migration. */
+  readonly source?: string | undefined;
+  readonly target?: string | undefined;
+  /** The DC that still has to send the notifications that follow it. */
+  readonly notifier?: string | undefined;
+  /** Known only from the status, so the transition engine has no timer for it. */
+  readonly isInherited?: true;
+}
+
+/** An action that this DC has ordered and whose result has not arrived. */
+export interface Ordered {
+  readonly action: TransitionAction;
+  readonly transitionKey: string;
+  readonly orderedBy: string;
+}
+
+const idOf = (node: string, resource: string, transitionKey: string): string => `${node}/${resource}/${transitionKey}`;
+
+export function asInFlight({ action, transitionKey, orderedBy }: Ordered): InFlight {
+  const { kind, operation, node = '', source, target } = action;
+  if (kind === 'fence') return { id: idOf(node, '', transitionKey), operation, node };
+  const resource = historyName(action);
+  const notifier =
+    changesState(operation) && parseBoolean(action.meta['notify'] ?? '') === true ? orderedBy : undefined;
+  return { id: idOf(node, resource, transitionKey), operation, node, resource, source, target, notifier };
+}
+
+/** Operations on a node that is not in the cluster are not in flight: no result will arrive, and fencing ends them. */
+export function operationsInFlight(cib: Cib, ordered: readonly Ordered[]): readonly InFlight[] {
+  const online = onlineNodes(cib);
+  const own = ordered.map(asInFlight).filter(({ resource, node }) => resource === undefined || online.has(node));
+  const ids = new Set(own.map(({ id }) => id));
+  return [...own, ...recorded(cib).filter(({ id }) => !ids.has(id))];
+}
+
+const onlineNodes = ({ status }: Cib): ReadonlySet<string> =>
+  new Set(status.nodes.flatMap(({ id, name = id, inCluster }) => (inCluster === 'true' ? [name] : [])));
+
+/** A node's state is replaced whenever its history changes, so each one is searched only once. */
+const recordedOn = new WeakMap<Cib['status']['nodes'][number], readonly InFlight[]>();
+
+const recorded = ({ status }: Cib): readonly InFlight[] =>
+  status.nodes.flatMap((state) => {
+    const { id, name: node = id, inCluster, history } = state;
+    if (inCluster !== 'true') return [];
+    const found =
+      recordedOn.get(state) ??
+      history.flatMap(({ id: resource, operations }) =>
+        operations
+          .filter((record) => isPending(record) && changesState(record.operation))
+          .map(({ operation, transitionKey = '', migrateSource: source, migrateTarget: target }): InFlight => {
+            return {
+              id: idOf(node, resource, transitionKey),
+              operation,
+              node,
+              resource,
+              source,
+              target,
+              isInherited: true,
+            };
+          }),
+      );
+    recordedOn.set(state, found);
+    return found;
+  });
+
+/** True for operations whose effect reaches beyond the resource's history on one node. */
+export const affectsOthers = (operation: string): boolean => changesState(operation) || operation === 'notify';
+
+export const isMigration = (operation: string): boolean => operation === 'migrate_to' || operation === 'migrate_from';
+
+/**
+ * The CIB for the policy engine, with a pending record for each order of this DC that affects other resources. The status
+ * lacks that record while the order is being delivered, after a cleanup, and for notifications.
+ */
+export function withOrdersPending(cib: Cib, ordered: readonly Ordered[]): Cib {
+  const online = onlineNodes(cib);
+  const known = new Set(recorded(cib).map(({ node, resource }) => `${node}/${resource}`));
+  return ordered.reduce((before, { action, transitionKey }) => {
+    const { kind, operation, key, node = '', source, target } = action;
+    const [resource, agent] = [historyName(action), agentName(action)];
+    if (kind !== 'rsc' || agent === undefined || !affectsOthers(operation)) return before;
+    if (!online.has(node) || known.has(`${node}/${resource}`)) return before;
+    const ends = source === undefined || target === undefined ? {} : { migrateSource: source, migrateTarget: target };
+    return withPendingRecord(before, { node, resource, agent, operation, key, transitionKey, ...ends });
+  }, cib);
+}

@@ -1,0 +1,157 @@
+/**
+ * Tracks the operations that were in flight when the DC last asked for a plan: which actions wait for them, whether any has
+ * finished since, and the timeouts of those that another DC ordered.
+ */
+import type { Cib } from '@systole/cib';
+import type { Transition } from '@systole/pe';
+import type { CrmContext } from '../context/crm-context.ts';
+import { report } from '../context/reports.ts';
+import { type HeldAction, holdBack } from './hold-back.ts';
+import {
+  affectsOthers,
+  asInFlight,
+  type InFlight,
+  isMigration,
+  operationsInFlight,
+  type Ordered,
+  withOrdersPending,
+} from './in-flight.ts';
+
+const timerPrefix = 'te.inherited.';
+/** For an inherited operation of a resource that the policy engine does not know. */
+const timeoutDefaultMs = 60_000;
+const timerMaxMs = 2 ** 31 - 1;
+
+/** An operation that the plan was made around has finished. `isUrgent`: more than monitors may be waiting for a new plan. */
+export interface Finished {
+  readonly reason: string;
+  readonly isUrgent: boolean;
+}
+
+export interface PendingWorkSources {
+  /** As the policy engine sees it: a node in its grace period is present, and its operations may still finish. */
+  readonly cib: () => Cib;
+  readonly ordered: () => readonly Ordered[];
+}
+
+export class PendingWork {
+  readonly #context: CrmContext;
+  readonly #sources: PendingWorkSources;
+  /** In flight when the plan was requested, and not seen to finish yet. */
+  #watched: readonly InFlight[] = [];
+  /** All that were in flight when the plan was requested. */
+  #plannedAround: readonly InFlight[] = [];
+  #held: readonly HeldAction[] = [];
+  #finished: readonly InFlight[] = [];
+  /** Inherited operations whose timer is running, by id. */
+  readonly #timed = new Map<string, InFlight>();
+  /** Ids of operations that have a pending record, and whose result is no longer expected. */
+  readonly #overdue = new Set<string>();
+
+  constructor(context: CrmContext, sources: PendingWorkSources) {
+    this.#context = context;
+    this.#sources = sources;
+  }
+
+  get held(): readonly HeldAction[] {
+    return this.#held;
+  }
+
+  /** What is in flight now. A live migration is never given up: while its source is a member, the resource may move. */
+  inFlight(): readonly InFlight[] {
+    return operationsInFlight(this.#sources.cib(), this.#sources.ordered()).filter(
+      ({ id, operation }) => !this.#overdue.has(id) || isMigration(operation),
+    );
+  }
+
+  /** Notes what is in flight, and returns the CIB to plan for. */
+  beginPlan(): Cib {
+    const cib = this.#sources.cib();
+    const present = new Set(operationsInFlight(cib, this.#sources.ordered()).map(({ id }) => id));
+    for (const id of this.#overdue) if (!present.has(id)) this.#overdue.delete(id);
+    for (const id of this.#timed.keys()) if (!present.has(id)) this.#stopTimer(id);
+    this.#plannedAround = this.inFlight();
+    this.#watched = this.#plannedAround;
+    this.#finished = [];
+    return withOrdersPending(cib, this.#sources.ordered());
+  }
+
+  /** Returns the part of the plan that can be executed now. */
+  takePlan(planned: Transition): Transition {
+    const { transition, held } = holdBack(planned, this.#plannedAround);
+    this.#held = held;
+    for (const one of this.#watched) if (one.isInherited === true) this.#startTimer(one, planned);
+    return transition;
+  }
+
+  /** The DC has nothing to execute. True if it must plan again when operations finish, so that it is not idle. */
+  awaitsResults(): boolean {
+    this.finished();
+    this.#watched = this.inFlight();
+    return this.#watched.length > 0 || this.#finished.length > 0;
+  }
+
+  /** Undefined while the last plan is up to date. */
+  finished(): Finished | undefined {
+    if (this.#watched.length > 0) {
+      const present = new Set(this.inFlight().map(({ id }) => id));
+      const gone = this.#watched.filter(({ id }) => !present.has(id));
+      if (gone.length > 0) {
+        this.#finished = [...this.#finished, ...gone];
+        this.#watched = this.#watched.filter(({ id }) => present.has(id));
+      }
+    }
+    const [first] = this.#finished;
+    if (first === undefined) return undefined;
+    const blockers = new Set(this.#held.flatMap(({ action, blocker }) => (isWork(action) ? [blocker.id] : [])));
+    const isUrgent = this.#finished.some(({ id, operation }) => affectsOthers(operation) || blockers.has(id));
+    return { reason: `the end of ${nameOf(first)}`, isUrgent };
+  }
+
+  /** The transition engine has given up on an order of this DC. Its pending record must not be taken for an inherited one. */
+  giveUp(ordered: Ordered): void {
+    this.#overdue.add(asInFlight(ordered).id);
+  }
+
+  /** True if it was the timer of an inherited operation. */
+  timerExpired(timer: string): boolean {
+    if (!timer.startsWith(timerPrefix)) return false;
+    const operation = this.#timed.get(timer.slice(timerPrefix.length));
+    if (operation === undefined) return true;
+    this.#timed.delete(operation.id);
+    if (!this.inFlight().some(({ id }) => id === operation.id)) return true;
+    this.#overdue.add(operation.id);
+    const { node, resource } = operation;
+    const text = `no result of ${nameOf(operation)} arrived within its timeout plus cluster-delay; planning without it`;
+    this.#context.emit(report('warn', 'operation.overdue', text, { node, resource }));
+    return true;
+  }
+
+  /** This node is no longer the DC. */
+  clear(): void {
+    for (const id of this.#timed.keys()) this.#stopTimer(id);
+    this.#overdue.clear();
+    [this.#watched, this.#plannedAround, this.#finished, this.#held] = [[], [], [], []];
+  }
+
+  /** The start time of an inherited operation is unknown, so its whole timeout counts from now. */
+  #startTimer(operation: InFlight, { settings, pending }: Transition): void {
+    if (this.#timed.has(operation.id) || isMigration(operation.operation)) return;
+    this.#timed.set(operation.id, operation);
+    const known = pending?.operations.find(
+      ({ resource, node }) => resource === operation.resource && node === operation.node,
+    );
+    const delayMs = Math.min((known?.timeoutMs ?? timeoutDefaultMs) + settings.clusterDelayMs, timerMaxMs);
+    this.#context.emit({ type: 'startTimer', id: timerPrefix + operation.id, delayMs });
+  }
+
+  #stopTimer(id: string): void {
+    this.#timed.delete(id);
+    this.#context.emit({ type: 'stopTimer', id: timerPrefix + id });
+  }
+}
+
+const isWork = ({ kind, operation }: HeldAction['action']): boolean => kind !== 'pseudo' && operation !== 'monitor';
+
+const nameOf = ({ operation, resource, node }: InFlight): string =>
+  resource === undefined ? `the fencing of ${node}` : `the ${operation} of ${resource} on ${node}`;
