@@ -211,6 +211,16 @@ export interface TransitionReport {
   readonly running?: readonly RunningAction[];
   /** Nothing is begun before that; told by the node that leads. `until`: milliseconds since 1970. */
   readonly waitsFor?: { readonly reason: string; readonly until: number };
+  /** Actions that have not begun, as the DC reported them within the last second or two. At most 50; absent if there are none. */
+  readonly waiting?: readonly WaitingAction[];
+  /** How many more actions are waiting. */
+  readonly waitingUnlisted?: number;
+}
+
+/** It waits for an operation in flight (`waitsFor`), or because of a concurrency limit or `transition-delay` (`cause`). */
+export interface WaitingAction extends RunningAction {
+  readonly waitsFor?: RunningAction;
+  readonly cause?: 'limit' | 'transition-delay';
 }
 
 export interface RunningAction {

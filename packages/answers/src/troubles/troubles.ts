@@ -13,6 +13,7 @@ import { listed, told } from './names.ts';
 import { nameTroubles, nodeTroubles, watchdogTroubles } from './node-troubles.ts';
 import { orderedBy } from './ordered-by.ts';
 import { resourceTroubles } from './resource-troubles.ts';
+import { waitingNotes } from './waiting-actions.ts';
 
 /** As the daemon tells them; one of an earlier release leaves that to who asks. */
 export const troublesIn = (report: StatusReport, now = Date.now()): readonly Trouble[] =>
@@ -32,6 +33,7 @@ export function troubles(report: StatusReport, now = Date.now(), facts: TroubleF
     ...machineTroubles(report),
     ...resourceTroubles(report, facts),
     ...moveNotes(report, facts),
+    ...waitingNotes(report),
     ...linkTroubles(report, facts),
     ...configurationTroubles(facts),
     ...clockTroubles(report, facts),

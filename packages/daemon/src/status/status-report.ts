@@ -86,7 +86,7 @@ export function statusReport(
     withheldFencing: withheld,
   }: CibReading,
 ): StatusReport {
-  const { state, dc, quorum, quorumReason, loss, isSettled, waiting } = node.controller.state;
+  const { state, dc, quorum, quorumReason, loss, isSettled, waiting, waitingActions } = node.controller.state;
   const messaging = node.messagingStatus(now());
   const facts = peerFacts(messaging, (id) => node.nodeName(id));
   const graces = new Map(
@@ -132,6 +132,8 @@ export function statusReport(
         ? {}
         : { done: progress.counts.done, pending: progress.counts.waiting + progress.counts.running }),
       ...(running.length === 0 ? {} : { running }),
+      ...(waitingActions.actions.length === 0 ? {} : { waiting: waitingActions.actions }),
+      ...(waitingActions.unlisted === 0 ? {} : { waitingUnlisted: waitingActions.unlisted }),
       ...(waiting === undefined || waiting.until - now() < 1000
         ? {}
         : { waitsFor: { reason: waiting.reason, until: wall() + Math.max(0, waiting.until - now()) } }),

@@ -213,7 +213,11 @@ export class CallerAccess {
 }
 
 /** What is being done now names resources. */
-const withoutRunning = ({ running: _running, ...rest }: StatusReport['transition']): StatusReport['transition'] => rest;
+const withoutRunning = ({
+  running: _running,
+  waiting: _waiting,
+  ...rest
+}: StatusReport['transition']): StatusReport['transition'] => rest;
 
 const readAll: AccessRequest = { type: 'all', right: 'read', what: 'read all' };
 

@@ -1,0 +1,47 @@
+/** The actions that have not begun, grouped by what they wait for. */
+import type { StatusReport, Trouble } from '@systole/api';
+import { listed } from './names.ts';
+
+type WaitingAction = NonNullable<StatusReport['transition']['waiting']>[number];
+
+export function waitingNotes({ transition: { waiting = [], waitingUnlisted } }: StatusReport): readonly Trouble[] {
+  const notes = [...Map.groupBy(waiting, causeOf)].map(([cause, actions]) => {
+    const resource = actions[0]?.waitsFor?.resource;
+    return note(`waiting for ${cause}: ${listed(actions.map(nameOf))}`, resource === undefined ? {} : { resource });
+  });
+  return waitingUnlisted === undefined || notes.length === 0
+    ? notes
+    : [...notes, note(`${waitingUnlisted} more actions are waiting`, {})];
+}
+
+const note = (text: string, about: Trouble['about']): Trouble => ({
+  code: 'action.waiting',
+  level: 'note',
+  text,
+  about,
+  cures: [],
+});
+
+function causeOf({ waitsFor, cause }: WaitingAction): string {
+  if (waitsFor !== undefined) return `the ${nameOf(waitsFor)}`;
+  return cause === 'transition-delay'
+    ? 'transition-delay to expire'
+    : 'a free slot (batch-limit, node-action-limit or migration-limit)';
+}
+
+const nouns: Readonly<Record<string, string>> = {
+  promote: 'promotion',
+  demote: 'demotion',
+  notify: 'notification',
+  'reload-agent': 'reload',
+  reboot: 'fencing',
+  off: 'fencing',
+  on: 'unfencing',
+};
+
+function nameOf({ operation, resource, node = '?' }: WaitingAction): string {
+  if (operation === 'migrate_to') return `migration of ${resource} from ${node}`;
+  if (operation === 'migrate_from') return `migration of ${resource} to ${node}`;
+  const noun = nouns[operation] ?? operation;
+  return resource === undefined ? `${noun} of ${node}` : `${noun} of ${resource} on ${node}`;
+}

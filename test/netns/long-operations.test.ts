@@ -1,0 +1,72 @@
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { until } from '../lab/command.ts';
+import { notHere, openCluster } from './cluster.ts';
+
+const agents = [join(import.meta.dirname, 'agents')];
+const gated = (name: string, operation = 'start'): string =>
+  `primitive ${name} ocf:trial:gated params folder=FOLDER op ${operation} timeout=1h`;
+
+const configuration = `
+primitive power stonith:fence_netns params socket=POWER op monitor interval=60s
+${gated('web')}
+${gated('db')} meta target-role=Stopped
+${gated('app')}
+${gated('queue', 'stop')}
+${gated('vm', 'migrate_to')} meta allow-migrate=true
+${gated('replica', 'promote')}
+clone replicas replica meta promotable=true clone-max=1 target-role=Unpromoted
+order db-before-app Mandatory: db app
+location replica-is-promoted replicas rule $role=Promoted 100: defined #uname
+rsc_defaults resource-stickiness=1
+property fencing-enabled=true
+`;
+
+describe.skipIf(notHere !== undefined)('operations that take very long', () => {
+  test('delay neither fencing nor an independent failover when the DC dies, and hold back only their dependents', async () => {
+    await using cluster = await openCluster(configuration, { agents });
+    const { lab } = cluster;
+    const { dc = '' } = await cluster.status();
+    const [first = '', second = ''] = ['n1', 'n2', 'n3'].filter((name) => name !== dc);
+    const places = [
+      `web 100: ${dc}`,
+      ...['db', 'app', 'queue', 'vm', 'replicas'].map((name) => `${name} 100: ${first}`),
+    ];
+    const file = await lab.file('places.crm', places.map((place, index) => `location l${index} ${place}\n`).join(''));
+    await lab.systole(first, '--wait=60', 'configure', 'load', 'update', file);
+
+    const logFile = join(lab.folder, 'log');
+    const log = (): readonly string[] => (existsSync(logFile) ? readFileSync(logFile, 'utf8').split('\n') : []);
+    rmSync(logFile);
+    const gates = ['db.start', 'queue.stop', 'replica.promote', 'vm.migrate_to'].map((name) => join(lab.folder, name));
+    for (const gate of gates) writeFileSync(gate, '');
+    await lab.systole(first, 'resource', 'start', 'db');
+    await lab.systole(first, 'resource', 'stop', 'queue');
+    await lab.systole(first, 'resource', 'meta', 'replicas', 'delete', 'target-role');
+    await lab.systole(first, 'configure', 'location', 'vm-moves', 'vm', '1000:', second);
+    const long = ['start db', 'stop queue', 'promote replica', 'migrate_to vm'].map((one) => `begin ${one} ${first}`);
+    await until('all four operations run concurrently', () => long.every((line) => log().includes(line)), 30_000);
+
+    await lab.powerOff(dc);
+    await until('web has failed over', () => log().some((line) => line.startsWith('end start web')), 30_000);
+    expect(lab.power.log.some(({ node, command }) => node === dc && command !== 'status')).toBe(true);
+    const note = `waiting for the start of db on ${first}: start of app on ${first}`;
+    for (const node of [first, second]) {
+      const shows = async (): Promise<boolean> => (await lab.trySystole(node, ['status'])).stdout.includes(note);
+      await until(`status on ${node} names what app waits for`, shows, 30_000);
+      expect((await cluster.status(node)).transition.state).toBe('busy');
+    }
+    expect(
+      log()
+        .filter((line) => line !== '' && !line.includes(' web '))
+        .toSorted(),
+    ).toEqual(long.toSorted());
+
+    for (const gate of gates) rmSync(gate);
+    expect(await cluster.runsOn('app', first)).toBe(first);
+    expect(await cluster.runsOn('vm', first)).toBe(second);
+    expect(log().indexOf(`begin start app ${first}`)).toBeGreaterThan(log().indexOf(`end start db ${first}`));
+    expect(log().filter((line) => long.includes(line))).toHaveLength(long.length);
+  });
+});
