@@ -91,6 +91,27 @@ function resource(
   }
 }
 
+export function withPrimitives(resource: Resource, change: (primitive: Primitive) => Primitive): Resource {
+  if (resource.kind === 'primitive') return change(resource);
+  if (resource.kind === 'group') return { ...resource, members: resource.members.map(change) };
+  if (resource.kind === 'bundle' && resource.primitive !== undefined)
+    return { ...resource, primitive: change(resource.primitive) };
+  if (resource.kind !== 'clone' || resource.member.kind !== 'primitive') return resource;
+  return { ...resource, member: change(resource.member) };
+}
+
+/** Sets the timeout of all operations that change the state of the resource. */
+function withTimeout(whole: Resource, timeoutMs: number | undefined): Resource {
+  if (timeoutMs === undefined) return whole;
+  const names = ['start', 'stop', 'promote', 'demote', 'migrate_to'];
+  const common = { interval: '0', timeout: `${timeoutMs}ms`, parameters: [], meta: [] };
+  return withPrimitives(whole, (one) => {
+    const timed = names.map((name) => ({ id: `${one.id}-${name}-0`, name, ...common }));
+    const others = one.operations.list.filter(({ name }) => !names.includes(name));
+    return { ...one, operations: { list: [...timed, ...others] } };
+  });
+}
+
 const delayParameters: Readonly<Record<FenceDelay, Readonly<Record<string, string>>>> = {
   alike: { pcmk_delay_base: '3s' },
   first: { pcmk_delay_base: `${machineName(1)}:3s` },
@@ -175,7 +196,9 @@ export function configurationFor(settings: ClusterSettings, before: Configuratio
     options: attributeSets('cluster-options', options),
     resources: [
       ...remoteNames.map(remoteNode),
-      ...resources.map((one, index) => resource(one, fenceDelay === 'priority' && index === 0 ? 10 : 0)),
+      ...resources.map((one, index) =>
+        withTimeout(resource(one, fenceDelay === 'priority' && index === 0 ? 10 : 0), one.timeoutMs),
+      ),
       ...(disks.length > 0 ? byMessages : fencing && !watchdog ? devices : []),
     ],
     fencingLevels: [],

@@ -1,6 +1,8 @@
 /** The safety laws of a run. */
 import { type ClusterSettings, guestMachines, hasDevice } from '../plan/settings.ts';
+import { recoversIndependently } from './l3-independent-recovery.ts';
 import type { Law } from './law.ts';
+import { keepsPrerequisites } from './s35-prerequisites.ts';
 import { sparesWhoIsBack } from './s14-spared.ts';
 import { toldOnce } from './s17-alerts.ts';
 import { locksAreShared } from './s23-locks.ts';
@@ -53,6 +55,8 @@ export const safetyLaws = (settings: ClusterSettings): readonly Law[] => [
   restsWhenDone(),
   ...graceLaws(settings),
   slownessIsHarmless(settings),
+  recoversIndependently(),
+  keepsPrerequisites(settings),
   nothingWaitsNeedlessly(),
   refusedIsAbsent(),
   keepsDeadlines(),

@@ -10,7 +10,7 @@ import {
   replicaNames,
   type Resource,
 } from '@systole/cib';
-import { addressOf, configurationFor, operationsOf } from '../configuration/cluster-configuration.ts';
+import { addressOf, configurationFor, operationsOf, withPrimitives } from '../configuration/cluster-configuration.ts';
 import type { ClusterSettings } from '../plan/settings.ts';
 import type { ResourceCommand } from '../plan/operator-command.ts';
 import { type Definition, firstNameOf, type Parameters, renamed, resourceOf } from '../world/services/services.ts';
@@ -107,15 +107,6 @@ const withAddress = (resource: Resource, address: number | undefined): Resource 
     : withPrimitives(resource, (one) =>
         one.agent?.class === 'ocf' ? withPair(one, 'parameters', 'address', addressOf(one.id, address)) : one,
       );
-
-function withPrimitives(resource: Resource, change: (primitive: Primitive) => Primitive): Resource {
-  if (resource.kind === 'primitive') return change(resource);
-  if (resource.kind === 'group') return { ...resource, members: resource.members.map(change) };
-  if (resource.kind === 'bundle' && resource.primitive !== undefined)
-    return { ...resource, primitive: change(resource.primitive) };
-  if (resource.kind !== 'clone' || resource.member.kind !== 'primitive') return resource;
-  return { ...resource, member: change(resource.member) };
-}
 
 const namesOf = (resources: readonly Resource[]): ReadonlySet<string> =>
   new Set([...resources, ...allPrimitives(resources)].map(({ id }) => id));

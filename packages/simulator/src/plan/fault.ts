@@ -4,7 +4,9 @@ import type { OperatorCommand } from './operator-command.ts';
 
 export interface AgentFault {
   /** `lies`: a monitor says that a healthy service is broken. `unkillable`: it hangs in state D until the fault ends. */
-  readonly kind: 'fails' | 'hangs' | 'slow' | 'lies' | 'unkillable';
+  readonly kind: 'fails' | 'hangs' | 'slow' | 'lies' | 'unkillable' | 'long';
+  /** How long a `long` operation takes. */
+  readonly ms?: number;
   readonly resource: string;
   /** Absent: every operation. */
   readonly operation?: string;

@@ -114,7 +114,8 @@ const faults: Readonly<Record<FaultKind, TObject>> = {
   agent: Type.Object({
     fault: Type.Object(
       {
-        kind: oneOf('fails', 'hangs', 'slow', 'lies', 'unkillable'),
+        kind: oneOf('fails', 'hangs', 'slow', 'lies', 'unkillable', 'long'),
+        ms: Type.Optional(ms),
         resource: id,
         operation: Type.Optional(id),
         machine: Type.Optional(node),
@@ -164,6 +165,7 @@ const settingsShape = Type.Object({
         migrationThreshold: whole,
         prefers: Type.Optional(node),
         with: Type.Optional(id),
+        timeoutMs: Type.Optional(ms),
         migrates: Type.Optional(Type.Boolean()),
         guest: Type.Optional(Type.Integer({ minimum: 36, maximum: 39 })),
         replicas: Type.Optional(Type.Integer({ minimum: 1, maximum: 32 })),

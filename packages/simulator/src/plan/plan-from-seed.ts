@@ -6,6 +6,7 @@ import { byNumber } from '@systole/kernel';
 import { between, draw, pick, share } from '../determinism/random-choices.ts';
 import { bundleId, firstGuest, firstRemote, remoteMachines } from './machine-numbers.ts';
 import { withGrace } from './grace.ts';
+import { withLongTimeouts } from './long-operations.ts';
 import { remoteFaultsFor } from './remote-faults.ts';
 import { withDegradedPrelude } from './degraded-machines.ts';
 import { rareFaultsFor } from './rare-faults.ts';
@@ -65,7 +66,7 @@ export const quickLimits: PlanLimits = { faultsMs: 30_000, nodesMax: 5 };
 export const soakLimits: PlanLimits = { faultsMs: 300_000, nodesMax: 16 };
 
 export function planFor(seed: number, limits: PlanLimits = quickLimits): Plan {
-  const settings = settingsFor(seed, limits);
+  const settings = withLongTimeouts(seed, settingsFor(seed, limits));
   const faultsMs = between(Math.floor(limits.faultsMs / 3), limits.faultsMs, seed, 'faultsMs');
   const enabled = faultKinds.filter((kind) => share(seed, 'enabled', kind) < 0.45);
   const meanGap = between(800, 6000, seed, 'gap');

@@ -9,6 +9,7 @@ import { type ClusterSettings, hasArbiter, primitivesOf } from './settings.ts';
 import type { Fault } from './fault.ts';
 import { degradedMachine, unsavedViews } from './degraded-machines.ts';
 import { interruptedMigration } from './interrupted-migration.ts';
+import { longOperation } from './long-operations.ts';
 import { reconfiguration } from './reconfiguration.ts';
 import { votePassedOn } from './vote-passed-on.ts';
 
@@ -282,6 +283,7 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
       ];
     },
   },
+  longOperation: { share: 1, make: longOperation },
   reconfiguration: { share: 0.35, make: reconfiguration },
   votePassedOn: { share: 0.3, make: votePassedOn },
   interruptedMigration: { share: 0, make: interruptedMigration },

@@ -12,6 +12,8 @@ export interface ResourceSettings {
   readonly prefers?: number;
   /** Must be where this one is, and start after it. */
   readonly with?: string;
+  /** The timeout of its start, stop, promotion, demotion and migration, if they may take long. */
+  readonly timeoutMs?: number;
   /** A virtual machine, which moves without a stop. */
   readonly migrates?: boolean;
   /** The machine that it is, whose services the cluster runs as well: numbered from 36 on. */

@@ -68,7 +68,7 @@ export class Agents {
       return { ...process, durationMs: undefined, ignoresTerm: true, isStuck: () => this.#faults.has(fault) };
     if (fault?.kind === 'hangs')
       return { ...process, durationMs: undefined, ignoresTerm: share(this.#seed, 'term', key, count) < 0.3 };
-    const durationMs = migration?.durationMs ?? usual;
+    const durationMs = migration?.durationMs ?? fault?.ms ?? usual;
     return { ...process, durationMs: fault?.kind === 'slow' ? durationMs * 20 : durationMs, ignoresTerm: false };
   }
 
@@ -77,7 +77,7 @@ export class Agents {
     target: string | undefined,
     fault: AgentFault | undefined,
   ): AgentProcess | undefined {
-    const run = { machine, definition, target, fails: fault?.kind === 'fails', count };
+    const run = { machine, definition, target, fails: fault?.kind === 'fails', count, copyMs: fault?.ms };
     if (operation === 'migrate_to') return this.#hypervisors?.send(run);
     return operation === 'migrate_from' ? this.#hypervisors?.receive(run) : undefined;
   }

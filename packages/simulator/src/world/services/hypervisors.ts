@@ -36,6 +36,8 @@ export interface MigrationRun {
   readonly fails: boolean;
   /** How many there were before. */
   readonly count: number;
+  /** How long copying takes, if the plan says so. */
+  readonly copyMs?: number | undefined;
 }
 
 export class Hypervisors {
@@ -45,7 +47,7 @@ export class Hypervisors {
     this.#parts = parts;
   }
 
-  send({ machine, definition, target = '', fails, count }: MigrationRun): AgentProcess {
+  send({ machine, definition, target = '', fails, count, copyMs: plannedMs }: MigrationRun): AgentProcess {
     const { seed, events, services, machineOf, isAwake, bootsOf } = this.#parts;
     const names = [machine, definition.instance, count] as const;
     const to = machineOf(target);
@@ -68,7 +70,7 @@ export class Hypervisors {
       const arrived = services.on(to, definition);
       if (arrived !== undefined) arrived.isFailed = isFailed;
     };
-    const copyMs = pick(copiesMs, seed, 'copy', ...names) + between(0, 200, seed, 'copyMore', ...names);
+    const copyMs = plannedMs ?? pick(copiesMs, seed, 'copy', ...names) + between(0, 200, seed, 'copyMore', ...names);
     const isCutShort = fails && share(seed, 'copyFails', ...names) < 0.5;
     if (!isCutShort) events.after(copyMs, handOver);
     return {

@@ -1,0 +1,191 @@
+/**
+ * L3: operations in flight do not delay independent recovery. The law asks the policy engine itself what could begin with the
+ * DC's present CIB. It decides what is independent from the settings of the run, not from the code under test: resources are
+ * related if `with` connects them, and everything on or underneath a remote or guest node is related too.
+ */
+import { type Cib, withClusterFacts } from '@systole/cib';
+import type { CrmEffect } from '@systole/crm';
+import { schedule, type TransitionAction } from '@systole/pe';
+import { type ClusterSettings } from '../plan/settings.ts';
+import type { Law, TrueWorld } from './law.ts';
+
+/** A pause after failed transitions takes one second, and noticing a stalled transition takes two. */
+const patienceMs = 4000;
+const checkIntervalMs = 1000;
+
+interface Operation {
+  readonly operation: string;
+  readonly resource?: string | undefined;
+  readonly node?: string | undefined;
+}
+
+interface Dc {
+  readonly machine: number;
+  cib?: Cib;
+  asked?: Extract<CrmEffect, { type: 'schedule' }>;
+  isDc: boolean;
+  hasQuorum: boolean;
+  /** Fencing has failed or an order was refused, and the DC has not planned since. */
+  hasGivenUp: boolean;
+  /** Until then it is paused, or a lost node is in its grace period. */
+  pausedUntil: number;
+  /** Until then it must not plan, for example because nodes may still be booting. */
+  barrierUntil: number;
+  checkedAt: number;
+  changedAt: number;
+  /** Its orders without a result, by operation id; undefined while the order has not been sent. */
+  readonly orders: Map<string, Operation | undefined>;
+  /** Since when each independent action could have begun. */
+  due: ReadonlyMap<string, number>;
+}
+
+export function recoversIndependently(): Law {
+  const daemons = new Map<number, Dc>();
+  return {
+    id: 'L3',
+    statement: 'fencing, and actions that are independent of the operations in flight, do not wait for them',
+    see: (event, world) => {
+      if (event.type === 'daemonStarted') daemons.set(event.daemon, newDc(event.machine));
+      if (event.type === 'daemonEnded') daemons.delete(event.daemon);
+      if (event.type === 'fault' && (event.fault.kind === 'pause' || event.fault.kind === 'stun')) {
+        const { fault } = event;
+        for (const dc of daemons.values())
+          if (fault.kind === 'stun' || fault.node === dc.machine) pause(dc, world.now + fault.forMs + checkIntervalMs);
+      }
+      const dc = 'daemon' in event ? daemons.get(event.daemon) : undefined;
+      if (dc === undefined) return undefined;
+      // An idle daemon causes no events, so the state before this event is checked: it has lasted since `changedAt`.
+      const text = world.now - dc.checkedAt < checkIntervalMs ? undefined : check(dc, world);
+      if (event.type === 'cib') dc.cib = event.cib;
+      if (event.type === 'seen' && event.seen.part === 'crm') note(dc, event.seen.effect, world.now);
+      dc.changedAt = world.now;
+      return text;
+    },
+  };
+}
+
+const newDc = (machine: number): Dc => ({
+  machine,
+  isDc: false,
+  hasQuorum: false,
+  hasGivenUp: false,
+  pausedUntil: 0,
+  barrierUntil: 0,
+  checkedAt: 0,
+  changedAt: 0,
+  orders: new Map(),
+  due: new Map(),
+});
+
+function pause(dc: Dc, until: number): void {
+  dc.pausedUntil = Math.max(dc.pausedUntil, until);
+  dc.due = new Map();
+}
+
+const orderTimer = /^te\.(tr_[\w-]+\.\d+)$/;
+
+function note(dc: Dc, effect: CrmEffect, now: number): void {
+  if (effect.type === 'startTimer' || effect.type === 'stopTimer') {
+    const operationId = orderTimer.exec(effect.id)?.[1];
+    if (operationId !== undefined && effect.type === 'stopTimer') dc.orders.delete(operationId);
+    else if (operationId !== undefined) dc.orders.set(operationId, undefined);
+    else if (effect.id === 'crm.readiness') dc.barrierUntil = effect.type === 'startTimer' ? now + effect.delayMs : 0;
+  } else if (effect.type === 'schedule') {
+    dc.asked = effect;
+    dc.hasGivenUp = false;
+  } else if (effect.type === 'fence' && dc.orders.has(effect.requestId)) {
+    dc.orders.set(effect.requestId, { operation: effect.action, node: effect.target });
+  } else if (effect.type === 'send' && effect.message.type === 'perform') {
+    const { operationId, action } = effect.message;
+    if (dc.orders.has(operationId)) dc.orders.set(operationId, action);
+    dc.due = new Map([...dc.due].filter(([name]) => name !== nameOf(action)));
+  } else if (effect.type === 'report') {
+    const { event, fields } = effect;
+    if (event === 'controller.state') dc.isDc = String(fields['to']).startsWith('dc.');
+    if (event === 'grace.started') pause(dc, now + Number(fields['graceMs']));
+    if (event.startsWith('quorum.')) dc.hasQuorum = event === 'quorum.held';
+    if (['fencing.failed', 'fencing.refused', 'operation.refused'].includes(event)) dc.hasGivenUp = true;
+    if (!dc.isDc || !dc.hasQuorum || dc.hasGivenUp) dc.due = new Map();
+  }
+}
+
+function check(dc: Dc, world: TrueWorld): string | undefined {
+  const { cib, asked, isDc, hasQuorum, hasGivenUp, pausedUntil, barrierUntil, orders } = dc;
+  const before = dc.due;
+  dc.checkedAt = world.now;
+  dc.due = new Map();
+  if (cib === undefined || asked === undefined || !isDc || !hasQuorum || hasGivenUp) return undefined;
+  if (world.now < Math.max(pausedUntil, barrierUntil)) return undefined;
+  const sent = [...orders.values()].filter((one) => one !== undefined);
+  const inFlight = [...sent, ...pendingIn(cib)];
+  if (inFlight.length === 0 || sent.length < orders.size) return undefined;
+  const actions = firstActions(withClusterFacts({ ...cib, header: asked.cib.header }), asked.at);
+  const independent = actions.filter((action) => inFlight.every((one) => isIndependent(action, one, world.settings)));
+  dc.due = new Map(
+    independent
+      .map(nameOf)
+      .map((name) => [name, before.get(name) ?? Math.max(dc.changedAt, pausedUntil, barrierUntil)]),
+  );
+  const late = [...dc.due].filter(([, since]) => world.now - since > patienceMs).map(([name]) => name);
+  if (late.length === 0) return undefined;
+  return `${world.nameOf(dc.machine)} has delayed ${late.join(', ')} during ${nameOf(inFlight[0] as Operation)}`;
+}
+
+const nameOf = ({ operation, resource, node }: Operation): string =>
+  `${operation} of ${resource === undefined ? node : `${resource} on ${node}`}`;
+
+const pendingIn = ({ status }: Cib): readonly Operation[] =>
+  status.nodes
+    .filter(({ inCluster }) => inCluster === 'true')
+    .flatMap(({ name: node, history }) =>
+      history.flatMap(({ id: resource, operations }) =>
+        operations.filter((record) => record.status === -1).map(({ operation }) => ({ operation, resource, node })),
+      ),
+    );
+
+/** Fencing and operations of agents that no other such action precedes. */
+function firstActions(cib: Cib, now: number): readonly TransitionAction[] {
+  const { actions, orderings } = schedule(cib, { now }).transition;
+  const next = Map.groupBy(orderings, ([first]) => first);
+  const isReal = ({ kind, isImplied }: TransitionAction): boolean => kind !== 'pseudo' || isImplied === true;
+  const reached = new Set([...actions.entries()].flatMap(([index, action]) => (isReal(action) ? [index] : [])));
+  const preceded = new Set<number>();
+  for (const first of reached) {
+    for (const [, then] of next.get(first) ?? []) {
+      preceded.add(then);
+      reached.add(then);
+    }
+  }
+  // Every start waits for the fencing of a guest, and a healthy resource is not stopped before it can start again.
+  const fencesGuest = actions.some(({ isImplied }) => isImplied === true);
+  return actions.filter(
+    ({ kind, operation }, index) =>
+      !preceded.has(index) &&
+      (kind === 'fence' || (kind === 'rsc' && !(fencesGuest && (operation === 'stop' || operation === 'demote')))),
+  );
+}
+
+function isIndependent(action: TransitionAction, running: Operation, settings: ClusterSettings): boolean {
+  const isFencing = ['reboot', 'off', 'on'].includes(running.operation);
+  if (action.kind === 'fence') return !isFencing || running.node !== action.node;
+  if (isFencing) return false;
+  if (running.resource === undefined) return true;
+  if (isOutside(action, settings) && isOutside(running, settings)) return false;
+  return familyOf(action.resource ?? '', settings) !== familyOf(running.resource, settings);
+}
+
+/** The names of members, parts and renamed resources begin with the id of their resource. */
+const configured = (name: string, { resources }: ClusterSettings): ClusterSettings['resources'][number] | undefined =>
+  resources.find(({ id }) => name.startsWith(id));
+
+function familyOf(name: string, settings: ClusterSettings): string {
+  const resource = configured(name, settings);
+  return resource?.with ?? resource?.id ?? name;
+}
+
+/** It runs on a remote or guest node, or it is the connection, virtual machine or container of one. */
+function isOutside({ resource = '', node = '' }: Operation, settings: ClusterSettings): boolean {
+  const known = configured(resource, settings);
+  const isConnection = known === undefined && !resource.startsWith('fence');
+  return !/^n\d+$/.test(node) || isConnection || known?.guest !== undefined || known?.replicas !== undefined;
+}

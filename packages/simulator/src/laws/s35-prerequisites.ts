@@ -1,0 +1,47 @@
+/**
+ * S35: the order of resources holds across transitions. The prerequisites of a resource are the earlier members of its group and
+ * the resource that it is configured `with`. The law ends for a run when an operator removes or renames resources, or stops
+ * managing some, because their order constraints no longer apply then.
+ */
+import type { ClusterSettings } from '../plan/settings.ts';
+import { isRemoteMachine } from '../world/machines/machine-names.ts';
+import { resourceOf } from '../world/services/services.ts';
+import type { Law } from './law.ts';
+
+const removesOrders: ReadonlySet<string> = new Set(['delete', 'rename', 'import', 'managed', 'maintenance']);
+
+export function keepsPrerequisites({ resources }: ClusterSettings): Law {
+  const pairs = resources.flatMap(({ id, members, with: first }) => [
+    ...(first === undefined ? [] : [[first, id] as const]),
+    ...members.slice(1).map((then, index) => [members[index] ?? '', then] as const),
+  ]);
+  /** The starts and stops that agents are running, by daemon and resource. */
+  const running = new Map<string, string>();
+  let applies = true;
+  return {
+    id: 'S35',
+    statement:
+      'no resource starts while its prerequisite is starting or stopping, and none stops while its dependent is',
+    see: (event, world) => {
+      if (event.type === 'fault' && event.fault.kind === 'operator' && removesOrders.has(event.fault.command.type))
+        applies = false;
+      if (event.type === 'seen' && event.seen.part === 'lrm' && event.seen.effect.type === 'operationEnded') {
+        const { resource, record } = event.seen.effect;
+        const key = `${event.daemon} ${resource}`;
+        if (running.get(key) === record.operation) running.delete(key);
+      }
+      if (!applies || event.type !== 'operation' || isRemoteMachine(event.machine)) return undefined;
+      const { daemon, operation } = event;
+      if (operation !== 'start' && operation !== 'stop') return undefined;
+      const resource = resourceOf(event.instance);
+      running.set(`${daemon} ${resource}`, operation);
+      const others = pairs.flatMap(([first, then]) =>
+        operation === 'start' ? (then === resource ? [first] : []) : first === resource ? [then] : [],
+      );
+      const busy = others.find((other) => running.has(`${daemon} ${other}`));
+      if (busy === undefined) return undefined;
+      const during = `${running.get(`${daemon} ${busy}`)} of ${busy}`;
+      return `the ${operation} of ${resource} begins on ${world.nameOf(event.machine)} during the ${during}`;
+    },
+  };
+}
