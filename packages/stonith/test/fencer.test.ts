@@ -112,6 +112,17 @@ describe('a fencing', () => {
     expect(fencers.actions).toEqual(['fence_a off gamma @beta']);
   });
 
+  test('does not ask a peer that has left to try its next device', () => {
+    const fencers = cluster();
+    const devices = ['first', 'second'].map((id) => device(id, 'fence_slow', { pcmk_host_list: 'gamma' }));
+    fencers.give('beta', { type: 'devicesChanged', devices });
+    fencers.runFor(200);
+    fencers.give('alpha', { type: 'fence', requestId: 'x', target: 'gamma', action: 'off', timeoutMs: 20_000 });
+    fencers.runFor(500);
+    fencers.members(['alpha']);
+    expect(fencers.answer('x')).toMatchObject({ outcome: 'failed', reason: 'first on beta: beta left before it answered' });
+  });
+
   test('is never left to the target while another node can do it', () => {
     const fencers = cluster();
     fencers.devices(device('power', 'fence_a', { pcmk_host_list: 'alpha beta' }));

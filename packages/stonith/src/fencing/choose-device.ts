@@ -27,6 +27,8 @@ export interface Plan {
   readonly levels: readonly (readonly string[])[];
   /** What each member offered, by its name. */
   readonly offers: ReadonlyMap<string, readonly OfferedDevice[]>;
+  /** Peers that have left since they made their offer. They would never answer a request. */
+  readonly departed?: readonly string[];
   /** Whether the target's watchdog counts as a device. */
   readonly hasWatchdog: boolean;
 }
@@ -188,7 +190,8 @@ interface Candidate {
 }
 
 function candidates(plan: Plan): readonly Candidate[] {
-  return [...plan.offers].flatMap(([peer, devices]) =>
+  const present = [...plan.offers].filter(([peer]) => plan.departed?.includes(peer) !== true);
+  return present.flatMap(([peer, devices]) =>
     devices.map((offer, order) => {
       const trust = sameName(peer, plan.target) ? 4 : offer.isVerified ? 0 : 2;
       return { offer, peer, order, rank: trust + (peer === plan.self ? 0 : 1) };

@@ -244,7 +244,9 @@ export class FencingOperation {
 
   #next(): void {
     if (this.#plan === undefined) return;
-    const choice = choose(this.#plan, this.#progress);
+    const present = [this.#plan.self, ...this.#members];
+    const departed = [...this.#offers.keys()].filter((peer) => !present.some((name) => sameName(name, peer)));
+    const choice = choose({ ...this.#plan, departed }, this.#progress);
     const isHarmless = choice.type === 'fenced' || (choice.type === 'step' && choice.step.action === 'on');
     if (this.#calledOff !== undefined && !isHarmless) {
       this.#giveBack(this.#calledOff);
