@@ -17,6 +17,9 @@ export const forever = 1e15;
 /** A feature: datagrams may say that they can wait (`wire/packet.ts`). Earlier software refuses those. */
 export const readsPatience = 1;
 
+/** Small, because the incarnation also serves as the approximate start time in milliseconds. */
+const incarnationStepMax = 1024;
+
 export class EngineContext extends StepContext<EngineEffect> {
   configuration: Configuration;
   timing: DerivedTiming;
@@ -52,7 +55,11 @@ export class EngineContext extends StepContext<EngineEffect> {
     this.random = options.random;
     this.policy = options.quorum;
     this.previousIncarnation = options.saved?.incarnation ?? 0;
-    this.incarnation = Math.max(this.previousIncarnation + 1, options.wall);
+    // If the clock is behind, a random step keeps a machine and a copy of its disk from choosing the same incarnation.
+    this.incarnation =
+      options.wall > this.previousIncarnation
+        ? options.wall
+        : this.previousIncarnation + 1 + options.random.integer(incarnationStepMax);
     this.startedAt = options.now;
     this.#sentAt.fill(never);
     this.configure(options.configuration);
