@@ -272,7 +272,7 @@ export class Plan {
     }
     if (!options.isFencingEnabled || !options.hasFencing) return false;
     // Nobody may connect just now, so nobody has tried; and nothing is to be started on a member that would have to wait for it.
-    if (node.kind === 'remote' && options.isLive && !this.isOnline(node) && !this.#mayAnyMemberConnect) return false;
+    if (node.kind === 'remote' && options.isLive && !this.#isConnected(node) && !this.#mayAnyMemberConnect) return false;
     if (hasQuorum || options.noQuorumPolicy === 'ignore') return true;
     if (!this.isOnline(node)) return false;
     if (node.kind === 'remote' && !options.fencesRemoteWithoutQuorum && node.connection !== undefined) {
@@ -280,6 +280,11 @@ export class Plan {
       if (nodes.some((other) => allowed[other.index] !== undefined && !this.isOnline(other))) return false;
     }
     return true;
+  }
+
+  /** A remote node is still recorded as online when the member that holds its connection is lost. */
+  #isConnected(node: Node): boolean {
+    return this.isOnline(node) && (node.connection?.activeNodes ?? []).every((host) => this.isOnline(host));
   }
 
   get #mayAnyMemberConnect(): boolean {

@@ -97,12 +97,12 @@ export function sparesReachable(): Law {
         return undefined;
       const view = report?.view;
       const partition = lastReports.all.filter((one) => view !== undefined && one.view?.hash === view.hash);
-      const able = partition.find(
-        ({ machine, daemon }) =>
-          !leaving.has(daemon) &&
-          !isInStandby(cibs.get(event.daemon), world.nameOf(machine)) &&
-          world.canReach(machine, remote) &&
-          world.now - (brokenAt.get(`${machine} ${remote}`) ?? 0) > REACHED_MS,
+      const staying = partition.filter(({ daemon }) => !leaving.has(daemon));
+      // If some member takes resources, the fencing lets it recover the remote node's. If none does, it gains nothing.
+      const available = staying.filter(({ machine }) => takesResources(cibs.get(event.daemon), world.nameOf(machine)));
+      const able = (available.length > 0 ? available : staying).find(
+        ({ machine }) =>
+          world.canReach(machine, remote) && world.now - (brokenAt.get(`${machine} ${remote}`) ?? 0) > REACHED_MS,
       );
       return (
         able &&
@@ -112,13 +112,13 @@ export function sparesReachable(): Law {
   };
 }
 
-/** It runs no resource, and a connection is one (seed 85065). */
-const isInStandby = (cib: Cib | undefined, member: string): boolean =>
+/** A member in standby or maintenance starts no resource, and a connection is one. */
+const takesResources = (cib: Cib | undefined, member: string): boolean =>
   cib?.configuration.nodes
     .find(({ name }) => name === member)
     ?.attributes.some(({ pairs }) =>
-      pairs.some(({ name, value = '' }) => name === 'standby' && parseBoolean(value) === true),
-    ) === true;
+      pairs.some(({ name, value = '' }) => (name === 'standby' || name === 'maintenance') && parseBoolean(value) === true),
+    ) !== true;
 
 const isToldToLeave = (event: WorldEvent): event is Extract<WorldEvent, { type: 'seen' }> =>
   event.type === 'seen' &&
