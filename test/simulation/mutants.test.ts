@@ -1,5 +1,5 @@
 /** The laws are tested too: nodes that are broken on purpose must be caught, each by the law that is there for it. */
-import { explainFailure, type Fault, type Plan, type PlanEntry, run } from '@systole/simulator';
+import { explainFailure, type Fault, type Plan, type PlanEntry, run, shipped, type Subject } from '@systole/simulator';
 import { describe, expect, test } from 'vitest';
 import { type MutantName, mutants } from './mutants.ts';
 import { plan } from './plan.ts';
@@ -94,6 +94,11 @@ const cases: readonly { readonly mutant: MutantName; readonly plan: Plan; readon
   { mutant: 'a stop is not awaited', plan: standby, law: /S1/ },
   { mutant: 'a change is acknowledged before it is on disk', plan: powerCut, law: /S6/ },
   { mutant: 'a restart forgets the CIB', plan: plan([[4, { kind: 'powerAll', forMs: 1000 }]]), law: /S6/ },
+  {
+    mutant: 'a restart forgets the CIB',
+    plan: plan([[4, { kind: 'powerAll', forMs: 1000 }]], { nodes: 2, quorum: 'twoNode' }),
+    law: /S6/,
+  },
   { mutant: 'a node that has forgotten does not say so', plan: damagedDisk, law: /S6/ },
   { mutant: 'half of the votes are enough', plan: evenSplit, law: /S3|S4/ },
   { mutant: 'every partition is quorate', plan: cutOff, law: /S1|S3|S4|S7/ },
@@ -135,6 +140,19 @@ describe('a broken node is caught', () => {
 
     expect(violation?.law).toMatch(law);
   });
+});
+
+test('a DC that overlooks a failure until its periodic recheck breaks S24', () => {
+  const serviceDies = plan([[3, { kind: 'serviceDies', resource: 'web0' }], [30, { kind: 'replay' }]], { loadMs: 0 });
+  let hasOverlooked = false;
+  const schedule: Subject['schedule'] = (cib, at) => {
+    const outcome = shipped.schedule(cib, at);
+    if (hasOverlooked || outcome.type === 'failed') return outcome;
+    hasOverlooked = outcome.transition.actions.some(({ operation }) => operation === 'stop');
+    return hasOverlooked ? { ...outcome, transition: { ...outcome.transition, actions: [] } } : outcome;
+  };
+
+  expect(run(serviceDies, { ...shipped, schedule }).violation?.law).toBe('S24');
 });
 
 describe('a broken law', () => {

@@ -7,37 +7,9 @@ import { describePlan, explainFailure, kindOf } from './failure.ts';
 import type { Plan } from './plan/plan.ts';
 import { readPlan } from './plan/plan-file.ts';
 import { planFor, type PlanLimits, quickLimits, soakLimits } from './plan/plan-from-seed.ts';
+import { mixedLimits, variations } from './plan/variations.ts';
 import { run, type RunResult } from './run.ts';
 import { shipped } from './shipped.ts';
-
-/** What few seeds have or none, and all with this flag. */
-const variations = [
-  { flag: 'fence-disks', limit: 'hasFenceDisks', text: 'every cluster fences through shared disks' },
-  { flag: 'reconfigured', limit: 'isReconfigured', text: 'in every cluster operators change resources while they run' },
-  {
-    flag: 'migrations',
-    limit: 'hasMigrations',
-    text: 'in every cluster a virtual machine migrates, and is interrupted',
-  },
-  { flag: 'alerts', limit: 'hasAlerts', text: 'every cluster tells people of what happens' },
-  { flag: 'remotes', limit: 'hasRemotes', text: 'every cluster has remote nodes' },
-  { flag: 'guests', limit: 'hasGuests', text: 'every cluster has guest nodes: machines that are services of members' },
-  { flag: 'bundles', limit: 'hasBundles', text: 'every cluster has a bundle with a primitive inside' },
-  { flag: 'grace', limit: 'hasGrace', text: 'every cluster has a fencing grace period' },
-  { flag: 'locks', limit: 'hasLocks', text: 'in every cluster kernels share the locks of a file system' },
-  { flag: 'corosync', limit: 'hasCorosync', text: "every cluster's messages go through Corosync" },
-  { flag: 'copies', limit: 'hasCopies', text: 'in every cluster a machine is copied, and the copy switched on' },
-  {
-    flag: 'outdated',
-    limit: 'hasOutdated',
-    text: 'in every cluster a node misses changes, and is back before the one that has them',
-  },
-  {
-    flag: 'devices',
-    limit: 'hasDevices',
-    text: 'every cluster has a quorum device, whose vote passes from one part to another',
-  },
-] as const satisfies readonly { flag: string; limit: keyof PlanLimits; text: string }[];
 
 const usage = `npm run sim -- …: whole clusters in one process, under a seed
 
@@ -48,6 +20,7 @@ const usage = `npm run sim -- …: whole clusters in one process, under a seed
   --from 11 --to 12    only this part of the transcript, in seconds; --quiet: none
   --jobs 2             for --seeds: so many processes share them (default: one a core from 40 seeds on)
   --long               longer fault phases and larger clusters (what --soak does by itself)
+  --mixed              each seed draws its own combination of the variations below
   --witness disk       every cluster has a witness on a disk; or http
 ${variations.map(({ flag, text }) => `  --${flag.padEnd(19)}${text}`).join('\n')}
   --plan FILE          runs a saved plan, or one by hand (packages/simulator/src/plan/plan-file.ts says how it looks)
@@ -64,6 +37,7 @@ const { values } = parseArgs({
     minutes: { type: 'string' },
     soak: { type: 'boolean', default: false },
     long: { type: 'boolean', default: false },
+    mixed: { type: 'boolean', default: false },
     from: { type: 'string' },
     to: { type: 'string' },
     witness: { type: 'string' },
@@ -83,6 +57,8 @@ const limits: PlanLimits = {
   ...witness(),
   ...Object.fromEntries(chosen.map(({ limit }) => [limit, true])),
 };
+const planOf = (seed: number): Plan => planFor(seed, values.mixed ? mixedLimits(seed, limits) : limits);
+
 /** Longest time spent on making a failing plan smaller. */
 const SHRINK_MAX_MS = 60_000;
 
@@ -99,7 +75,7 @@ const say = (text: string): void => void process.stdout.write(`${text}\n`);
 
 if (values.help) say(usage);
 else if (values.plan !== undefined) process.exitCode = planned(values.plan);
-else if (values.seed !== undefined) process.exitCode = one(planFor(number(values.seed), limits));
+else if (values.seed !== undefined) process.exitCode = one(planOf(number(values.seed)));
 else if (jobs() > 1) process.exitCode = await shared(jobs());
 else process.exitCode = many();
 
@@ -182,7 +158,7 @@ function many(): number {
     return `${ran} seeds from ${first}, ${broken} with a broken law; ${(nodeMs / 3_600_000).toFixed(2)} node-hours in ${seconds} s, ${speed.toFixed(2)} cluster-hours per core-minute`;
   };
   for (let seed = first; ran < count && Date.now() < until; seed += 1) {
-    const result = run(planFor(seed, limits), shipped);
+    const result = run(planOf(seed), shipped);
     ran += 1;
     nodeMs += result.virtualMs * result.plan.settings.nodes;
     clusterMs += result.virtualMs;
@@ -217,6 +193,7 @@ function report(result: RunResult): void {
   writeFileSync(file, `${JSON.stringify(failure.plan, undefined, 2)}\n`);
   const words = [
     ...(isLong ? [' --long'] : []),
+    ...(values.mixed ? [' --mixed'] : []),
     ...(values.witness === undefined ? [] : [` --witness ${values.witness}`]),
     ...chosen.map(({ flag }) => ` --${flag}`),
   ];

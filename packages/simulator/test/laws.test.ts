@@ -1,5 +1,7 @@
 /** Laws on a handful of events: what breaks them, and what does not. */
+import { emptyCib } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
+import { attributeSets } from '../src/configuration/cluster-configuration.ts';
 import type { WorldEvent } from '../src/reporting/world-event.ts';
 import type { Law, TrueWorld } from '../src/laws/law.ts';
 import { bounds } from '../src/laws/s11-bounds.ts';
@@ -158,6 +160,42 @@ describe('S9', () => {
       quorum('lost'),
     );
 
+  const stopFails = (resource: string): WorldEvent =>
+    seen({ type: 'operationEnded', hasSucceeded: false, resource, record: { operation: 'stop' } }, 'lrm');
+
+  const options = (values: Readonly<Record<string, string>>): WorldEvent => {
+    const configuration = { ...emptyCib.configuration, options: attributeSets('options', values) };
+    return seen({ type: 'cibChanged', after: { ...emptyCib, configuration } }, 'crm');
+  };
+
+  test('is not excused by the failed stop of an unrelated resource', () => {
+    const [law, world] = [obeysPolicy(settings), new FakeWorld()];
+    lost(law, world);
+    tell(law, world, stopFails('db'));
+    world.now = 15_000;
+    expect(tell(law, world, { type: 'quiet' })).toMatch(/still there: web0/);
+  });
+
+  test('is excused during maintenance, and applies again afterwards', () => {
+    const [law, world] = [obeysPolicy(settings), new FakeWorld()];
+    lost(law, world);
+    tell(law, world, options({ 'maintenance-mode': 'true' }));
+    world.now = 15_000;
+    expect(tell(law, world, { type: 'quiet' }, options({}))).toBeUndefined();
+    world.now = 30_000;
+    expect(tell(law, world, { type: 'quiet' })).toMatch(/without quorum for 15 s .* still there: web0/);
+  });
+
+  test('holds a node whose CIB has no policy yet to the default', () => {
+    const [law, world] = [obeysPolicy({ ...settings, noQuorumPolicy: 'suicide' }), new FakeWorld()];
+    tell(law, world, options({}));
+    lost(law, world);
+    world.now = 300;
+    expect(tell(law, world, { type: 'quiet' })).toBeUndefined();
+    world.now = 15_000;
+    expect(tell(law, world, { type: 'quiet' })).toMatch(/still there: web0/);
+  });
+
   test('is broken by a service that outlasts its time without quorum', () => {
     const [law, world] = [obeysPolicy(settings), new FakeWorld()];
     expect(lost(law, world)).toBeUndefined();
@@ -168,9 +206,8 @@ describe('S9', () => {
   });
 
   test('holds where the service stops, where a stop has failed, and while a fault explains the delay', () => {
-    const stopFails = seen({ type: 'operationEnded', hasSucceeded: false, record: { operation: 'stop' } }, 'lrm');
     const pause: WorldEvent = { type: 'fault', fault: { kind: 'pause', node: 1, forMs: 20_000 } };
-    for (const excuse of [service('stopped'), stopFails, pause]) {
+    for (const excuse of [service('stopped'), stopFails('web0'), pause]) {
       const [law, world] = [obeysPolicy(settings), new FakeWorld()];
       lost(law, world);
       tell(law, world, excuse);

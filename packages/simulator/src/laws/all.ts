@@ -14,6 +14,7 @@ import { graceLaws } from './s26-grace.ts';
 import { slownessIsHarmless } from './s25-slowness.ts';
 import { oneMachineAName } from './s16-one-name.ts';
 import { exclusive } from './s1-exclusive.ts';
+import { exclusiveWithoutFencing } from './s1-without-fencing.ts';
 import { oneDc } from './s10-one-dc.ts';
 import { bounds } from './s11-bounds.ts';
 import { noException } from './s12-no-exception.ts';
@@ -36,12 +37,11 @@ const isMajority = (settings: ClusterSettings): boolean => settings.quorum !== '
 
 export const safetyLaws = (settings: ClusterSettings): readonly Law[] => [
   noException(),
-  // Without fencing an operator has chosen to live with two copies after a node froze.
-  ...(settings.fencing ? [exclusive(settings)] : []),
+  settings.fencing ? exclusive(settings) : exclusiveWithoutFencing(settings),
   quorumToStart(),
   oneQuorum(settings),
   ...(isMajority(settings) ? [chain()] : []),
-  ...(settings.quorum === 'twoNode' ? [] : [kept(settings)]),
+  kept(settings),
   order(),
   same(),
   fencingNeedsQuorum(),

@@ -6,7 +6,7 @@ import { type LastReport, LastReports } from './last-reports.ts';
 
 /**
  * `freeze`, and `demote` for promotables, keep what runs in their partition running: a restart in place is their promise,
- * and S1 watches over it. Under `demote` a promotion never is.
+ * and S1 watches over it. Under `demote` a promotion never is. Under `ignore` a partition acts as if it had quorum.
  */
 function isRestartInPlace(
   { operation }: Extract<WorldEvent, { type: 'operation' }>,
@@ -14,7 +14,7 @@ function isRestartInPlace(
   { noQuorumPolicy }: ClusterSettings,
 ): boolean {
   if (quorum !== 'lost') return false;
-  return noQuorumPolicy === 'freeze' || (noQuorumPolicy === 'demote' && operation === 'start');
+  return ['freeze', 'ignore'].includes(noQuorumPolicy) || (noQuorumPolicy === 'demote' && operation === 'start');
 }
 
 export function quorumToStart(): Law {

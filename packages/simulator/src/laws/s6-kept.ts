@@ -1,6 +1,8 @@
 /**
  * S6: what a client was told is safe is in the CIB of every later quorate view, as long as one disk remembers it.
  *
+ * With `two_node`, a change that one node acknowledged alone may be lost if the other has held quorum alone too: a split brain.
+ *
  * A change that the disks of all who had it have lost need not be kept. Nor, with a quorum device, any once an operator has
  * said `quorum proceed`: that lets a node go on without the newest. Nor once a machine goes on with a device's vote whose copy has
  * been quorate in its place, and only in views of which the device has not heard (`docs/decisions/0015-acknowledged-alone.md`).
@@ -15,6 +17,8 @@ interface Acknowledged {
   readonly marker: string;
   readonly view: number;
   readonly at: number;
+  /** The view had one member. */
+  readonly isAlone: boolean;
 }
 
 /** So many acknowledged changes are looked for: the newest. */
@@ -34,6 +38,8 @@ export function kept(settings: ClusterSettings): Law {
   let isWaived = false;
   /** Machines whose copies have been quorate, and from which view on; until they have met all others, or the device knows. */
   const replaced = new Map<number, number>();
+  /** With `two_node`: the machines that have held quorum alone since both last agreed on a CIB. */
+  const wereAlone = new Set<number>();
   return {
     id: 'S6',
     statement: 'an acknowledged change is in the CIB of every later quorate view',
@@ -55,8 +61,9 @@ export function kept(settings: ClusterSettings): Law {
         (event.type === 'fault' && event.fault.kind === 'diskLoss') ||
         (event.type === 'daemonEnded' && isCopy(event.machine));
       if (event.type === 'acknowledged' && event.marker !== undefined) {
-        const view = lastReports.all.find(({ machine }) => machine === event.machine)?.view?.number ?? 0;
-        acknowledged = [...acknowledged.slice(1 - KEPT), { marker: event.marker, view, at: world.now }];
+        const report = lastReports.all.find(({ machine }) => machine === event.machine);
+        const [view, isAlone] = [report?.view?.number ?? 0, report?.members.length === 1];
+        acknowledged = [...acknowledged.slice(1 - KEPT), { marker: event.marker, view, at: world.now, isAlone }];
         return undefined;
       }
       if (lastReport?.integrated === undefined || lastReport.quorum !== 'held') return undefined;
@@ -65,6 +72,9 @@ export function kept(settings: ClusterSettings): Law {
       else if (members.length === settings.nodes) replaced.delete(machine);
       isWaived = hasDevice(settings) && replaced.has(machine);
       if (isWaived) return undefined;
+      if (settings.quorum === 'twoNode' && members.length === 1) wereAlone.add(machine);
+      if (wereAlone.size > 1) acknowledged = acknowledged.filter(({ isAlone }) => !isAlone);
+      if (members.length > 1) wereAlone.clear();
       const cib = cibs.get(daemon);
       if (cib === undefined || checked.get(daemon) === integrated.number) return undefined;
       checked.set(daemon, integrated.number);

@@ -14,6 +14,7 @@ export function fencingNeedsQuorum(): Law {
       if (event.type !== 'seen' || event.seen.part !== 'crm' || event.seen.effect.type !== 'fence') return undefined;
       if (lastReport === undefined || lastReport.quorum === 'held' || event.seen.effect.action === 'on')
         return undefined;
+      if (lastReport.quorum === 'lost' && world.settings.noQuorumPolicy === 'ignore') return undefined;
       return `${world.nameOf(event.machine)} orders ${event.seen.effect.target} to be fenced while its quorum is ${lastReport.quorum}`;
     },
   };

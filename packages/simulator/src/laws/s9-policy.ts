@@ -12,6 +12,7 @@ import { type ClusterSettings, hasWatchdogs, primitivesOf } from '../plan/settin
 import type { Fault } from '../plan/fault.ts';
 import type { Law, TrueWorld } from './law.ts';
 import { LastReports } from './last-reports.ts';
+import { BlockedStops } from './s9-blocked-stops.ts';
 
 /** A new view, its CIB and a plan; a start that is under way; what each stop waits for. */
 const ORDERLY_MS = 10_000;
@@ -36,8 +37,7 @@ export function obeysPolicy(settings: ClusterSettings): Law {
   const notHeldSince = new Map<number, number>();
   /** Who was told to leave stops its services by itself. */
   const leaving = new Set<number>();
-  /** Machines on which a stop has failed. */
-  const stuck = new Set<number>();
+  const blocked = new BlockedStops(settings);
   const single = new Set(primitivesOf(settings.resources.filter(({ kind }) => kind !== 'promotable')));
   const orderlyMs = ORDERLY_MS + ORDERLY_EACH_MS * primitivesOf(settings.resources).length;
   /** By daemon: whether its CIB is older than the operator's first change, which sets the policy. */
@@ -45,17 +45,22 @@ export function obeysPolicy(settings: ClusterSettings): Law {
   let disturbedUntil = 0;
   let nextLook = Infinity;
   const hasWatchdog = hasWatchdogs(settings);
+  /** Then the watchdog's countdown begins with the first service. Where the watchdog alone fences, nothing may start. */
+  const mayStartWithoutQuorum = settings.noQuorumPolicy === 'ignore' && settings.fenceDisks !== undefined;
+  const runsSince = new Map<number, number>();
 
   const wrong = (machine: number, daemon: number, forMs: number): string | undefined => {
     if (settings.noQuorumPolicy === 'suicide' && settings.fencing && lacksPolicy.get(daemon) !== true)
       return heldQuorum.has(daemon) && haveCib.has(daemon) && forMs > RESET_MS ? 'it has not reset itself' : undefined;
-    const here: Running = running.get(machine) ?? new Map();
-    if (here.size === 0) return undefined;
-    const names = [...here.values()].map(({ instance, state }) => `${instance} (${state})`).join(', ');
-    if (forMs <= orderlyMs || stuck.size > 0 || settings.noQuorumPolicy === 'freeze') return undefined;
-    if (settings.noQuorumPolicy !== 'demote') return `still there: ${names}`;
-    const bad = [...here.values()].filter(({ instance, state }) => single.has(instance) || /promot|demot/.test(state));
-    return bad.length === 0 ? undefined : `still there: ${bad.map(({ instance }) => instance).join(', ')}`;
+    if (forMs <= orderlyMs || ['freeze', 'ignore'].includes(settings.noQuorumPolicy)) return undefined;
+    const names = [...(running.get(machine)?.values() ?? [])]
+      .filter(({ instance }) => !blocked.isBlocked(machine, instance))
+      .filter(
+        ({ instance, state }) =>
+          settings.noQuorumPolicy !== 'demote' || single.has(instance) || /promot|demot/.test(state),
+      )
+      .map(({ instance, state }) => `${instance} (${state})`);
+    return names.length === 0 ? undefined : `still there: ${names.join(', ')}`;
   };
 
   const noteQuorum = (daemon: number, isHeld: boolean, now: number): void => {
@@ -70,9 +75,10 @@ export function obeysPolicy(settings: ClusterSettings): Law {
     for (const { machine, daemon } of lastReports.all) {
       const notHeld = notHeldSince.get(daemon);
       // No node need count on a machine whose services are left alone; whether one does is for S8 to say.
-      const isGuarded = hasWatchdog && disturbedUntil < Infinity;
+      const isGuarded = hasWatchdog && !blocked.hasMaintenance(machine);
       if (isGuarded && notHeld !== undefined && (running.get(machine)?.size ?? 0) > 0) {
-        const forMs = world.now - notHeld;
+        const startedAt = mayStartWithoutQuorum ? (runsSince.get(machine) ?? 0) : 0;
+        const forMs = world.now - Math.max(notHeld, startedAt, blocked.maintenanceEndedAt(machine));
         if (forMs > WATCHDOG_MS + WATCHDOG_SLACK_MS)
           return `${world.nameOf(machine)} has not held quorum for ${forMs / 1000} s, and its watchdog has not reset it`;
         nextLook = Math.min(nextLook, world.now + 250);
@@ -80,7 +86,7 @@ export function obeysPolicy(settings: ClusterSettings): Law {
       const since = leaving.has(daemon) ? undefined : lostSince.get(daemon);
       if (since === undefined) continue;
       // The policy applies once the grace period of the lost nodes has ended.
-      const begin = Math.max(since + (settings.fencing ? (settings.graceMs ?? 0) : 0), disturbedUntil);
+      const begin = Math.max(since + (settings.fencing ? (settings.graceMs ?? 0) : 0), disturbedUntil, blocked.maintenanceEndedAt(machine));
       const text = wrong(machine, daemon, world.now - begin);
       if (text !== undefined)
         return `${world.nameOf(machine)} has been without quorum for ${(world.now - begin) / 1000} s under ${settings.noQuorumPolicy}: ${text}`;
@@ -94,12 +100,11 @@ export function obeysPolicy(settings: ClusterSettings): Law {
     statement: 'a partition without quorum is in the state that no-quorum-policy demands, or its machines are down',
     see: (event, world) => {
       const lastReport = lastReports.see(event, world.now);
+      blocked.see(event, world.now);
       switch (event.type) {
         case 'service':
+          if ((running.get(event.machine)?.size ?? 0) === 0) runsSince.set(event.machine, world.now);
           note(running, event);
-          break;
-        case 'power':
-          stuck.delete(event.machine);
           break;
         case 'daemonStarted':
           notHeldSince.set(event.daemon, world.now);
@@ -112,11 +117,7 @@ export function obeysPolicy(settings: ClusterSettings): Law {
           disturbedUntil = Math.max(disturbedUntil, disturbedBy(event.fault, world.now));
           break;
         case 'seen': {
-          const { seen, daemon, machine } = event;
-          if (seen.part === 'lrm' && seen.effect.type === 'operationEnded' && !seen.effect.hasSucceeded) {
-            const { operation } = seen.effect.record;
-            if (operation === 'stop' || operation === 'demote') stuck.add(machine);
-          }
+          const { seen, daemon } = event;
           if (seen.part === 'crm' && seen.effect.type === 'report' && seen.effect.event === 'node.leaving')
             leaving.add(daemon);
           if (seen.part === 'crm' && seen.effect.type === 'integrated') haveCib.add(daemon);
@@ -160,12 +161,6 @@ function disturbedBy(fault: Fault, now: number): number {
       return now + fault.forMs;
     case 'stun':
       return now + fault.leadMs + fault.forMs;
-    case 'operator': {
-      const { command } = fault;
-      const isLeftAlone =
-        (command.type === 'maintenance' && command.isOn) || (command.type === 'managed' && !command.isOn);
-      return isLeftAlone ? Infinity : 0;
-    }
     default:
       return 0;
   }

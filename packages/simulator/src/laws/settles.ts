@@ -102,21 +102,23 @@ export class Settlement {
   #untrue(cib: Cib, world: World): string | undefined {
     for (const { id, name } of [...world.machines, ...outside(world)]) {
       const state = cib.status.nodes.find((node) => node.name === name);
-      if (isStuck(cib, state?.other?.[machineName])) continue; // a guest waits for a person with its machine
-      if (state?.isRemote === true && isAllStandby(cib)) continue; // nobody may connect to it
-      if (state?.inCluster !== 'true') return `${name} is not connected`;
+      const isConnected = state?.inCluster === 'true';
+      // No member connects to a guest whose machine has failed to stop, and members in standby connect to nothing.
+      const mayBeDisconnected =
+        isStuck(cib, state?.other?.[machineName]) || (state?.isRemote === true && isAllStandby(cib));
+      if (!isConnected && !mayBeDisconnected) return `${name} is not connected`;
       const believed = activeOn(state);
       const running = world.services.running(id);
       for (const service of running) {
         if (!believed.has(service.instance)) return `${described(service)} runs on ${name}, and the CIB does not know`;
-        if (believed.get(service.instance) === 'stuck') continue;
+        if (!isConnected || believed.get(service.instance) === 'stuck') continue;
         const configured = definitionOf(cib, service.instance);
         if (configured === undefined) return `${described(service)} runs on ${name}, and is not configured`;
         if (!isSameService(service, configured) || !isEqualRecord(service.parameters, configured.parameters))
           return `${described(service)} runs on ${name}, and configured is ${described(configured)}`;
       }
       for (const [instance, belief] of believed)
-        if (belief === 'running' && !running.some((service) => service.instance === instance))
+        if (isConnected && belief === 'running' && !running.some((service) => service.instance === instance))
           return `${instance} does not run on ${name}, and the CIB says so`;
     }
     return undefined;

@@ -152,7 +152,7 @@ const settingsShape = Type.Object({
   fenceDelay: Type.Optional(oneOf(...fenceDelays)),
   graceMs: Type.Optional(ms),
   hints: Type.Optional(oneOf(...hintKinds)),
-  noQuorumPolicy: oneOf('stop', 'freeze', 'demote', 'suicide'),
+  noQuorumPolicy: oneOf('stop', 'freeze', 'demote', 'suicide', 'ignore'),
   quorum: oneOf('majority', 'twoNode', 'waitForAll', 'tieBreaker', 'lastManStanding', 'arbiter', 'arbiterLast'),
   witness: Type.Optional(oneOf('disk', 'http')),
   resources: Type.Array(

@@ -4,6 +4,7 @@
  */
 import { byNumber } from '@systole/kernel';
 import { between, draw, pick, share } from '../determinism/random-choices.ts';
+import { leavesNodesAbleToStop } from './harmless-faults.ts';
 import { bundleId, firstGuest, firstRemote, remoteMachines } from './machine-numbers.ts';
 import { withGrace } from './grace.ts';
 import { withLongTimeouts } from './long-operations.ts';
@@ -53,6 +54,10 @@ export interface PlanLimits {
   readonly hasCopies?: boolean;
   /** In every cluster a node misses changes, and is back first. */
   readonly hasOutdated?: boolean;
+  /** No cluster has fencing, and there are only faults that such a cluster must survive without a second copy. */
+  readonly isUnfenced?: boolean;
+  /** Every cluster has `no-quorum-policy=ignore`. */
+  readonly ignoresQuorum?: boolean;
   /** Every cluster of several nodes has a quorum device, whose vote passes from one part to another. */
   readonly hasDevices?: boolean;
   /** Every cluster has a fencing grace period. */
@@ -91,7 +96,8 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): Plan {
   const outside = [...remoteMachines(settings.remotes), ...guestMachines(settings)];
   const ofRemotes = remoteFaultsFor(seed, settings, outside, faultsMs);
   const all = [...entries, ...rare, ...ofRemotes].toSorted((a, b) => byNumber(a.at, b.at));
-  return withGrace(withDegradedPrelude({ seed, settings, faultsMs, entries: all }), limits.hasGrace === true);
+  const kept = limits.isUnfenced === true ? all.filter(({ fault }) => leavesNodesAbleToStop(fault)) : all;
+  return withGrace(withDegradedPrelude({ seed, settings, faultsMs, entries: kept }), limits.hasGrace === true);
 }
 
 const faultKinds = [
@@ -143,12 +149,13 @@ function settingsFor(seed: number, limits: PlanLimits): ClusterSettings {
     links: share(seed, 'links') < 0.75 || limits.hasCorosync === true ? 1 : 2,
     multicast: share(seed, 'multicast') < 0.6 || limits.hasCorosync === true,
     ...(limits.hasCorosync === true ? { corosync: true } : {}),
-    fencing: share(seed, 'fencing') < 0.93,
+    fencing: share(seed, 'fencing') < 0.93 && limits.isUnfenced !== true,
     ...(share(seed, 'watchdog') < 0.1 ? { watchdog: true } : {}),
     ...(share(seed, 'fenceDevices') < 0.3 ? { fenceDevices: 1 } : {}),
     ...(share(seed, 'fenceDelay') < 0.3 ? { fenceDelay: pick(fenceDelays, seed, 'fenceDelayKind') } : {}),
     ...fenceDisksFor(seed, limits),
     noQuorumPolicy: pick(['stop', 'stop', 'stop', 'freeze', 'demote', 'suicide'] as const, seed, 'policy'),
+    ...(limits.ignoresQuorum === true ? { noQuorumPolicy: 'ignore' } : {}),
     quorum: nodes === 1 ? 'majority' : pick(kinds, seed, 'quorum'),
     ...deviceFor(seed, nodes, limits),
     ...(share(seed, 'hints') < 0.6 ? { hints: pick(hintKinds, seed, 'hintKind') } : {}),

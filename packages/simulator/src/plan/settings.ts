@@ -41,7 +41,7 @@ export interface ClusterSettings {
   readonly fenceDelay?: FenceDelay;
   /** `fencing-grace`; absent: none. */
   readonly graceMs?: number;
-  readonly noQuorumPolicy: 'stop' | 'freeze' | 'demote' | 'suicide';
+  readonly noQuorumPolicy: 'stop' | 'freeze' | 'demote' | 'suicide' | 'ignore';
   readonly quorum:
     | 'majority'
     | 'twoNode'

@@ -1,0 +1,26 @@
+/**
+ * S1 without fencing. A node that is merely cut off stops its services, and the others wait for as long as that may take.
+ * So there is no second copy until a fault occurs that can keep a node from stopping its services in time.
+ */
+import { leavesNodesAbleToStop } from '../plan/harmless-faults.ts';
+import { type ClusterSettings, guestMachines } from '../plan/settings.ts';
+import type { Law } from './law.ts';
+import { exclusive } from './s1-exclusive.ts';
+
+/** At most one side has quorum, the other stops everything, and nothing runs on machines that have no vote. */
+const stopsWhenCutOff = (settings: ClusterSettings): boolean =>
+  settings.quorum !== 'twoNode' &&
+  ['stop', 'demote', 'suicide'].includes(settings.noQuorumPolicy) &&
+  (settings.remotes ?? 0) + guestMachines(settings).length === 0;
+
+export function exclusiveWithoutFencing(settings: ClusterSettings): Law {
+  const law = exclusive(settings);
+  let applies = stopsWhenCutOff(settings);
+  return {
+    ...law,
+    see: (event, world) => {
+      if (event.type === 'fault' && !leavesNodesAbleToStop(event.fault)) applies = false;
+      return applies ? law.see(event, world) : undefined;
+    },
+  };
+}

@@ -1,0 +1,17 @@
+/** The faults that a cluster without fencing must survive without a second copy of a service. */
+import type { Fault, FaultKind } from './fault.ts';
+import type { OperatorCommand } from './operator-command.ts';
+
+/** After these, every machine that has power still has a daemon that works, and agents that work. */
+const harmlessFaults: ReadonlySet<FaultKind> = new Set([
+  ...(['partition', 'cut', 'linkDown', 'clog', 'swizzle', 'weather', 'multicastLost', 'mtu', 'replay'] as const),
+  ...(['arbiterDown', 'arbiterCut', 'witness', 'clockStep', 'clockSkew', 'serviceDies'] as const),
+  ...(['power', 'leave', 'upgrade'] as const),
+]);
+
+const harmlessCommands: ReadonlySet<OperatorCommand['type']> = new Set([
+'standby', 'online', 'move', 'clear', 'stop', 'start', 'parameter', 'cleanUp'
+]);
+
+export const leavesNodesAbleToStop = (fault: Fault): boolean =>
+  fault.kind === 'operator' ? harmlessCommands.has(fault.command.type) : harmlessFaults.has(fault.kind);
