@@ -143,7 +143,13 @@ describe('a broken node is caught', () => {
 });
 
 test('a DC that overlooks a failure until its periodic recheck breaks S24', () => {
-  const serviceDies = plan([[3, { kind: 'serviceDies', resource: 'web0' }], [30, { kind: 'replay' }]], { loadMs: 0 });
+  const serviceDies = plan(
+    [
+      [3, { kind: 'serviceDies', resource: 'web0' }],
+      [30, { kind: 'replay' }],
+    ],
+    { loadMs: 0 },
+  );
   let hasOverlooked = false;
   const schedule: Subject['schedule'] = (cib, at) => {
     const outcome = shipped.schedule(cib, at);

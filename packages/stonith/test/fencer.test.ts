@@ -120,7 +120,10 @@ describe('a fencing', () => {
     fencers.give('alpha', { type: 'fence', requestId: 'x', target: 'gamma', action: 'off', timeoutMs: 20_000 });
     fencers.runFor(500);
     fencers.members(['alpha']);
-    expect(fencers.answer('x')).toMatchObject({ outcome: 'failed', reason: 'first on beta: beta left before it answered' });
+    expect(fencers.answer('x')).toMatchObject({
+      outcome: 'failed',
+      reason: 'first on beta: beta left before it answered',
+    });
   });
 
   test('is never left to the target while another node can do it', () => {

@@ -3,51 +3,22 @@
  * a law breaks. Prints a line a variant; ends with status 1 if one survives.
  */
 import { spawnSync } from 'node:child_process';
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { brokenCopy } from './copy.ts';
 import { type Variant, variants } from './variants.ts';
 
-const root = join(import.meta.dirname, '../../..');
 const FIRST_SEED = 100_001;
-
-/** Sources with one text replaced; dependencies are those of the workspace. */
-function copyOf({ name, file, find, replace }: Variant): string {
-  const copy = mkdtempSync(join(tmpdir(), 'systole-variant-'));
-  for (const each of readdirSync(join(root, 'packages')))
-    for (const part of ['src', 'package.json', 'node_modules']) {
-      const from = join(root, 'packages', each, part);
-      if (existsSync(from)) cpSync(from, join(copy, 'packages', each, part), { recursive: true });
-    }
-  cpSync(join(root, 'package.json'), join(copy, 'package.json'));
-  mkdirSync(join(copy, 'node_modules/@systole'), { recursive: true });
-  for (const each of readdirSync(join(root, 'node_modules')))
-    if (each !== '@systole') symlinkSync(join(root, 'node_modules', each), join(copy, 'node_modules', each));
-  for (const each of readdirSync(join(copy, 'packages')))
-    symlinkSync(join(copy, 'packages', each), join(copy, 'node_modules/@systole', each));
-  const path = join(copy, 'packages', file);
-  const parts = readFileSync(path, 'utf8').split(find);
-  if (parts.length !== 2) throw new Error(`"${name}": its text stands ${parts.length - 1} times in ${file}`);
-  writeFileSync(path, parts.join(replace));
-  return copy;
-}
 
 /** How a law broke, and after how many seeds; undefined if none did. */
 function caught(
-  { first = FIRST_SEED, seeds, with: having = [] }: Variant,
+  { first = FIRST_SEED, seeds, with: having = [], scenario }: Variant,
   copy: string,
 ): { readonly took: number; readonly law: string } | undefined {
-  const words = ['--first', String(first), '--seeds', String(seeds), '--jobs', '1', '--no-shrink', ...having];
+  const words =
+    scenario === undefined
+      ? ['--first', String(first), '--seeds', String(seeds), '--jobs', '1', '--no-shrink', ...having]
+      : ['--plan', join(import.meta.dirname, '../scenarios', scenario), '--quiet', '--no-shrink'];
   const { status, stdout } = spawnSync(process.execPath, [join(copy, 'packages/simulator/src/main.ts'), ...words], {
     encoding: 'utf8',
     cwd: copy,
@@ -56,12 +27,12 @@ function caught(
   if (status === 0) return undefined;
   const [, seed, law] = /^seed (\d+): law (\S+) broken/m.exec(stdout) ?? [];
   if (seed === undefined || law === undefined) throw new Error(stdout.slice(-2000));
-  return { took: Number(seed) - first + 1, law };
+  return { took: scenario === undefined ? Number(seed) - first + 1 : 1, law };
 }
 
 let survivors = 0;
 for (const variant of variants.filter(({ name }) => name.includes(process.argv[2] ?? ''))) {
-  const copy = copyOf(variant);
+  const copy = brokenCopy(variant);
   try {
     const result = caught(variant, copy);
     if (result === undefined) survivors += 1;

@@ -3,18 +3,17 @@
  * `find` stands exactly once in its file; where it does not any more, the list has to follow the code. `seeds` is a bound
  * well above what it took when it was last measured (`took`).
  */
-export interface Variant {
-  readonly name: string;
-  /** Below `packages`. */
-  readonly file: string;
-  readonly find: string;
-  readonly replace: string;
+import type { Defect } from './copy.ts';
+
+export interface Variant extends Defect {
   /** Where so few plans show it that a search would take thousands of seeds: the one that found it. */
   readonly first?: number;
   readonly seeds: number;
   readonly took: number;
   /** What the clusters must have, in the simulator's words. */
   readonly with?: readonly string[];
+  /** A directed plan in `../scenarios` to run instead of seeds. */
+  readonly scenario?: string;
 }
 
 const fenceDisks = ['--fence-disks'];
@@ -222,8 +221,18 @@ export const variants: readonly Variant[] = [
     find: 'this.#deviceUntil = sameTag(view, this.#deviceView) ? Math.max(this.#deviceUntil, until) : until;',
     replace:
       'this.#deviceUntil = 20_000 + (sameTag(view, this.#deviceView) ? Math.max(this.#deviceUntil - 20_000, until) : until);',
-    seeds: 1000,
-    took: 134,
+    seeds: 1,
+    took: 1,
+    scenario: 'S3-arbiter-lease-expires.json',
+  },
+  {
+    name: 'without fencing, nobody waits for a partitioned node to stop its services',
+    file: 'crm/src/status/stopping-time.ts',
+    find: 'return times.toSorted((a, b) => b.ms - a.ms)[0];',
+    replace: 'return undefined;',
+    seeds: 400,
+    took: 42,
+    with: ['--unfenced'],
   },
   {
     name: 'what a node leaves running in maintenance is forgotten',

@@ -272,7 +272,8 @@ export class Plan {
     }
     if (!options.isFencingEnabled || !options.hasFencing) return false;
     // Nobody may connect just now, so nobody has tried; and nothing is to be started on a member that would have to wait for it.
-    if (node.kind === 'remote' && options.isLive && !this.#isConnected(node) && !this.#mayAnyMemberConnect) return false;
+    if (node.kind === 'remote' && options.isLive && !this.#isConnected(node) && !this.#mayAnyMemberConnect)
+      return false;
     if (hasQuorum || options.noQuorumPolicy === 'ignore') return true;
     if (!this.isOnline(node)) return false;
     if (node.kind === 'remote' && !options.fencesRemoteWithoutQuorum && node.connection !== undefined) {

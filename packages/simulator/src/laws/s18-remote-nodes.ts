@@ -117,7 +117,9 @@ const takesResources = (cib: Cib | undefined, member: string): boolean =>
   cib?.configuration.nodes
     .find(({ name }) => name === member)
     ?.attributes.some(({ pairs }) =>
-      pairs.some(({ name, value = '' }) => (name === 'standby' || name === 'maintenance') && parseBoolean(value) === true),
+      pairs.some(
+        ({ name, value = '' }) => (name === 'standby' || name === 'maintenance') && parseBoolean(value) === true,
+      ),
     ) !== true;
 
 const isToldToLeave = (event: WorldEvent): event is Extract<WorldEvent, { type: 'seen' }> =>

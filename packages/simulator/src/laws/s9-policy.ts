@@ -86,7 +86,11 @@ export function obeysPolicy(settings: ClusterSettings): Law {
       const since = leaving.has(daemon) ? undefined : lostSince.get(daemon);
       if (since === undefined) continue;
       // The policy applies once the grace period of the lost nodes has ended.
-      const begin = Math.max(since + (settings.fencing ? (settings.graceMs ?? 0) : 0), disturbedUntil, blocked.maintenanceEndedAt(machine));
+      const begin = Math.max(
+        since + (settings.fencing ? (settings.graceMs ?? 0) : 0),
+        disturbedUntil,
+        blocked.maintenanceEndedAt(machine),
+      );
       const text = wrong(machine, daemon, world.now - begin);
       if (text !== undefined)
         return `${world.nameOf(machine)} has been without quorum for ${(world.now - begin) / 1000} s under ${settings.noQuorumPolicy}: ${text}`;

@@ -10,7 +10,14 @@ const harmlessFaults: ReadonlySet<FaultKind> = new Set([
 ]);
 
 const harmlessCommands: ReadonlySet<OperatorCommand['type']> = new Set([
-'standby', 'online', 'move', 'clear', 'stop', 'start', 'parameter', 'cleanUp'
+  'standby',
+  'online',
+  'move',
+  'clear',
+  'stop',
+  'start',
+  'parameter',
+  'cleanUp',
 ]);
 
 export const leavesNodesAbleToStop = (fault: Fault): boolean =>

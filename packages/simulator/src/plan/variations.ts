@@ -34,7 +34,7 @@ export const variations = [
 ] as const satisfies readonly { flag: string; limit: keyof PlanLimits; text: string }[];
 
 /** How often a mixed seed has each variation: about three per seed. */
-const MIXED_SHARE = 0.22;
+const MIXED_SHARE = 0.25;
 
 /** Less often those that take laws or faults away from all the others. */
 const RESTRICTING_SHARE = 0.08;

@@ -1,0 +1,47 @@
+/** The seeds that CI runs must contain every feature of the simulator, alone and in combination. */
+import { type ClusterSettings, mixedLimits, planFor, quickLimits, variations } from '@systole/simulator';
+import { describe, expect, test } from 'vitest';
+import { read } from '../support/repository.ts';
+
+const count = Number(/^npm run sim -- --mixed --seeds (\d+)$/mu.exec(read('.ci/run'))?.[1] ?? 0);
+const seeds = Array.from({ length: count }, (_, index) => index + 1);
+const clusters = seeds.map((seed) => planFor(seed, mixedLimits(seed, quickLimits)).settings);
+
+const features: Readonly<Record<string, (settings: ClusterSettings) => boolean>> = {
+  'remote nodes': ({ remotes = 0 }) => remotes > 0,
+  guests: ({ resources }) => resources.some(({ guest }) => guest !== undefined),
+  bundles: ({ resources }) => resources.some(({ replicas }) => replicas !== undefined),
+  migrations: ({ resources }) => resources.some(({ migrates, guest }) => migrates === true && guest === undefined),
+  locks: ({ locks }) => locks === true,
+  alerts: ({ alerts }) => alerts === true,
+  Corosync: ({ corosync }) => corosync === true,
+};
+
+const countWith = (...names: readonly string[]): number =>
+  clusters.filter((settings) => names.every((name) => features[name]?.(settings))).length;
+
+const names = Object.keys(features);
+
+describe('the seeds of CI', () => {
+  test.for(names)('have at least 40 clusters with %s', (name) => {
+    expect(countWith(name)).toBeGreaterThanOrEqual(40);
+  });
+
+  test('have at least five clusters with each pair of features', () => {
+    const pairs = names.flatMap((first, index) => names.slice(index + 1).map((second) => [first, second]));
+    expect(pairs.filter((pair) => countWith(...pair) < 5)).toEqual([]);
+  });
+
+  test('combine remote nodes, guests and migrations', () => {
+    expect(countWith('remote nodes', 'guests', 'migrations')).toBeGreaterThan(0);
+  });
+
+  test('have no-quorum-policy=ignore, and partitions without fencing', () => {
+    expect(clusters.filter(({ noQuorumPolicy }) => noQuorumPolicy === 'ignore').length).toBeGreaterThanOrEqual(10);
+    expect(clusters.filter(({ fencing }) => !fencing).length).toBeGreaterThanOrEqual(20);
+  });
+
+  test.for(variations)('draw --$flag', ({ limit }) => {
+    expect(seeds.filter((seed) => mixedLimits(seed, quickLimits)[limit] === true).length).toBeGreaterThanOrEqual(10);
+  });
+});
