@@ -187,6 +187,15 @@ test('an ask that was sent before a pin does not remove it, even after a restart
   expect(voter.take({ ...ask, number: 8 }, 0)?.loan).not.toHaveProperty('pin');
 });
 
+test('a site keeps its own vote when a pin is removed at the time of a renewal', () => {
+  const world = run(418, {}, true); // the two coincide in this seed
+  const holder = Object.values(world.sites).find(({ cib }) => cib.isGranted);
+  world.order(holder?.name ?? 'north', { type: 'revoke' });
+  world.calm();
+  world.pass(60_000);
+  expect(holder?.cib.loan?.state).toBe('closed');
+});
+
 const options: SiteOptions = { self: 'north', voters: ['north', 'south', 'arbiter'] };
 const ticket = { id: 'T', isGranted: false, isStandby: false, isInUse: false, isAutomatic: false } as const;
 const wall = 1_700_000_000_000;

@@ -33,6 +33,11 @@ export function tickets(configuration: Configuration, items: readonly Item[]): r
       const text = `ticket-auto names ${id}, and nothing asks for that ticket`;
       return [{ level: 'warning', text, advice: `systole configure rsc_ticket ID ${id}: RESOURCE, or take it out` }];
     }
+    const frozen = asking.find((one) => one.kind === 'ticket' && one.lossPolicy === 'freeze');
+    if (frozen !== undefined) {
+      const text = `ticket-auto cannot move ${id}: with loss-policy=freeze in ${frozen.id}, the ticket stays pinned to its site`;
+      return [{ level: 'warning', text, advice: 'use loss-policy=stop, demote or fence for automatic failover' }];
+    }
     const [longest] = asking
       .flatMap(namedResources)
       .flatMap((name) => all.get(name) ?? [])

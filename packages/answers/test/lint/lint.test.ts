@@ -43,6 +43,11 @@ describe('verify', () => {
       'property ticket-auto=T ticket-acquire-after=30s\nrsc_ticket r T: g\ngroup g a b',
       'another site starts what needs T 30s after this one has lost it, and g may take 40s to stop here',
     ],
+    [
+      'a ticket that cannot move',
+      'property ticket-auto=T\nrsc_ticket r T: a loss-policy=freeze',
+      'ticket-auto cannot move T',
+    ],
     ['a ticket that nothing asks for', 'property ticket-auto=U', 'ticket-auto names U, and nothing asks for'],
     ['a resource without a monitor', 'primitive x Dummy', 'x has no monitor'],
     [

@@ -285,6 +285,8 @@ export class SiteTickets {
       return;
     }
     this.#ask(ticket, term, now);
+    // One change at a time: this site's own vote may be on its way into the CIB now.
+    if (this.#changing.has(id)) return;
     const expiresAt = this.#expiresAt(until, now);
     if (expiresAt > (ticket.expiresAt ?? 0) + (this.#view?.lengthMs ?? 0) / (2 * renewals)) {
       this.#change(id, { expiresAt });
