@@ -75,6 +75,26 @@ test.skipIf(notHere !== undefined)('sites lend a ticket among themselves, and wh
     await moved('south');
     expect((await systole('south', 'site', 'ticket')).stdout).toMatch(/T +granted +since .* lent by the sites, until/);
 
+    const waiting = await systole('north', 'status');
+    expect(waiting.stdout).toMatch(/waits? for ticket T/);
+    expect(waiting.stdout).not.toContain('nowhere');
+
+    // An update of the holder outlasts the lease.
+    expect((await systole('south', 'maintenance', 'on')).stderr).toContain('ticket T is pinned to this site');
+    expect((await systole('south', '--wait', 'cluster', 'stop')).stderr).toContain('ticket T is pinned to this site');
+    await south.lab.daemon('south').ended;
+    const isKept = async (): Promise<boolean> =>
+      (await systole('north', 'site', 'ticket', 'grant', 'T')).stderr.includes('south has pinned it');
+    await north.lab.until('the lease has ended, and the ticket is still refused', isKept, 60_000, 1000);
+    expect(await runsAt('north')).toBe(false);
+    const restartedAt = south.lab.log.length;
+    south.lab.restartDaemon('south');
+    const hasLogged = (name: string) => () => south.lab.log.slice(restartedAt).some(({ event }) => event === name);
+    await south.lab.until('south has the ticket again', hasLogged('ticket.granted'));
+    await south.lab.systole('south', '--wait', 'maintenance', 'off');
+    await south.lab.until('the pin is removed', hasLogged('ticket.released'));
+    expect(south.lab.log.slice(restartedAt).filter(({ msg }) => msg.startsWith('stop of db'))).toEqual([]);
+
     await between.cut('south');
     await moved('north');
     await until(

@@ -203,6 +203,7 @@ const controller = {
     at: 1,
   },
   gaveWay: { type: 'gaveWay', configuration: emptyCib.configuration, what: 'a change', at: 1 },
+  outages: { type: 'outages', down: ['db', 'web'], begun: ['web'], ended: ['mail'] },
   alerted: { type: 'alerted', recipient: 'ops anna', events: ['1.2.0'] },
   relayed: {
     type: 'relayed',

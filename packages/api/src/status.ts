@@ -174,6 +174,8 @@ export interface NodeRow {
   /** Another machine, at this address, calls itself by the node's name and has to wait. */
   readonly claimedFrom?: string;
   readonly isDc: boolean;
+  /** Of an unclean node that is offline: whether it was lost, never seen, or left resources running. */
+  readonly uncleanReason?: string;
 }
 
 export interface ResourceRow {
@@ -197,6 +199,8 @@ export interface ResourceRow {
   readonly parts?: readonly string[];
   /** Of a bundle's replica: the primitive that runs in it, on the node that is called as the replica is. */
   readonly inside?: string;
+  /** Of a stopped resource: the ticket that it needs. With the flag `awaits-ticket`, this site is not meant to have it now. */
+  readonly ticket?: string;
 }
 
 export interface TransitionReport {

@@ -130,6 +130,8 @@ export {
 } from './model/status.ts';
 export {
   isBoothTicket,
+  isLapsed,
+  isPinnedTicket,
   isTicketHeld,
   siteTicketNames,
   ticketExpiry,

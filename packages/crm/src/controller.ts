@@ -38,6 +38,7 @@ import {
   connectsRemoteNodes,
   holdsRemoteNodes,
   knowsBundles,
+  reportsOutages,
   sharesAlerts,
   supportsFencingGrace,
   tellsMigrations,
@@ -74,6 +75,7 @@ import { LocalQuorum } from './member/local-quorum.ts';
 import { hasKeptRules, isAnyoneLost } from './status/begun-alone.ts';
 import { isJoined, nodeState, transientAttributes } from './status/node-state.ts';
 import { mayActivate } from './status/operations.ts';
+import { OutageWatch } from './dc/outage-watch.ts';
 import { holderOf, nodesLetGo, remoteTerm, unknownRemotes, withNewRemoteNodes } from './status/remote-nodes.ts';
 import type { View } from './replication/view.ts';
 
@@ -121,6 +123,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   /** What all members could do when this one last had quorum. */
   #lastFeatureSet = connectsRemoteNodes;
   readonly #tickets: TicketExpiry;
+  readonly #outages: OutageWatch;
 
   constructor(options: CrmOptions) {
     this.#options = options;
@@ -144,6 +147,11 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     });
     this.#dc = new DcTransitions(options, this.#context, this.#grace);
     this.#tickets = new TicketExpiry(this.#context, options.wallClock);
+    this.#outages = new OutageWatch(
+      options,
+      this.#context,
+      () => this.#loop.dcName === options.self && this.#agreement.commonFeatureSet >= reportsOutages,
+    );
     this.#requests = new ClientRequests(options, this.#context);
     this.#readiness = new PlanningReadiness(options);
     this.#localState = new LocalNodeState(options.self, options.incarnation, options.watchdogMs);
@@ -244,6 +252,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     const effects = this.#context.begin(now);
     this.#take(input);
     this.#tickets.watch();
+    this.#outages.watch(this.#isSettled());
     for (const reason of this.#grace.takeEnded()) this.#loop.news(reason);
     this.#resetIfPolicySaysSo();
     this.#loop.takeTransitionEnd();
@@ -690,6 +699,10 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
         this.#loop.waitingDelivered(from);
         if (position.view === this.#agreement.view?.number) this.#settledAsOf = message.asOf;
         if (this.#isSettled()) this.#report('info', 'cluster.settled', 'nothing is left to do');
+        if (this.#isSettled()) this.#outages.idle();
+        break;
+      case 'outages':
+        this.#outages.delivered(message);
         break;
       case 'hello':
       case 'state':
@@ -841,7 +854,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   // ---- the rest ---------------------------------------------------------------------------------------------------
 
   #timerExpired(id: string): void {
-    if (this.#loop.timerExpired(id)) return;
+    if (this.#loop.timerExpired(id) || this.#outages.timerExpired(id)) return;
     const expired = this.#tickets.expired(id);
     if (expired !== undefined) {
       if (expired.length > 0) this.#loop.news(`not renewed in time: ticket ${expired.join(' ')}`);

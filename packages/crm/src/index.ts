@@ -21,7 +21,7 @@ export { keepGaveWay, unseenGaveWay } from './replication/gave-way.ts';
 export { mayRun } from './status/may-run.ts';
 export { mayReceive } from './status/open-migrations.ts';
 export { leadsToFencing } from './status/fencing-failures.ts';
-export { notedCause } from './status/fencing-causes.ts';
+export { absenceCause, notedCause } from './status/fencing-causes.ts';
 export {
   hasHistory,
   isJoined,
@@ -30,6 +30,7 @@ export {
   toldWatchdogMs,
   transientAttributes,
 } from './status/node-state.ts';
+export { observedRows } from './status/observed-rows.ts';
 export { lastFailureId } from './status/operations.ts';
 export { holderOf, type RemoteTerm, remoteTerm } from './status/remote-nodes.ts';
 export { notedCopies } from './status/second-copies.ts';

@@ -417,6 +417,11 @@ async function serveAndRun(
       record: (...told) => record('sites', ...told),
     }));
   if (site !== undefined) daemon.afterTurn(() => site.look());
+  const shutDown = (reason: string): void => {
+    const leave = (): void => daemon.give({ type: 'shutDown', reason });
+    if (site === undefined) leave();
+    else void site.whenPinned().then(leave);
+  };
   const backend: Backend = {
     get cluster() {
       return networkFile.clusterName;
@@ -432,7 +437,7 @@ async function serveAndRun(
     request: (request) => daemon.request(request),
     events: daemon.events,
     afterTurn: (listener) => daemon.afterTurn(listener),
-    shutDown: () => daemon.give({ type: 'shutDown', reason: 'asked through the interface' }),
+    shutDown: () => shutDown('asked through the interface'),
     identify: (incoming, claimed) => identity.callerOf(incoming?.socket, claimed),
     record: (...told) => record('access', ...told),
     ...(configuration.watchdog === undefined && configuration.disks === undefined
@@ -500,7 +505,7 @@ async function serveAndRun(
   log.info({ event: 'daemon.scheduling' }, `messaging's thread: ${messaging.scheduling}`);
 
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
-    process.on(signal, () => daemon.give({ type: 'shutDown', reason: signal }));
+    process.on(signal, () => shutDown(signal));
   }
   // Before anything can run here: a watchdog that cannot be armed keeps the node from starting.
   await selfFencing.begin(node, () => messaging.isQuorumHeldNow());

@@ -16,7 +16,7 @@ export {
 } from './cluster-state/nodes-and-instances.ts';
 export { parametersOn } from './cluster-state/parameters.ts';
 export { readConstraints } from './constraints/read-constraints.ts';
-export { ticketDependents, type TicketUse, ticketUses } from './constraints/ticket-dependents.ts';
+export { ticketDependents, ticketUses } from './constraints/ticket-dependents.ts';
 export type { ActionExplanation } from './decision/explain-actions.ts';
 export { explain } from './decision/explain.ts';
 export { type Decision, schedule } from './decision/schedule.ts';
@@ -24,7 +24,7 @@ export { type Change, summarize } from './decision/summarize.ts';
 export { executorMeta, type Transition, type TransitionAction, transitionDigest } from './graph/transition.ts';
 export { currentNode, readClusterState } from './read-status/read-cluster-state.ts';
 export { isActive, pendingRole, reportStatus, type StatusReport } from './read-status/status-report.ts';
-export { resourceRows } from './read-status/status-rows.ts';
+export { resourceRows, type ResourceStatusRow } from './read-status/status-rows.ts';
 export { applyTransition } from './simulate/apply-transition.ts';
 export { type Injections, inject, parseResultSpec } from './simulate/inject.ts';
 export { simulateResult } from './simulate/result.ts';

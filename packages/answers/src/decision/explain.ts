@@ -129,6 +129,8 @@ function obstacles({ clusterState }: Decision, instance: PrimitiveInstance): rea
     found.push(`it is not managed: systole resource manage ${instance.configId}`);
   if (instance.isBlocked)
     found.push(`it is blocked after a failure: mend it, then systole resource cleanup ${instance.configId}`);
+  if (instance.hasIgnoredFailure)
+    found.push('on-fail=ignore: the cluster plans as if its failed operation had succeeded, whether it runs or not');
   if (instance.pending !== undefined)
     found.push(`${instance.pending.operation} on ${instance.pending.node.name} has not finished`);
   for (const [node, entry] of instance.lastFailures) {

@@ -5,6 +5,7 @@ import { cleanUp, commandOf, endResourceMaintenance, manage, takeBack } from '..
 import type { TroubleFacts } from './facts.ts';
 import { baseOf, listed, told } from './names.ts';
 import { orderedBy } from './ordered-by.ts';
+import { isFailureIgnored, isKnownToRun } from './running.ts';
 
 /** The largest fail count: it will not be tried again there. */
 export const failCountInfinity = 1_000_000;
@@ -89,6 +90,10 @@ function troublesOfOne(
     const text = `${id} is blocked${at}, since the cluster cannot go on with it without risk`;
     return [{ ...rest, code: 'resource.blocked', text, advice: `mend it first; why: ${sh`systole explain ${id}`}` }];
   }
+  if (isFailureIgnored(resource)) {
+    const text = `${id} has failed${at}, and is not recovered because of on-fail=ignore`;
+    return [{ ...rest, code: 'resource.failed', text, advice: whereToLook(resource, node) }];
+  }
   if (resource.failed)
     return [{ ...rest, code: 'resource.failed', text: `${id} has failed${at}`, advice: whereToLook(resource, node) }];
   return failures.map((failure) => failureTrouble(resource, failure, instances));
@@ -122,13 +127,18 @@ function failureTrouble(resource: ResourceRow, failure: FailureRow, instances: r
   const times = isOver ? 'and will not be tried there again' : count === 1 ? 'once' : `${count} times`;
   // By `crm_resource --fail`: no operation has failed.
   const what = operation === 'asyncmon' ? `${id} was marked as failed` : `${operation} of ${id} failed`;
-  const others = instances.flatMap(({ nodes }) => nodes);
+  const others = instances.filter(isKnownToRun).flatMap(({ nodes }) => nodes);
   const now =
     others.length === 0 || others.includes(node) || id === resource.inside
       ? ''
       : `it runs on ${[...new Set(others)].join(', ')} now`;
-  const isBack = instances.some(({ nodes, failed, role }) => nodes.includes(node) && !failed && !role.endsWith('ing'));
-  const cause = [reason, isBack ? 'it runs there again' : now]
+  const isBack = others.includes(node);
+  const mayRun = operation === 'stop' && !isBack && instances.some(({ flags }) => flags.includes('failure-ignored'));
+  const cause = [
+    reason,
+    mayRun ? 'on-fail=ignore counts it as stopped, but it may still be running there' : '',
+    isBack ? 'it runs there again' : now,
+  ]
     .filter((part) => part !== undefined && part !== '')
     .join('; ');
   return {
@@ -156,23 +166,27 @@ function nowhereTroubles(report: StatusReport, { endings, leftovers }: TroubleFa
     ({ id, role, flags, failed }) =>
       role === 'Stopped' && !failed && !running.has(id) && !flags.includes('disabled') && !flags.includes('blocked'),
   );
-  const rows = new Map(idle.map((row) => [baseOf(row.id), row]));
-  return told([...rows.keys()]).map((names): Trouble => {
+  const rows = new Map(idle.filter((row) => !awaitsTicket(row)).map((row) => [baseOf(row.id), row]));
+  const nowhere = told([...rows.keys()]).map((names): Trouble => {
     const [name = ''] = names;
     const isAlone = names.length === 1;
     const ban = leftovers.find(({ resource, isBan }) => isBan && resource === name);
     const since = isAlone ? endings.get(name) : undefined;
-    const { inside, nodes = [] } = rows.get(name) ?? {};
+    const { inside, nodes = [], ticket } = rows.get(name) ?? {};
     // A replica whose container runs, and nothing in it.
     const isEmpty = isAlone && inside !== undefined && nodes.length > 0;
     const isUnmanaged = rows.get(name)?.flags.includes('unmanaged') === true;
+    const handOver =
+      ticket !== undefined && report.site !== undefined
+        ? `; if this site holds ticket ${ticket} and cannot run it: ${sh`systole site ticket move ${ticket}`} SITE`
+        : '';
     return {
       code: 'resource.nowhere',
       level: 'warning',
       text: isEmpty ? `${inside} does not run in ${name}` : `${listed(names)} ${isAlone ? 'runs' : 'run'} nowhere`,
       ...(isAlone && ban !== undefined ? { cause: `${ban.id} keeps it from ${ban.node ?? 'a node'}` } : {}),
       ...(since === undefined ? {} : { since }),
-      advice: `why: ${sh`systole explain ${configured(report, name)}`}`,
+      advice: `why: ${sh`systole explain ${configured(report, name)}`}${handOver}`,
       about: isAlone ? { resource: name } : {},
       cures: [
         ...(isAlone && ban !== undefined ? [takeBack('ban', name)] : []),
@@ -180,7 +194,18 @@ function nowhereTroubles(report: StatusReport, { endings, leftovers }: TroubleFa
       ],
     };
   });
+  return [...nowhere, ...ticketNotes(idle.filter(awaitsTicket))];
 }
+
+const awaitsTicket = ({ flags }: ResourceRow): boolean => flags.includes('awaits-ticket');
+
+/** At all sites but one this is the normal state. */
+const ticketNotes = (waiting: readonly ResourceRow[]): readonly Trouble[] =>
+  [...Map.groupBy(waiting, ({ ticket }) => ticket)].map(([ticket, rows]) => {
+    const names = [...new Set(rows.map(({ id }) => baseOf(id)))];
+    const text = `${listed(names)} ${names.length === 1 ? 'waits' : 'wait'} for ticket ${ticket}, which is not active at this site`;
+    return { code: 'ticket.awaited', level: 'note', text, about: {}, cures: [] };
+  });
 
 /** Promotable clones that run, and have no promoted instance. Of several sites all but one are meant to be so. */
 function unpromotedTroubles({ transition, quorate, resources, site }: StatusReport): readonly Trouble[] {

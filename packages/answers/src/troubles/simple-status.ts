@@ -2,13 +2,16 @@
 import type { StatusReport } from '@systole/api';
 import { printableValues } from '@systole/kernel';
 import { troubleText } from './in-words.ts';
+import { isFailureIgnored } from './running.ts';
 import { troublesIn } from './troubles.ts';
 
 export function simpleStatus(told: StatusReport): string {
   const report = printableValues(told);
   const found = troublesIn(report).filter(({ level }) => level !== 'note');
   const online = report.nodes.filter((node) => node.state === 'online').length;
-  const running = report.resources.filter((resource) => resource.nodes.length > 0).length;
+  const running = report.resources.filter(
+    (resource) => resource.nodes.length > 0 && !isFailureIgnored(resource),
+  ).length;
   const counts = `${online} of ${report.nodes.length} nodes online, ${running} resource instances running`;
   const [worst] = found;
   if (worst === undefined) return `OK: ${counts}`;

@@ -48,3 +48,11 @@ export function withoutTicketExpiry(ticket: TicketState): TicketState {
   const { [expiryName]: _expiry, ...kept } = other ?? {};
   return Object.keys(kept).length === 0 ? rest : { ...rest, other: kept };
 }
+
+/** The lease of this site has ended, and its own vote has not gone to another site since. */
+export function isLapsed({ isGranted, other = {} }: TicketState): boolean {
+  const [state, _site, term] = other[siteTicketNames.loan]?.split(' ') ?? [];
+  return isGranted !== true && state === 'lent' && term === other[siteTicketNames.term];
+}
+
+export const isPinnedTicket = ({ other }: TicketState): boolean => other?.[siteTicketNames.pinned] === 'true';

@@ -102,6 +102,8 @@ export async function commit(
     text = await findOut(context, { command: told, since: before.version.epoch, cause: error });
   }
   context.committed = text;
+  if (context.copy === undefined && after.configuration.constraints.some(({ kind }) => kind === 'ticket'))
+    await (await import('./ticket-warnings.ts')).warnOfTickets(context, before);
   if (context.copy === undefined) await waitIfAsked(context, wanted);
   return { version: text, cib: after };
 }

@@ -18,6 +18,8 @@ export type AlertEvent = {
         readonly expectedExitCode: number;
         readonly hasSucceeded: boolean;
       }
+    /** A resource that should be running runs nowhere, or (`isOver`) runs again. `node` is the DC. */
+    | { readonly kind: 'outage'; readonly resource: string; readonly isOver: boolean }
     /** An attribute that lasts until the node leaves; null: it was removed. */
     | { readonly kind: 'attribute'; readonly name: string; readonly value: string | null }
   );

@@ -306,6 +306,8 @@ export interface CrmOptions {
   readonly initialGraceMs?: number | undefined;
   readonly random: Random;
   readonly wallClock: () => Epoch;
+  /** For dates in rules; absent: UTC. */
+  readonly timeZone?: string;
   /** Asked before anything is started or fenced: what was last said of quorum may be old news. Absent: it never is. */
   readonly isQuorumHeldNow?: () => boolean;
   /** What survived of the CIB; absent at the first start. `hasLost`: it is an older one, or nothing, and the newest is gone. */

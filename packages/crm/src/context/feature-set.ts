@@ -57,3 +57,6 @@ export const keepsShutdownLocks = 10;
 
 /** From this one on a stop or demotion is recorded as pending when it is ordered (`status/operations.ts`). */
 export const recordsPendingStops = 10;
+
+/** From this one on the DC tells members which resources run nowhere (`status/outages.ts`). */
+export const reportsOutages = 10;

@@ -22,6 +22,7 @@
  * | `maintained` | the DC | which remote nodes are in maintenance |
  * | `newRemotes` | the DC | remote nodes that this cluster begins to know: nothing of it has run there |
  * | `waiting` | the DC | what its actions wait for, for `status`. The DC has the lowest feature set, so all members know this message |
+ * | `outages` | the DC | resources that should be running and run nowhere, for alerts |
  * | `settled` | the DC | the status as of a position is what the policy engine wants |
  */
 import type { Change, CibVersion, Configuration, OperationResult, ReplicaState, ResourceHistory } from '@systole/cib';
@@ -255,6 +256,15 @@ interface Waiting extends WaitingActions {
   readonly type: 'waiting';
 }
 
+export interface Outages {
+  readonly type: 'outages';
+  /** All resources that should be running and run nowhere. */
+  readonly down: readonly string[];
+  /** Those that are new among them, and those that run again. */
+  readonly begun: readonly string[];
+  readonly ended: readonly string[];
+}
+
 interface Settled {
   readonly type: 'settled';
   readonly asOf: Position;
@@ -284,6 +294,7 @@ export type ControllerMessage =
   | Maintained
   | NewRemotes
   | Waiting
+  | Outages
   | Settled;
 
 // Peers are authenticated and run this program, perhaps of another version: what is checked here is that a message has
@@ -423,6 +434,7 @@ const shapes: Readonly<Record<ControllerMessage['type'], ReturnType<typeof Type.
     ),
     unlisted: whole,
   }),
+  outages: Type.Object({ down: Type.Array(text), begun: Type.Array(text), ended: Type.Array(text) }),
   settled: Type.Object({ asOf: Type.Object({ view: whole, sequence: whole }), transitionId: Type.Optional(text) }),
 };
 

@@ -183,6 +183,7 @@ function effectOf(cib: Cib, from: string, message: ControllerMessage, how: How):
     case 'statePart':
     case 'settled':
     case 'waiting':
+    case 'outages':
     case 'alerted':
     case 'gaveWay': // into the history of the configuration
       return ok({ cib, forgotten: [], arrivals: [] });

@@ -32,6 +32,7 @@ const isOfItsView = (type: ControllerMessage['type']): boolean =>
   type === 'state' ||
   type === 'statePart' ||
   type === 'settled' ||
+  type === 'outages' ||
   type === 'perform' ||
   type === 'join';
 

@@ -6,6 +6,7 @@ import type { ControllerMessage, Position } from '../context/messages.ts';
 import { causeOfLoss } from '../context/reports.ts';
 import { diskHealthAttribute } from './disk-health.ts';
 import { nodeState, transientAttributes } from './node-state.ts';
+import { outageEvents } from './outages.ts';
 
 /**
  * Two parts of a cluster may count alike, but no member is in both: `who` has sent the message, or is gone. (Simulator, with
@@ -41,6 +42,8 @@ export function alertEvents(
       const ended = { kind: 'resource', id, node: from, resource, record, expectedExitCode, hasSucceeded } as const;
       return [ended, ...changedAttributes(before, after, from, { from, position })];
     }
+    case 'outages':
+      return outageEvents(message, from, (index) => idOf(position, from, index));
     case 'attributes': {
       const changed = changedAttributes(before, after, message.node, { from, position });
       if (message.isPrivate !== true) return changed;

@@ -15,13 +15,21 @@ const prefix = '#fenced-';
  */
 export function fencingCause(cib: Cib, node: string, at: number, reason = 'its state is unknown'): string {
   const state = nodeState(cib, node);
-  if (state === undefined) return 'it was not seen since the cluster started, and may run resources';
-  if (state.inCluster !== 'true')
-    return notedCause(cib, node, at) ?? 'it was lost without shutting down, and its resources may still run';
+  if (state === undefined) return absenceCause(cib, node);
+  if (state.inCluster !== 'true') return notedCause(cib, node, at) ?? absenceCause(cib, node);
   const failure = newestFailure(state, (resource) => whyNotFenced(fencingFailures(cib), resource, node) === undefined);
   return failure === undefined
     ? reason
     : `the ${failure.operation} of ${failure.resource} failed: ${outcomeInWords(failure.record)}`;
+}
+
+/** Why a node that is not a member is unclean. Only one that was seen to vanish counts as lost. */
+export function absenceCause(cib: Cib, node: string): string {
+  const state = nodeState(cib, node);
+  if (state?.inCluster === undefined) return 'it was not seen since the cluster started, and may run resources';
+  return state.expected === 'down'
+    ? 'it shut down gracefully, but left resources running'
+    : 'it was lost without shutting down, and its resources may still run';
 }
 
 /** A stop that failed says more than what failed before it. */

@@ -3,6 +3,7 @@
  * cluster only the DC tells, and only with quorum: else each series would be there once for each node, and an old truth
  * beside the new one. All carry the name of the cluster.
  */
+import { isFailureIgnored } from '@systole/answers/troubles/running';
 import { silenceOf } from '@systole/answers/history/availability';
 import { baseOf } from '@systole/answers/troubles/names';
 import type { EventRow, ResourceRow, StatusReport } from '@systole/api';
@@ -96,7 +97,7 @@ function countEvents(registry: Registry, { listen, isLeading }: Sources): void {
   });
 }
 
-const isRunning = ({ role }: ResourceRow): boolean => role !== 'Stopped';
+const isRunning = (row: ResourceRow): boolean => row.role !== 'Stopped' && !isFailureIgnored(row);
 
 const byName = (rows: readonly ResourceRow[]): ReadonlyMap<string, readonly ResourceRow[]> =>
   Map.groupBy(rows, ({ id }) => baseOf(id));

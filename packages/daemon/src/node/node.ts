@@ -144,6 +144,7 @@ export class ClusterNode {
       initialGraceMs: configuration.initialGraceMs,
       random,
       wallClock,
+      timeZone,
       isQuorumHeldNow: () => this.#engine.isQuorumHeldNow(),
       ...(configuration.watchdogMs === undefined ? {} : { watchdogMs: configuration.watchdogMs }),
       ...(cib === undefined && saved.hasLostCib !== true

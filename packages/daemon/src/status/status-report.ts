@@ -8,6 +8,7 @@ import { alertFailures } from './alert-failures.ts';
 import { changesRefused, diskHealthOf, diskProblemOf } from './disk-problems.ts';
 import { nameProblemOf } from './name-problems.ts';
 import { fencingRow, fencingRows } from './fencing-rows.ts';
+import { asObserved, ticketMessages } from './observed.ts';
 import { outdatedCopies } from './outdated-copies.ts';
 import { peerFacts, quorumReport } from './messaging-facts.ts';
 import { policyMessages } from './policy-problems.ts';
@@ -39,21 +40,29 @@ export function readCib(
   return {
     cib,
     cibVersion: `${adminEpoch}.${epoch}.${updates}`,
-    ...statusRows(clusterState, dc, (name) => {
-      const [disk, watchdog] = [diskProblemOf(cib, name), watchdogProblemOf(cib, name)];
-      const [health, dns] = [diskHealthOf(cib, name), nameProblemOf(cib, name)];
-      return {
-        ...(disk === undefined ? {} : { diskProblem: disk }),
-        ...(health === undefined ? {} : { disk: health }),
-        ...(dns === undefined ? {} : { dnsProblem: dns }),
-        ...(watchdog === undefined ? {} : { watchdogProblem: watchdog }),
-      };
-    }),
+    ...asObserved(
+      { clusterState, cib, at },
+      statusRows(clusterState, dc, (name) => {
+        const [disk, watchdog] = [diskProblemOf(cib, name), watchdogProblemOf(cib, name)];
+        const [health, dns] = [diskHealthOf(cib, name), nameProblemOf(cib, name)];
+        return {
+          ...(disk === undefined ? {} : { diskProblem: disk }),
+          ...(health === undefined ? {} : { disk: health }),
+          ...(dns === undefined ? {} : { dnsProblem: dns }),
+          ...(watchdog === undefined ? {} : { watchdogProblem: watchdog }),
+        };
+      }),
+    ),
     ranTwice: notedCopies(cib),
     ...(moving.length === 0 ? {} : { moving }),
     modes: [...(isMaintenance ? ['maintenance' as const] : []), ...(stopsAll ? ['stop-all' as const] : [])],
     failures: failureRows(clusterState, cib),
-    messages: [...clusterState.messages, ...stoppedDevices(clusterState), ...policyMessages(cib, dc)],
+    messages: [
+      ...clusterState.messages,
+      ...stoppedDevices(clusterState),
+      ...ticketMessages({ clusterState, cib, at }),
+      ...policyMessages(cib, dc),
+    ],
     ...withheldFencing(clusterState),
   };
 }

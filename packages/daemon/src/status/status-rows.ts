@@ -3,13 +3,13 @@ import type { NodeRow, StatusReport } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { lastFailureId } from '@systole/crm';
 import { outcomeInWords } from '@systole/kernel';
-import { type ClusterState, reportStatus, resourceRows } from '@systole/pe';
+import { type ClusterState, reportStatus, resourceRows, type ResourceStatusRow } from '@systole/pe';
 
 export const statusRows = (
   clusterState: ClusterState,
   dc: string | undefined,
   problems: (node: string) => Pick<NodeRow, 'diskProblem' | 'disk' | 'dnsProblem' | 'watchdogProblem'> = () => ({}),
-): Pick<StatusReport, 'nodes' | 'resources'> => ({
+): Pick<StatusReport, 'nodes'> & { readonly resources: readonly ResourceStatusRow[] } => ({
   nodes: reportStatus(clusterState, { isComplete: true }).nodes.map((row) => {
     const node = clusterState.nodeByName.get(row.name);
     const machine = node?.connection?.launcher?.id;

@@ -4,7 +4,7 @@ import type { ClusterState } from '../cluster-state/cluster-state.ts';
 import type { Instance } from '../cluster-state/nodes-and-instances.ts';
 import type { Constraints, TicketRule } from './constraint.ts';
 
-export interface TicketUse {
+interface TicketUse {
   readonly ticket: string;
   /** Something that needs the ticket is active. */
   readonly isActive: boolean;

@@ -28,6 +28,7 @@ export async function service(context: Context, action: 'start' | 'restart' | 'e
 export async function stop(context: Context): Promise<void> {
   const report = await context.client.status();
   const here = report.resources.filter((row) => row.nodes.includes(report.node)).map((row) => row.id);
+  if (report.messages.length > 0) await (await import('../../shell/ticket-warnings.ts')).warnOfTickets(context);
   if (
     context.terminal.isInteractive &&
     here.length > 0 &&

@@ -8,6 +8,7 @@ import {
   type Cib,
   diff,
   isBoothTicket,
+  isPinnedTicket,
   isTicketHeld,
   siteTicketNames,
   ticketExpiry,
@@ -25,6 +26,7 @@ import type { Context } from '../../shell/context.ts';
 import { exitStatus } from '../../shell/failure.ts';
 import { interruptible } from '../../shell/interrupt.ts';
 import { statusNow, waitIfAsked } from '../../shell/wait.ts';
+import { warnOfTickets } from '../../shell/ticket-warnings.ts';
 import { present } from '../../shell/time-zone.ts';
 
 export type TicketAction =
@@ -71,7 +73,7 @@ function managerOf(ticket: Ticket): string {
     const order = ticket.other?.[siteTicketNames.order];
     const note = ticket.other?.[siteTicketNames.note];
     const news = order === undefined ? (note === undefined ? '' : `; ${note}`) : `; under way: ${order}`;
-    const pin = ticket.other?.[siteTicketNames.pinned] === 'true' ? '; pinned to this site' : '';
+    const pin = isPinnedTicket(ticket) ? '; pinned to this site' : '';
     return `lent by the sites${until}${pin}${news}`;
   }
   return `managed by booth${isGuarded ? until : ', not guarded'}`;
@@ -159,6 +161,7 @@ export async function changeTicket(context: Context, action: TicketAction, id: s
   if (question !== undefined && !(await context.confirm(`${action} ${id}: ${question}`))) return exitStatus.failed;
   await context.client.change(change, { command: `site ticket ${action} ${id}` });
   if (isOrder) await untilCarriedOut(context, id);
+  if (context.copy === undefined) await warnOfTickets(context, before);
   await waitIfAsked(context);
   return exitStatus.done;
 }

@@ -6,7 +6,8 @@ import { formatDate } from '@systole/kernel/format-date';
 import { type Epoch, executionStatusWord, exitCodeWord } from '@systole/kernel';
 import { maskValue } from '@systole/cib';
 import { nodeIdOf } from '../messaging/node-ids.ts';
-import type { AgentPlaces } from '@systole/ra';
+import { type AgentPlaces, exitCode } from '@systole/ra';
+import { eventInWords } from './event-words.ts';
 import type { Recipient } from './recipients.ts';
 import type { TellableEvent } from './tellable-event.ts';
 
@@ -80,18 +81,31 @@ function factsOf(event: TellableEvent): Readonly<Record<string, string | number>
       };
     }
     case 'resource': {
-      const { operation, intervalMs, status, exitCode, execMs = 0 } = event.record;
+      const { operation, intervalMs, status, exitCode: code, execMs = 0 } = event.record;
       return {
         rsc: event.resource,
         task: operation,
         interval: intervalMs,
-        desc: capitalized(status === 0 ? exitCodeWord(exitCode) : executionStatusWord(status)),
+        desc: capitalized(status === 0 ? exitCodeWord(code) : executionStatusWord(status)),
         status,
         target_rc: event.expectedExitCode,
-        rc: exitCode,
+        rc: code,
         exec_time: execMs,
       };
     }
+    case 'outage':
+      // Pacemaker's agents know no such kind, so it has the form of an operation's result.
+      return {
+        kind: 'resource',
+        rsc: event.resource,
+        task: 'availability',
+        interval: 0,
+        desc: eventInWords(event),
+        status: 0,
+        target_rc: exitCode.ok,
+        rc: event.isOver ? exitCode.ok : exitCode.notRunning,
+        exec_time: 0,
+      };
     case 'attribute':
       return { attribute_name: event.name, attribute_value: maskValue(event.name, event.value ?? '') };
   }

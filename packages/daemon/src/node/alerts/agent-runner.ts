@@ -1,6 +1,6 @@
 /**
  * Runs alert agents by Pacemaker's contract: each member tells of nodes and fencing, the member that ran an operation tells of
- * it, and the DC of attributes. Nothing of the cluster waits for them.
+ * it, and the DC of attributes and outages. Nothing of the cluster waits for them.
  */
 import type { Instant, ProcessEnded, QueueUsage } from '@systole/kernel';
 import { agentProgram } from './recipient-program.ts';
@@ -74,6 +74,7 @@ export class AgentRunner {
         return true;
       case 'resource':
         return event.node === self && isNews(event);
+      case 'outage':
       case 'attribute':
         return isDc();
     }

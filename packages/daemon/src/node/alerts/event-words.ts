@@ -20,6 +20,10 @@ export function eventInWords(event: TellableEvent): string {
       const every = intervalMs > 0 ? ` (every ${intervalMs / 1000} s)` : '';
       return `${operation}${every} of ${event.resource} on ${node}: ${outcomeInWords(event.record)}`;
     }
+    case 'outage':
+      return event.isOver
+        ? `${event.resource} runs again`
+        : `${event.resource} runs nowhere, although it should be running`;
     case 'attribute':
       if (event.name === diskHealthAttribute) {
         const health = parseDiskHealth(event.value);

@@ -131,7 +131,7 @@ const listed = (names: readonly string[]): string =>
 function describe(event: TellableEvent, context: MessageContext): AlertMessageEvent {
   const { id, at, kind, node } = event;
   const { text, ...more } = lineOf(event, context);
-  const resource = event.kind === 'resource' ? { resource: event.resource } : {};
+  const resource = 'resource' in event ? { resource: event.resource } : {};
   return { id, at, kind, node, ...resource, text: printable(text), ...more };
 }
 
@@ -183,6 +183,10 @@ function lineOf(event: TellableEvent, { cib, hasQuorum }: MessageContext): Line 
         advice: `what became of it: ${sh`systole explain ${resource}`}; when the cause is mended: ${sh`systole resource cleanup ${resource} ${node}`}`,
       };
     }
+    case 'outage':
+      return event.isOver
+        ? { level: 'info', text: eventInWords(event) }
+        : { level: 'error', text: eventInWords(event), advice: `why: systole explain ${event.resource}` };
     case 'attribute':
       if (event.name === diskHealthAttribute && event.value !== null)
         return { level: 'warning', text: eventInWords(event), advice: 'what to do: systole status' };

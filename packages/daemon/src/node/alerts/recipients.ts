@@ -69,6 +69,7 @@ function isSelected({ select }: Alert, event: TellableEvent): boolean {
     case 'fencing':
       return fencing || !isAny;
     case 'resource':
+    case 'outage':
       return resources || !isAny;
     case 'attribute':
       if (event.name === diskHealthAttribute) return nodes || !isAny;

@@ -4,6 +4,7 @@ import {
   clusterOption,
   type Configuration,
   isBoothTicket,
+  isPinnedTicket,
   siteTicketNames as names,
   ticketGuardName,
   type TicketState,
@@ -33,7 +34,7 @@ export function siteTickets(cib: Cib, isBusy: boolean, clusterState: () => Clust
       const expires = Number(other[names.expires] ?? 0) * 1000;
       const order = orderIn(other[names.order]);
       const loan = loanIn(id, other[names.loan], other[names.loanPin]);
-      const isPinned = other[names.pinned] === 'true';
+      const isPinned = isPinnedTicket(ticket);
       // Only a site that has held the ticket can be running what needs it.
       const state = term > 0 ? clusterState() : undefined;
       const use = state && ticketUses(state, readConstraints(state)).find((each) => each.ticket === id);

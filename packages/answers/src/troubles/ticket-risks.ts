@@ -1,0 +1,58 @@
+/** Leased tickets whose loss policy cannot act: what that means for this site, in the status and after a command. */
+import {
+  type Cib,
+  isBoothTicket,
+  isPinnedTicket,
+  isTicketHeld,
+  siteTicketNames,
+  ticketExpiry,
+  type TicketState,
+} from '@systole/cib';
+import { type ClusterState, readConstraints, ticketUses } from '@systole/pe';
+
+export interface TicketRisk {
+  readonly ticket: string;
+  readonly level: 'error' | 'warning';
+  readonly text: string;
+  /** The voters are about to pin it, if they can be reached. */
+  readonly awaitsPin: boolean;
+}
+
+/** `now`: seconds since 1970. */
+export function ticketRisks({ status }: Cib, clusterState: ClusterState, now: number): readonly TicketRisk[] {
+  const leased = status.tickets.filter(
+    (ticket) => isBoothTicket(ticket) || ticket.other?.[siteTicketNames.term] !== undefined,
+  );
+  if (leased.length === 0) return [];
+  return ticketUses(clusterState, readConstraints(clusterState)).flatMap(({ ticket: id, isActive, obstacle }) => {
+    const ticket = leased.find((each) => each.id === id);
+    const risk = ticket === undefined || obstacle === undefined ? undefined : riskOf(ticket, obstacle, isActive, now);
+    return risk === undefined ? [] : [{ ticket: id, awaitsPin: false, ...risk }];
+  });
+}
+
+function riskOf(
+  ticket: TicketState,
+  obstacle: string,
+  isActive: boolean,
+  now: number,
+): (Pick<TicketRisk, 'level' | 'text'> & Partial<TicketRisk>) | undefined {
+  const { id } = ticket;
+  if (isPinnedTicket(ticket)) {
+    const text = `ticket ${id} is pinned to this site, because ${obstacle}: there is no automatic failover to another site`;
+    return { level: 'warning', text };
+  }
+  if (!isTicketHeld(ticket, now)) {
+    const text = `resources that need ticket ${id} run here without it and cannot be stopped, because ${obstacle}: they may be running at two sites`;
+    return isActive ? { level: 'error', text } : undefined;
+  }
+  if (ticketExpiry(ticket) === undefined) return undefined;
+  const risk = `if its lease ends, another site can start its resources while they still run here, because ${obstacle}`;
+  return isBoothTicket(ticket)
+    ? { level: 'warning', text: `ticket ${id} of booth must be renewed without interruption: ${risk}` }
+    : {
+        level: 'error',
+        text: `ticket ${id} is not pinned, since too few voters have confirmed that: ${risk}`,
+        awaitsPin: true,
+      };
+}

@@ -1,0 +1,76 @@
+/**
+ * When the DC looks for resources that run nowhere: whenever the cluster has become idle, so that a failover that succeeds raises
+ * nothing, and now and then while it is busy, so that a long operation does not delay an alert. A look reads the whole CIB, so
+ * there is none without an alert to raise.
+ */
+import type { CrmOptions } from '../context/contract.ts';
+import type { CrmContext } from '../context/crm-context.ts';
+import type { Outages } from '../context/messages.ts';
+import { outagesIn } from '../status/outages.ts';
+
+const timer = 'crm.outages';
+const busyLookMs = 15_000;
+
+export class OutageWatch {
+  readonly #options: CrmOptions;
+  readonly #context: CrmContext;
+  readonly #isDc: () => boolean;
+  /** As a DC reported last. */
+  #down: readonly string[] = [];
+  /** Down at the previous look of this busy period. One look alone may hit the middle of a restart. */
+  #suspects: readonly string[] = [];
+  #isTimerSet = false;
+
+  constructor(options: CrmOptions, context: CrmContext, isDc: () => boolean) {
+    this.#options = options;
+    this.#context = context;
+    this.#isDc = isDc;
+  }
+
+  get #isWatching(): boolean {
+    return this.#context.cib().configuration.alerts.length > 0 && this.#context.quorum() === 'held' && this.#isDc();
+  }
+
+  delivered({ down }: Outages): void {
+    this.#down = down;
+  }
+
+  /** After each step. */
+  watch(isIdle: boolean): void {
+    const needsTimer = !isIdle && this.#isWatching;
+    if (needsTimer === this.#isTimerSet) return;
+    this.#isTimerSet = needsTimer;
+    if (!needsTimer) this.#suspects = [];
+    this.#context.emit(
+      needsTimer ? { type: 'startTimer', id: timer, delayMs: busyLookMs } : { type: 'stopTimer', id: timer },
+    );
+  }
+
+  idle(): void {
+    const outages = this.#look();
+    if (outages !== undefined) this.#context.post(outages);
+  }
+
+  /** True if the timer was this one's. */
+  timerExpired(id: string): boolean {
+    if (id !== timer) return false;
+    this.#isTimerSet = false;
+    const outages = this.#look();
+    const suspects = new Set(this.#suspects);
+    this.#suspects = outages?.begun ?? [];
+    if (outages === undefined) return true;
+    const unconfirmed = new Set(outages.begun.filter((name) => !suspects.has(name)));
+    const isConfirmed = (name: string): boolean => !unconfirmed.has(name);
+    this.#context.post({
+      ...outages,
+      down: outages.down.filter(isConfirmed),
+      begun: outages.begun.filter(isConfirmed),
+    });
+    return true;
+  }
+
+  #look(): Outages | undefined {
+    const { wallClock, timeZone = 'UTC' } = this.#options;
+    return this.#isWatching ? outagesIn(this.#context.cib(), this.#down, wallClock(), timeZone) : undefined;
+  }
+}

@@ -1,0 +1,52 @@
+/**
+ * What is known of resources, where that differs from what the policy engine assumes. With `on-fail=ignore` the engine treats a
+ * failed operation as a success, so a dead service counts as started there.
+ */
+import { type Cib, isLapsed, isTicketHeld } from '@systole/cib';
+import { type ClusterState, readConstraints, type ResourceStatusRow, ticketDependents } from '@systole/pe';
+import { newestOf } from './may-run.ts';
+import { nodeState } from './node-state.ts';
+import { lastFailureId } from './operations.ts';
+
+export interface ObservedRow extends Omit<ResourceStatusRow, 'flags'> {
+  readonly flags: readonly string[];
+  /** Of a stopped resource: the ticket that it needs, itself or through what it must run with or after. */
+  readonly ticket?: string;
+}
+
+const baseOf = (id: string): string => id.replace(/:\d+$/, '');
+
+/** `now`: seconds since 1970. */
+export function observedRows(
+  rows: readonly ResourceStatusRow[],
+  { clusterState, cib, now }: { readonly clusterState: ClusterState; readonly cib: Cib; readonly now: number },
+): readonly ObservedRow[] {
+  const hasTickets = cib.configuration.constraints.some(({ kind }) => kind === 'ticket');
+  const tickets = hasTickets ? ticketDependents(readConstraints(clusterState)) : undefined;
+  return rows.map((row) => {
+    if (row.flags.includes('failure-ignored') && isFailing(cib, row)) return { ...row, failed: true };
+    const ticket = row.role === 'Stopped' ? tickets?.get(row.inside ?? baseOf(row.id)) : undefined;
+    if (ticket === undefined) return row;
+    return { ...row, ticket, flags: isElsewhere(cib, ticket, now) ? [...row.flags, 'awaits-ticket'] : row.flags };
+  });
+}
+
+/** Nothing has succeeded on its node since the last failure. */
+function isFailing(cib: Cib, { id, inside, nodes }: ResourceStatusRow): boolean {
+  const [name, places] = inside === undefined ? [id, nodes] : [inside, [id]];
+  return places.some((node) =>
+    (nodeState(cib, node)?.history ?? []).some(({ id: own, operations }) => {
+      if (own !== name && baseOf(own) !== name) return false;
+      const failure = operations.find((record) => record.id === lastFailureId(own));
+      return failure !== undefined && newestOf(operations)?.callId === failure.callId;
+    }),
+  );
+}
+
+/** This site is not meant to have the ticket now, as opposed to having lost it with no successor in sight. */
+function isElsewhere({ status }: Cib, id: string, now: number): boolean {
+  const ticket = status.tickets.find((each) => each.id === id);
+  if (ticket === undefined) return true;
+  if (ticket.isGranted === true) return ticket.isStandby === true && isTicketHeld(ticket, now);
+  return !isLapsed(ticket);
+}

@@ -1,0 +1,57 @@
+/**
+ * Resources that should be running and run nowhere, for alerts. The DC sends the whole list each time, so that the next DC
+ * knows what has been reported already.
+ */
+import { type Cib, withClusterFacts, withQuorum } from '@systole/cib';
+import type { Epoch } from '@systole/kernel';
+import { readClusterState, resourceRows } from '@systole/pe';
+import type { AlertEvent } from '../context/alert-event.ts';
+import type { Outages } from '../context/messages.ts';
+import { type ObservedRow, observedRows } from './observed-rows.ts';
+
+/** `unknown`: it may be running, or the operator is in charge. What was reported last stays. */
+type State = 'up' | 'unknown' | 'down' | 'unwanted';
+
+/** Of several instances, the first of these decides. */
+const precedence: readonly State[] = ['up', 'unknown', 'down', 'unwanted'];
+
+function stateOf({ role, failed, managed, flags }: ObservedRow): State {
+  const has = (...names: readonly string[]): boolean => names.some((name) => flags.includes(name));
+  if (has('disabled', 'removed', 'awaits-ticket')) return 'unwanted';
+  if (has('unclean') || role.endsWith('ing')) return 'unknown';
+  if (role !== 'Stopped' && !failed) return 'up';
+  return managed || (has('blocked') && role === 'Stopped') ? 'down' : 'unknown';
+}
+
+/** What members are to be told; undefined if nothing is down, or was. `known`: what was down at the last look. */
+export function outagesIn(cib: Cib, known: readonly string[], at: Epoch, timeZone: string): Outages | undefined {
+  const clusterState = readClusterState(withClusterFacts(withQuorum(cib, true)), at, { timeZone });
+  const rows = observedRows(resourceRows(clusterState, { isComplete: true }), { clusterState, cib, now: at / 1000 });
+  const byName = Map.groupBy(rows, ({ id, inside }) => inside ?? id.replace(/:\d+$/, ''));
+  const states = new Map(
+    [...byName].map(([name, own]) => [name, precedence.find((state) => own.some((row) => stateOf(row) === state))]),
+  );
+  const wasDown = new Set(known);
+  const down = clusterState.options.stopsAll
+    ? []
+    : [...states].flatMap(([name, state]) =>
+        state === 'down' || (state === 'unknown' && wasDown.has(name)) ? [name] : [],
+      );
+  if (down.length === 0 && known.length === 0) return undefined;
+  const begun = down.filter((name) => !wasDown.has(name));
+  return { type: 'outages', down, begun, ended: known.filter((name) => states.get(name) === 'up') };
+}
+
+/** `id` makes an event's id from its index. */
+export const outageEvents = (
+  { begun, ended }: Outages,
+  dc: string,
+  id: (index: number) => string,
+): readonly AlertEvent[] =>
+  [...begun, ...ended].map((resource, index) => ({
+    kind: 'outage',
+    id: id(index),
+    node: dc,
+    resource,
+    isOver: index >= begun.length,
+  }));

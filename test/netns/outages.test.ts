@@ -1,0 +1,48 @@
+import { chmod, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { root } from '../support/repository.ts';
+import { notHere, openCluster } from './cluster.ts';
+
+const configuration = `
+primitive db ocf:trial:writer op monitor interval=1s timeout=5s on-fail=ignore
+primitive web ocf:trial:writer op monitor interval=1s timeout=5s
+primitive spare ocf:trial:writer meta target-role=Stopped
+property fencing-enabled=false
+`;
+
+describe.skipIf(notHere !== undefined)('a service that runs nowhere', () => {
+  test('is reported once, and again when it is back, also where on-fail=ignore hides it from the policy engine', async () => {
+    const agents = [join(root, 'test', 'netns', 'agents')];
+    await using cluster = await openCluster(configuration, { nodes: ['n1'], agents });
+    const { lab } = cluster;
+    const machine = lab.machine('n1');
+    await cluster.runsOn('db');
+    const told = await lab.file('told', '');
+    const agent = await lab.file(
+      'alert',
+      '#!/bin/sh\n[ "$CRM_alert_task" != availability ] || echo "$CRM_alert_rsc $CRM_alert_rc" >>"$CRM_alert_recipient"\n',
+    );
+    await Promise.all([chmod(told, 0o666), chmod(agent, 0o755), chmod(lab.folder, 0o755)]);
+    await lab.systole('n1', 'configure', 'alert', 'file', agent, 'to', told);
+    const alerts = async (count: number): Promise<readonly string[]> =>
+      lab.until(`${count} alerts have come`, async () => {
+        const lines = (await readFile(told, 'utf8')).split('\n').slice(0, -1);
+        return lines.length >= count ? lines : undefined;
+      });
+    const status = async (): Promise<string> => (await lab.trySystole('n1', ['status'])).stdout;
+
+    await machine.run('rm', '/run/writer.web', '/run/writer.db'); // web is recovered, which is no outage
+    expect(await alerts(1)).toEqual(['db 7']);
+    expect(await status()).toContain('db has failed on n1, and is not recovered because of on-fail=ignore');
+
+    await machine.run('touch', '/run/writer.db');
+    expect(await alerts(2)).toEqual(['db 7', 'db 0']);
+    expect(await status()).not.toContain('db has failed');
+
+    await lab.systole('n1', 'resource', 'ban', 'web', 'n1');
+    await alerts(3);
+    await lab.systole('n1', 'resource', 'clear', 'web');
+    expect(await alerts(4)).toEqual(['db 7', 'db 0', 'web 7', 'web 0']);
+  });
+});
