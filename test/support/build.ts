@@ -40,6 +40,11 @@ export async function buildReleased(commit: string, folder: string): Promise<str
     const own = join(root, 'packages', name, 'node_modules');
     if (existsSync(own)) cpSync(own, join(folder, 'packages', name, 'node_modules'), { recursive: true });
   }
-  await run(['sh', '-c', 'cd "$0" && exec node_modules/.bin/rolldown -c', folder]);
+  return buildCopy(folder);
+}
+
+/** Builds a copy of the sources. @returns the directory of its programs. */
+export async function buildCopy(folder: string): Promise<string> {
+  await run(['sh', '-c', 'cd "$0" && exec node_modules/.bin/rolldown -c', folder], { timeoutMs: patienceMs });
   return join(folder, 'dist', 'bin');
 }

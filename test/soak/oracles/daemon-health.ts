@@ -6,8 +6,10 @@ import type { DaemonExit } from '../rig/node.ts';
 import type { Soak } from '../soak.ts';
 
 /** Log events that no injected fault justifies. */
-const internalErrors =
-  /^(?:input\.rejected|schedule\.failed|message\.|messaging\.died|record\.(?:damaged|lost)|cib\.(?:lost|older)|resource\.twice)|diskIsOld/u;
+const internalErrors = /^(?:input\.rejected|schedule\.failed|message\.|messaging\.died|resource\.twice)/u;
+
+/** Log events that only a bad state disk justifies: after a restart, such a disk may be behind what the node has seen. */
+const diskErrors = /^(?:messaging\.problem|record\.(?:damaged|lost)|cib\.(?:lost|older))|diskIsOld/u;
 
 const limits = { 'MB of memory': 400, 'open files': 120, 'MB of state': 48 };
 
@@ -23,7 +25,7 @@ export function watchDaemons({ cluster: { events }, allow, report }: Soak): void
   });
   events.on('log', ({ node, level, event, msg }) => {
     const isInternal =
-      internalErrors.test(event) || (!allow.hasBadDisk(node) && (level === 'fatal' || event === 'messaging.problem'));
+      internalErrors.test(event) || (!allow.hasBadDisk(node) && (level === 'fatal' || diskErrors.test(event)));
     if (isInternal && !msg.includes('the disk took'))
       report.violation('daemon-health', `${node} logged ${event}: ${msg}`);
   });

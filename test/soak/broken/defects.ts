@@ -1,0 +1,60 @@
+/** One deliberately broken build per oracle, with the faults that expose it. `test/tidy` checks that each still applies. */
+import type { Defect } from '../../simulation/broken/copy.ts';
+import type { OracleName } from '../report.ts';
+
+export interface SoakDefect extends Defect {
+  /** Options of `npm run soak`. */
+  readonly options: readonly string[];
+}
+
+export const defects: Readonly<Record<OracleName, SoakDefect>> = {
+  'single-copy': {
+    name: 'the fence agent reports success without acting',
+    file: 'stonith/agents/fence_netns',
+    find: '\tmonitor) answer=',
+    replace: '\toff | reboot) answer=ok ;;\n\tmonitor) answer=',
+    options: ['--only', 'pause', '--rounds', 'mixed'],
+  },
+  'durable-changes': {
+    name: 'a change is acknowledged without quorum, and dropped',
+    file: 'crm/src/member/client-requests.ts',
+    find: 'this.#answer(requestId, { ok: false, code, message,',
+    replace: "this.#answer(requestId, code === 'noQuorum' ? { ok: true, value: {} } : { ok: false, code, message,",
+    options: ['--only', 'partition'],
+  },
+  'needless-fencing': {
+    name: 'fencing-grace has no effect',
+    file: 'crm/src/member/fencing-grace.ts',
+    find: 'fencingGraceMs(cib.configuration)',
+    replace: '0',
+    options: ['--only', 'pause', '--rounds', 'degraded'],
+  },
+  'needless-stop': {
+    name: 'a node votes only when its view is on disk',
+    file: 'messaging/src/quorum/saved-record.ts',
+    find: '?? 0) + reservedViews;',
+    replace: '?? 0);',
+    options: ['--only', 'hung-disk,daemon-restart', '--rounds', 'degraded'],
+  },
+  'timely-recovery': {
+    name: 'every action waits for every operation in flight',
+    file: 'crm/src/dc/hold-back.ts',
+    find: "if (action.kind === 'pseudo') continue;",
+    replace: "if (action.kind === 'pseudo') continue;\nblock(index, inFlight[0]);",
+    options: ['--only', 'long-operation,service-crash', '--rounds', 'degraded'],
+  },
+  convergence: {
+    name: 'failures are ignored by default',
+    file: 'pe/src/read-status/on-fail.ts',
+    find: "  return 'restart';",
+    replace: "  return 'ignore';",
+    options: ['--only', 'application-crash', '--timeout', '20'],
+  },
+  'daemon-health': {
+    name: 'the daemon throws when a member leaves gracefully',
+    file: 'crm/src/status/alert-events.ts',
+    find: "{ state: 'left' }",
+    replace: "JSON.parse('')",
+    options: ['--only', 'daemon-restart'],
+  },
+};
