@@ -131,7 +131,7 @@ export class DcLoop {
     const after = stateName(snapshot);
     if (before !== after) {
       const text = `${before} → ${after} on ${event.type}`;
-      context.emit(report('debug', 'controller.state', text, { from: before, to: after }));
+      context.emit(report('debug', 'controller.state', text, { from: before, to: after, on: event.type }));
       if (after === 'following') dc.forgetCause();
       if (after === 'pending') this.#waitingActions = noWaitingActions;
     }

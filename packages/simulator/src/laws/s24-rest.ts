@@ -46,7 +46,11 @@ export function restsWhenDone(): Law {
         rest.isLookingAgain = false;
       }
       if (effect.type !== 'report') return undefined;
-      if (effect.event === 'controller.state' && effect.text === 'dc.idle → dc.integrating on recheck')
+      if (
+        effect.event === 'controller.state' &&
+        effect.fields['from'] === 'dc.idle' &&
+        effect.fields['on'] === 'recheck'
+      )
         rest.isLookingAgain = true;
       if (effect.event === 'transition.ended') rest.wasComplete = effect.fields['outcome'] === 'complete';
       const isLate = effect.event === 'transition.started' && rest.left.length > 0 && effect.fields['actions'] !== 0;
