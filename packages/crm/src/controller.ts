@@ -521,10 +521,8 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     if (applied.ok) this.#forget(applied.value);
     if (messageId !== undefined) this.#requests.delivered(messageId, { isTransitional });
     this.#letGo(before, after);
-    for (const one of news) {
-      for (const event of alertEvents(one, before, after)) this.#context.emit({ type: 'alert', event });
-      this.#follow(one, after !== before);
-    }
+    for (const event of alertEvents(news, before, after)) this.#context.emit({ type: 'alert', event });
+    for (const one of news) this.#follow(one, after !== before);
     if (message.type === 'relayed' && from === this.#options.self && message.number !== undefined)
       this.#context.emit({ type: 'acknowledge', node: message.node, number: message.number });
   }

@@ -23,17 +23,24 @@ export const departureEvents = (view: number, departed: readonly DepartedMember[
     ...(cause === 'left' ? { state: 'left' } : { state: 'lost', reason: causeOfLoss(cause) }),
   }));
 
-/** `before` and `after`: the CIB without and with the message. */
-export function alertEvents(
-  {
-    from,
-    position,
-    message,
-  }: { readonly from: string; readonly position: Position; readonly message: ControllerMessage },
-  before: Cib,
-  after: Cib,
-): readonly AlertEvent[] {
-  const id = idOf(position, from);
+interface Delivery {
+  readonly from: string;
+  readonly position: Position;
+  readonly message: ControllerMessage;
+}
+
+/**
+ * `parts`: one delivery, or the messages of a remote node that it relays, which share its position.
+ * `before` and `after`: the CIB without and with all of them.
+ */
+export function alertEvents(parts: readonly Delivery[], before: Cib, after: Cib): readonly AlertEvent[] {
+  const events = parts.flatMap((part, index) => eventsOf(part, index, before, after));
+  // Every part sees the same changed attributes.
+  return [...new Map(events.map((event) => [event.id, event])).values()];
+}
+
+function eventsOf({ from, position, message }: Delivery, part: number, before: Cib, after: Cib): readonly AlertEvent[] {
+  const id = part === 0 ? idOf(position, from) : `${idOf(position, from)}.${part}`;
   switch (message.type) {
     case 'join':
       return [{ kind: 'node', id, node: from, state: 'member' }];
