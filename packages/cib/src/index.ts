@@ -191,3 +191,4 @@ export { parseTree } from './xml/tree.ts';
 export { insteadOfOption, presentOptionName } from './xml/upgrade.ts';
 export { escapeXml, type Output as XmlOutput, writeXml } from './xml/writer.ts';
 export { parseXPath } from './xml/xpath.ts';
+export { copiedMachineAttribute } from './configuration/copied-machine.ts';

@@ -8,7 +8,7 @@
  * A node that was paused may still believe in a quorum that others hold by now. So messaging says `uncertain` in the first
  * step after a pause, and an order to start something is carried out only while quorum is held at that moment.
  */
-import { type Cib, Replica } from '@systole/cib';
+import { type Cib, Replica, copiedMachineAttribute } from '@systole/cib';
 import {
   type QueueUsage,
   type Instant,
@@ -155,6 +155,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     this.#requests = new ClientRequests(options, this.#context);
     this.#readiness = new PlanningReadiness(options);
     this.#localState = new LocalNodeState(options.self, options.incarnation, options.watchdogMs);
+    if (options.isCopiedMachine === true) this.#localState.keepAttributes({ [copiedMachineAttribute]: 'true' });
     this.#quorum = new LocalQuorum(options);
     this.#gracefulLeave = new GracefulLeave(options, this.#localState, this.#context);
     this.#agreement = new Agreement({

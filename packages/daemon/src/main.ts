@@ -192,7 +192,7 @@ async function run(configuration: DaemonConfiguration, path: string): Promise<nu
   rememberBoot(configuration.run);
   memory?.rememberBoot();
   await beginCib({ folder: configuration.state, store }, known);
-  const { cib, hasLostCib = false, fencing } = known;
+  const { cib, hasLostCib = false, isFromElsewhere = false, fencing } = known;
   const replicas = replicaPlaces(configuration, packages);
   const places = { ...(await agentPlaces(configuration, packages, log)), replicas };
   const timeZone = localTimeZone(readlinkSync, process.env['TZ']);
@@ -259,6 +259,7 @@ async function run(configuration: DaemonConfiguration, path: string): Promise<nu
     saved: {
       ...(cib === undefined ? {} : { cib }),
       hasLostCib,
+      isFromElsewhere,
       fencing,
       resources,
       survivors,

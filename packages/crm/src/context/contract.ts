@@ -319,5 +319,7 @@ export interface CrmOptions {
   };
   /** After so long this node's watchdog resets it. 0: it has none; absent: that is not known. */
   readonly watchdogMs?: number;
+  /** The node's disk was last used by another machine. */
+  readonly isCopiedMachine?: boolean;
   readonly now: Instant;
 }

@@ -147,6 +147,7 @@ export class ClusterNode {
       timeZone,
       isQuorumHeldNow: () => this.#engine.isQuorumHeldNow(),
       ...(configuration.watchdogMs === undefined ? {} : { watchdogMs: configuration.watchdogMs }),
+      isCopiedMachine: saved.isFromElsewhere === true,
       ...(cib === undefined && saved.hasLostCib !== true
         ? {}
         : {

@@ -1,4 +1,5 @@
 /** Live migration: a move that keeps the resource running, as `migrate_to` there, `migrate_from` here, and a stop. */
+import { copiedMachineAttribute } from '@systole/cib';
 import { withoutNumber } from '../config/values.ts';
 import { keyOf } from '../graph/action-keys.ts';
 import type { PrimitiveInstance, Node } from '../cluster-state/nodes-and-instances.ts';
@@ -18,6 +19,7 @@ export function canMigrate(plan: Plan, subject: Subject, current: Node): boolean
   if (!subject.of.allowsMigration || !subject.isManaged || subject.isFailed || subject.hasPendingStart) return false;
   if (hasFailedToMigrate(plan, primitive(subject))) return false;
   if (plan.isUnclean(current) || subject.assigned === undefined || plan.isUnclean(subject.assigned)) return false;
+  if (subject.assigned.attributes.has(copiedMachineAttribute) && !primitive(subject).isConnection) return false;
   return !needsRestart(plan, subject, current);
 }
 

@@ -80,6 +80,8 @@ export interface SavedNode {
   readonly cib?: CibRecord;
   /** The newest record of the CIB is lost; `cib`, if it is there, is an older one. */
   readonly hasLostCib?: boolean;
+  /** The disk was last used by another machine. */
+  readonly isFromElsewhere?: boolean;
   /** The history of fencing; absent: none is known. */
   readonly fencing?: readonly FencingEvent[];
   readonly resources: readonly SavedResource[];

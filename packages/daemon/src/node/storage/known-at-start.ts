@@ -35,7 +35,7 @@ export const firstCibRecord: CibRecord = {
   entries: [],
 };
 
-export interface KnownAtStart extends Pick<SavedNode, 'membership' | 'cib' | 'hasLostCib'> {
+export interface KnownAtStart extends Pick<SavedNode, 'membership' | 'cib' | 'hasLostCib' | 'isFromElsewhere'> {
   /** Sentences for log and history. */
   readonly losses: readonly string[];
 }
@@ -74,6 +74,7 @@ export function knownAtStart(found: FoundRecords): KnownAtStart {
         }),
     ...(kept === undefined ? {} : { cib: kept }),
     ...(hasLostCib ? { hasLostCib } : {}),
+    ...(isFromElsewhere ? { isFromElsewhere } : {}),
     losses,
   };
 }

@@ -290,7 +290,7 @@ export class Daemons {
       wasMember: notedBy !== undefined,
       isFromElsewhere: notedBy !== undefined && notedBy !== machine.id,
     });
-    const { membership, cib, hasLostCib = false } = known;
+    const { membership, cib, hasLostCib = false, isFromElsewhere = false } = known;
     if (cib === undefined && !hasLostCib) machine.disk.replace('cib', firstCibRecord, () => undefined);
     return {
       configuration: withSavedKeys(configurationOf(machine), machine.disk.read('keys') as KeyRing | undefined),
@@ -305,6 +305,7 @@ export class Daemons {
         ...(membership === undefined ? {} : { membership: copied(membership) }),
         ...(cib === undefined ? {} : { cib: copied(cib) }),
         hasLostCib,
+        isFromElsewhere,
         resources: copied([...(this.#runFiles.get(machine.id)?.values() ?? [])]),
         survivors: machine.processes.filter((id) => id.startsWith('lrm/') || targetOf(id) !== undefined),
         hasRebooted,
