@@ -5,8 +5,11 @@ import {
   clusterOption,
   clusterOptions,
   type Configuration,
+  emptyCib,
   emptyConfiguration,
+  exportCib,
   fenceParameters,
+  importCib,
   nodeAttributes,
   operationAttributes,
   optionProblems,
@@ -17,6 +20,7 @@ import {
   resourceMeta,
   type Rule,
   watchdogTimeoutMs,
+  withFencingAlias,
 } from '../src/index.ts';
 
 const set = (id: string, values: Record<string, string>, more: Partial<AttributeSet> = {}): AttributeSet => ({
@@ -100,6 +104,19 @@ describe('reading cluster options', () => {
     expect(report(configuration)).toEqual([
       'error: property: fencing-enabled=flase is not a boolean -> did you mean false?',
       'error: property: ticket-lease=1s is too small -> use at least 10s',
+    ]);
+  });
+});
+
+describe('the alias for fencing-enabled=false', () => {
+  const cib = { ...emptyCib, configuration: withOptions(set('a', { 'fencing-enabled': 'no' })) };
+
+  it('is shown, and changes the option if a program changes it', () => {
+    const shown = exportCib(withFencingAlias(cib));
+    expect(shown).toContain('name="stonith-enabled" value="false"');
+    const changed = importCib(shown.replace('value="false"', 'value="true"'));
+    expect(changed.ok && changed.value.cib.configuration.options[0]?.pairs).toMatchObject([
+      { name: 'fencing-enabled', value: 'true' },
     ]);
   });
 });

@@ -72,13 +72,15 @@ export const clusterOptions = {
     type: duration,
     default: '0',
     allowsDateRules: true,
-    help: 'Fence a member that has not finished joining after this time; 0 disables this',
+    help: 'Fence a member that has not finished joining after this time',
+    unsupported: 'a member is never pending, and one that stops responding is fenced as lost',
   },
   'fence-remote-without-quorum': {
     type: boolean,
     default: 'false',
     allowsDateRules: true,
     help: 'Allow a partition without quorum to fence remote nodes',
+    unsupported: 'without quorum nothing is fenced, unless no-quorum-policy is ignore',
   },
 
   // Quorum and tickets

@@ -122,8 +122,9 @@ export const resourceMeta = {
   'remote-connect-timeout': { type: duration, default: '60s', help: 'Timeout for connecting to the guest node' },
   'remote-allow-migrate': {
     type: boolean,
-    defaultHelp: 'true',
+    default: 'true',
     help: 'The connection to the guest node may move without a restart of its resources',
+    unsupported: 'a live migration of the machine never stops the resources inside it',
   },
   'resource-failure-stickiness': {
     type: score(),
@@ -152,7 +153,12 @@ export const operationAttributes = {
   enabled: { type: boolean, default: 'true', help: 'If false, a recurring operation is not run' },
   'start-delay': { type: duration, default: '0', help: 'How long to wait before the operation first runs' },
   'interval-origin': { type: dateTime, help: 'Run a recurring operation at multiples of its interval from this time' },
-  'record-pending': { type: boolean, default: 'true', help: 'Show the operation in the status while it is running' },
+  'record-pending': {
+    type: boolean,
+    default: 'true',
+    help: 'Show the operation in the status while it is running',
+    unsupported: 'the cluster always records the operations that it has started',
+  },
   requires: {
     type: requires,
     help: 'What is required before the operation may run, in Pacemaker 1',

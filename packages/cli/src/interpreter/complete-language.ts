@@ -93,7 +93,7 @@ export async function languageCandidates(
     case 'rsc_defaults':
       return pairs(metaNames);
     case 'op_defaults':
-      return pairs(['timeout', 'on-fail', 'record-pending']);
+      return pairs(['timeout', 'on-fail']);
     case 'fencing_topology':
       return [...ids('node').map((id) => `${id}:`), ...ids('primitive')];
     case 'tag':

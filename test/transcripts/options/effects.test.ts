@@ -1,0 +1,51 @@
+/** Every option that is accepted either has an effect on a running cluster, or gets a warning that it is not supported. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import {
+  alertMeta,
+  clusterOptions,
+  fenceParameters,
+  nodeAttributes,
+  offeredNames,
+  operationAttributes,
+  type OptionTable,
+  resourceMeta,
+} from '@systole/cib';
+import { describe, expect, test } from 'vitest';
+import { root } from '../../support/repository.ts';
+import { clusterOptionEffects } from './cluster-options.ts';
+import type { Effects, Scenario } from './effect.ts';
+import { fenceParameterEffects } from './fence-parameters.ts';
+import { alertEffects, nodeAttributeEffects, operationEffects, resourceMetaEffects } from './meta-attributes.ts';
+
+const tables: readonly (readonly [string, OptionTable, Effects])[] = [
+  ['cluster option', clusterOptions, clusterOptionEffects],
+  ['meta attribute', resourceMeta, resourceMetaEffects],
+  ['operation attribute', operationAttributes, operationEffects],
+  ['alert attribute', alertMeta, alertEffects],
+  ['node attribute', nodeAttributes, nodeAttributeEffects],
+  ['fence device parameter', fenceParameters, fenceParameterEffects],
+];
+
+/** Options that share a scenario share its control run. */
+const controls = new Map<Scenario, unknown>();
+
+describe.for(tables)('each %s', ([, table, effects]) => {
+  test('has a test of its effect, unless it is marked as unsupported or is only a record', () => {
+    expect(Object.keys(effects).toSorted()).toEqual(offeredNames(table).toSorted());
+  });
+
+  test.for(Object.entries(effects))('%s has an effect', ([name, effect]) => {
+    if ('shownIn' in effect) {
+      expect(readFileSync(join(root, effect.shownIn), 'utf8')).toContain(effect.by);
+      return;
+    }
+    const { scenario, value } = effect;
+    if (!controls.has(scenario)) controls.set(scenario, scenario(''));
+    expect(effect.with).not.toEqual(effect.without);
+    expect({ without: controls.get(scenario), with: scenario(`${name}=${value}`) }).toEqual({
+      without: effect.without,
+      with: effect.with,
+    });
+  });
+});

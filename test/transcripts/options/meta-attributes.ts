@@ -1,0 +1,222 @@
+/** The effect of each meta attribute of resources and alerts, each operation attribute and each node attribute. */
+import type { ScriptedCluster } from '../../support/scripted-cluster.ts';
+import {
+  cluster,
+  effect,
+  type Effects,
+  fencings,
+  meta,
+  overlap,
+  type Scenario,
+  secondsUntil,
+  service,
+  web,
+  when,
+} from './effect.ts';
+
+const whereIsWeb: Scenario = (setting) => cluster(web(meta(setting))).where('web');
+
+const clone = (setting: string, id = 'web'): string =>
+  `primitive ${id} ${service}\nclone ${id}-clone ${id} ${meta(setting)}`;
+
+const instances =
+  (base: string): Scenario =>
+  (setting) =>
+    cluster(clone(`${base} ${setting}`)).where('web').length;
+
+const promoted =
+  (base: string): Scenario =>
+  (setting) =>
+    cluster(`${clone(`${base} ${setting}`)}\nlocation lead web-clone rule role=Promoted 100: defined #uname`)
+      .where('web')
+      .filter((node) => node.endsWith('*')).length;
+
+const slowStarts = when('start web', { durationMs: 200 });
+
+/** `web` dies on n3, and the cluster gets `ms` to react. */
+const afterFailure = (made: ScriptedCluster, ms = 2500): ScriptedCluster => made.setRunning('web', 'n3', false).run(ms);
+
+const guest = (setting: string): ScriptedCluster =>
+  cluster(`property systole-guest-nodes=true\nprimitive vm ${service} ${meta(setting)}`);
+
+const dialled =
+  (base: string): Scenario =>
+  (setting) =>
+    guest(`${base} ${setting}`).effects.flatMap(({ effect: one }) =>
+      one.type === 'dialRemote' ? `${one.server}:${one.port}` : [],
+    )[0];
+
+export const resourceMetaEffects: Effects = {
+  'target-role': effect('Stopped', ['n3'], [], whereIsWeb),
+  'is-managed': effect('false', ['n3'], [], whereIsWeb),
+  maintenance: effect('true', ['n3'], [], whereIsWeb),
+  priority: effect('10', [], ['n3'], (setting) =>
+    cluster(
+      `property placement-strategy=utilization\nnode n3 utilization cpu=1
+       primitive other ${service} utilization cpu=1 meta priority=5\n${web(`utilization cpu=1 ${meta(setting)}`)}`,
+    ).where('web'),
+  ),
+  'resource-stickiness': effect('500', ['n1'], ['n3'], (setting) =>
+    cluster(web(meta(setting)))
+      .configure('location better web 200: n1')
+      .where('web'),
+  ),
+  'migration-threshold': effect('1', true, false, (setting) =>
+    afterFailure(cluster(web(meta(setting))))
+      .where('web')
+      .includes('n3'),
+  ),
+  'failure-timeout': effect('2s', false, true, (setting) =>
+    afterFailure(cluster(web(meta(`migration-threshold=1 ${setting}`))), 6000)
+      .where('web')
+      .includes('n3'),
+  ),
+  'multiple-active': effect('block', ['n3'], ['n1', 'n2'], (setting) =>
+    cluster('')
+      .setRunning('web', 'n1', true)
+      .setRunning('web', 'n2', true)
+      .configure(web(meta(setting)))
+      .where('web'),
+  ),
+  requires: effect(
+    'quorum',
+    0,
+    1,
+    (setting) =>
+      cluster(web(meta(setting)), when('reboot', { isLost: true }))
+        .powerOff('n3')
+        .run(3000)
+        .where('web').length,
+  ),
+  critical: effect('false', false, true, (setting) =>
+    afterFailure(
+      cluster(
+        `primitive db ${service}\nlocation db-on-n3 db 100: n3
+         ${web(meta(`migration-threshold=1 ${setting}`))}\ncolocation together inf: web db`,
+      ),
+    )
+      .where('db')
+      .includes('n3'),
+  ),
+  'allow-migrate': effect(
+    'true',
+    0,
+    1,
+    (setting) =>
+      cluster(web(meta(setting)))
+        .configure('location better web 200: n1')
+        .callsOf('migrate_to').length,
+  ),
+  'allow-unhealthy-nodes': effect('true', false, true, (setting) =>
+    cluster(`property node-health-strategy=migrate-on-red\n${web(meta(setting))}`)
+      .setAttribute('n3', '#health-disk', 'red')
+      .run(1000)
+      .where('web')
+      .includes('n3'),
+  ),
+  collocated: effect('false', true, false, (setting) => {
+    const made = cluster(
+      `primitive a ${service}\nprimitive b ${service}\ngroup g a b ${meta(setting)}\nlocation la a 100: n1\nlocation lb b 100: n2`,
+    );
+    return made.where('a')[0] === made.where('b')[0];
+  }),
+  provides: effect(
+    'unfencing',
+    0,
+    3,
+    (setting) => cluster(`primitive fabric stonith:fence_test ${meta(setting)}\n${web()}`).callsOf('on').length,
+  ),
+  'clone-max': effect('2', 3, 2, instances('')),
+  'clone-min': effect(
+    '3',
+    1,
+    0,
+    (setting) =>
+      cluster(
+        `${clone(setting, 'db')}\nlocation not-n1 db-clone -inf: n1\n${web()}\norder db-first Mandatory: db-clone web`,
+      ).where('web').length,
+  ),
+  'clone-node-max': effect('2', 3, 6, instances('clone-max=6 globally-unique=true')),
+  'globally-unique': effect('false', 6, 3, instances('clone-max=6 clone-node-max=2')),
+  // The shell adds interleave=true to a new clone.
+  interleave: effect('false', 1, 3, (setting) => {
+    const db = `primitive db ${service} op monitor interval=1s\nclone db-clone db`;
+    const made = cluster(`${db}\n${clone(setting)}\norder db-first Mandatory: db-clone web-clone`);
+    return made.setRunning('db', 'n3', false).run(2500).callsOf('stop', 'web').length;
+  }),
+  notify: effect('true', false, true, (setting) => cluster(clone(setting)).callsOf('notify').length > 0),
+  ordered: effect('true', true, false, (setting) =>
+    overlap(cluster(clone(setting), slowStarts).callsOf('start', 'web')),
+  ),
+  promotable: effect('true', 0, 1, promoted('')),
+  'promoted-max': effect('2', 1, 2, promoted('promotable=true')),
+  'promoted-node-max': effect('2', 3, 6, promoted('promotable=true clone-max=6 clone-node-max=2 promoted-max=6')),
+  'container-attribute-target': { shownIn: 'test/netns/bundles.test.ts', by: 'container-attribute-target=host' },
+  'remote-node': effect('g1', undefined, 'g1:5417', dialled('')),
+  'remote-addr': effect('192.0.2.1', 'g1:5417', '192.0.2.1:5417', dialled('remote-node=g1')),
+  'remote-port': effect('7000', 'g1:5417', 'g1:7000', dialled('remote-node=g1')),
+  'remote-connect-timeout': effect(
+    '2s',
+    false,
+    true,
+    (setting) => guest(`remote-node=g1 ${setting}`).run(8000).callsOf('stop', 'vm').length > 0,
+  ),
+};
+
+/** `web` with a monitor that has these attributes. */
+const monitored = (attributes: string): ScriptedCluster =>
+  cluster(`primitive web ${service} op monitor ${attributes}\nlocation web-on-n3 web 100: n3`);
+
+const monitors =
+  (base: string): Scenario =>
+  (setting) =>
+    monitored(`${base} ${setting}`).run(2500).callsOf('monitor', 'web').length;
+
+export const operationEffects: Effects = {
+  interval: effect('1s', 1, 4, monitors('')),
+  timeout: effect(
+    '3s',
+    20_000,
+    3000,
+    (setting) => cluster(web(`op start ${setting}`)).callsOf('start', 'web')[0]?.timeoutMs,
+  ),
+  'on-fail': effect('fence', [], ['reboot n3'], (setting) =>
+    fencings(afterFailure(monitored(`interval=1s ${setting}`))),
+  ),
+  role: effect('Stopped', ['n3'], ['n1', 'n2'], (setting) =>
+    monitored(`interval=10s ${setting}`)
+      .callsOf('monitor', 'web')
+      .map(({ node }) => node)
+      .toSorted(),
+  ),
+  enabled: effect('false', 4, 0, monitors('interval=1s')),
+  'start-delay': effect('2s', 4, 2, monitors('interval=1s')),
+  'interval-origin': effect('2027-01-15T08:00:08Z', 3, 8, (setting) =>
+    secondsUntil(monitored(`interval=1min ${setting}`).run(6000).callsOf('monitor', 'web'), 0),
+  ),
+};
+
+const alerted = (setting: string): ScriptedCluster =>
+  cluster(`alert note /usr/bin/note ${meta(setting)} to someone`).configure(web());
+
+export const alertEffects: Effects = {
+  enabled: effect('false', true, false, (setting) => alerted(setting).callsOf('alert').length > 0),
+  timeout: effect('3s', 30_000, 3000, (setting) => alerted(setting).callsOf('alert')[0]?.timeoutMs),
+  digest: effect('1s', false, true, (setting) => {
+    const made = cluster(`alert chat systole:webhook ${meta(setting)} to http://192.0.2.1/\n${web()}`).run(8000);
+    const since = made.now;
+    return secondsUntil(made.powerOff('n3').run(4000).callsOf('alert'), since) !== undefined;
+  }),
+  'timestamp-format': effect('%Y', '08:0', '2027', (setting) =>
+    alerted(setting).callsOf('alert')[0]?.values['CRM_alert_timestamp']?.slice(0, 4),
+  ),
+};
+
+export const nodeAttributeEffects: Effects = {
+  standby: effect('on', true, false, (setting) =>
+    cluster(`node n3 attributes note=x ${setting}\n${web()}`).where('web').includes('n3'),
+  ),
+  maintenance: effect('on', ['n3'], [], (setting) =>
+    afterFailure(cluster(web()).configure(`node n3 attributes note=x ${setting}`)).where('web'),
+  ),
+};
