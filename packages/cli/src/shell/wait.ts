@@ -72,9 +72,21 @@ const obstacles: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** @throws SystoleError `timedOut`, or `failed` if the cluster is idle and `wanted` is not so. */
-export async function waitUntilIdle(context: Context, timeoutMs: number, wanted?: WantedState): Promise<void> {
+export const waitUntilIdle = (context: Context, timeoutMs: number, wanted?: WantedState): Promise<void> =>
+  checked(context, untilIdle(context, timeoutMs), wanted);
+
+/** As `waitUntilIdle`, but also returns when `wanted` is so while the cluster is still busy with other work. */
+export function waitUntilReached(context: Context, timeoutMs: number, wanted: WantedState): Promise<void> {
+  const isReached = async (): Promise<boolean> => {
+    const report = await statusNow(context);
+    return report !== undefined && wanted.unmet(report).length === 0;
+  };
+  return checked(context, untilIdle(context, timeoutMs, isReached), wanted);
+}
+
+async function checked(context: Context, waiting: Promise<void>, wanted: WantedState | undefined): Promise<void> {
   try {
-    await untilIdle(context, timeoutMs);
+    await waiting;
   } catch (error) {
     if (wanted === undefined || !(error instanceof SystoleError) || error.code !== 'timedOut') throw error;
     const report = await statusNow(context);
@@ -102,7 +114,7 @@ async function failure(
 const UNMET_TOLD = 8;
 const TROUBLES_TOLD = 5;
 
-async function untilIdle(context: Context, timeoutMs: number): Promise<void> {
+async function untilIdle(context: Context, timeoutMs: number, isReached?: () => Promise<boolean>): Promise<void> {
   const end = performance.now() + timeoutMs;
   const progress = new Progress(context);
   try {
@@ -111,7 +123,8 @@ async function untilIdle(context: Context, timeoutMs: number): Promise<void> {
       const left = end - performance.now();
       if (left <= 0) throw timedOut(timeoutMs);
       // In short turns, so that progress can be shown.
-      const isIdle = await interruptible(turn(context, Math.min(left, 2000)), INTERRUPTED);
+      const isIdle = await interruptible(turn(context, Math.min(left, isReached === undefined ? 2000 : 500)), INTERRUPTED);
+      if (!isIdle && (await isReached?.()) === true) return;
       calm = isIdle ? calm + 1 : 0;
       if (calm === 1) await sleep(SETTLE_MS / 2);
       if (!isIdle) await progress.show();

@@ -205,6 +205,11 @@ describe.concurrent('a restart', () => {
     expect(cluster.targetRole('a')).toBeUndefined();
   });
 
+  test('starts it again as soon as it has stopped, although the cluster is busy with something else', async () => {
+    const cluster = clusterOf({}, { resources: without('a'), isBusy: true }, {});
+    expect(await run('--wait=5 resource restart a', cluster)).toMatchObject({ status: 0 });
+  });
+
   test('fails where it does not start again', async () => {
     const { status, error } = await run('resource restart a', clusterOf({}, { resources: without('a') }));
     expect(status).toBe(1);

@@ -15,7 +15,7 @@ import { changeConfiguration, liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
 import { readValue, withValue } from '@systole/answers/language/values';
-import { waitIfAsked, waitUntilIdle } from '../../shell/wait.ts';
+import { waitIfAsked, waitUntilIdle, waitUntilReached } from '../../shell/wait.ts';
 import {
   promoted,
   started,
@@ -197,7 +197,8 @@ export async function restart(context: Context, given: readonly string[]): Promi
   );
   if (halfway === undefined) return;
   try {
-    await waitUntilIdle(context, waitMs, stopped(subjects));
+    // The service is down now, so its start must not wait for an unrelated long operation.
+    await waitUntilReached(context, waitMs, stopped(subjects));
   } catch (error) {
     context.remark(`${ids.join(', ')} was not restarted; the stop is taken back`);
     throw error;
