@@ -21,9 +21,10 @@ export function failoversIn(
     own.map((outage) => ({ ...outage, resource })),
   );
   return groups(withoutOneSidedLosses(rows))
-    .map((group): Failover => {
-      const [first] = group as readonly [TimelineRow, ...TimelineRow[]];
+    .map((events): Failover => {
+      const [first] = events as readonly [TimelineRow, ...TimelineRow[]];
       const from = first.at - silenceOf(first);
+      const group = events.filter((row) => !wasInFlight(row, from));
       const starts = group.filter(isStart);
       const to = (starts.at(-1) ?? group.at(-1) ?? first).at;
       const id = word(group.find(({ event }) => event === 'transition.started')?.fields['transition']);
@@ -56,6 +57,10 @@ function groups(rows: readonly TimelineRow[]): readonly (readonly TimelineRow[])
   }
   return found;
 }
+
+/** An operation that began before the failure is not part of the failover, however late it finishes. */
+const wasInFlight = ({ event, at, fields }: TimelineRow, from: number): boolean =>
+  event === 'operation.done' && at - Number(fields['execMs'] ?? 0) < from;
 
 const isStart = ({ event, fields }: TimelineRow): boolean =>
   event === 'operation.done' && ['start', 'promote', 'migrate_from'].includes(word(fields['operation']));

@@ -38,3 +38,13 @@ test('a failover is told in phases without gaps, from the last sign of the node 
   ]);
   expect(found?.phases.at(-1)?.text).toBe('www 1.4s');
 });
+
+test('a failover does not include an unrelated start that was already in flight', () => {
+  const rows = [
+    row(350, 'node.lost', { node: 'n1', silentMs: 350 }),
+    started(1000, 'n2', 400),
+    row(500_000, 'operation.done', { resource: 'db', node: 'n3', operation: 'start', exitCode: 0, execMs: 600_000 }),
+    row(500_100, 'cluster.settled'),
+  ];
+  expect(failoversIn(rows, [resource('www')], at + 600_000)).toMatchObject([{ from: at, to: at + 1000 }]);
+});
