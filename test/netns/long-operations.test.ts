@@ -70,3 +70,24 @@ describe.skipIf(notHere !== undefined)('operations that take very long', () => {
     expect(log().filter((line) => long.includes(line))).toHaveLength(long.length);
   });
 });
+
+describe.skipIf(notHere !== undefined)('transition-delay', () => {
+  test('postpones the reaction to a change, but not fencing', async () => {
+    const [, power] = configuration.split('\n');
+    await using cluster = await openCluster(`${power}\n${gated('web')}\nlocation l web 100: n3\n`, { agents });
+    const { lab } = cluster;
+    expect(await cluster.runsOn('web')).toBe('n3');
+    await lab.systole('n1', '--wait=60', 'configure', 'property', 'transition-delay=1h');
+    await lab.systole('n1', 'node', 'standby', 'n3');
+    const note = 'waiting for transition-delay to expire';
+    const shows = async (): Promise<boolean> => (await lab.trySystole('n2', ['status'])).stdout.includes(note);
+    await until('status shows the delay', shows, 30_000);
+    const log = (): string => readFileSync(join(lab.folder, 'log'), 'utf8');
+    expect(log()).not.toContain('stop web');
+
+    await lab.powerOff('n3');
+    await until('web has failed over', () => /end start web n[12]/.test(log()), 30_000);
+    expect(lab.power.log.some(({ node, command }) => node === 'n3' && command !== 'status')).toBe(true);
+    await until('n3 has rebooted', async () => (await lab.status('n3'))?.quorate === true, 60_000);
+  });
+});

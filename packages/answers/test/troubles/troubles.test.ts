@@ -135,6 +135,21 @@ describe('the status', () => {
     expect(said({ alertFailures: [failure] })).toMatch(/warning: alert ops from n1 to anna failed 4 times in a row/);
   });
 
+  test('names what each waiting action waits for', () => {
+    const waitsFor = { operation: 'promote', resource: 'db', node: 'n1' };
+    const waiting = [
+      { operation: 'start', resource: 'vip', node: 'n1', waitsFor },
+      { operation: 'shutdown', node: 'n1', waitsFor },
+      { operation: 'start', resource: 'web', node: 'n2', waitsFor: { operation: 'reboot', node: 'n3' } },
+      { operation: 'migrate_to', resource: 'vm', node: 'n2', cause: 'limit' },
+    ] as const;
+    const text = said({ transition: { state: 'busy', controller: 'following', waiting, waitingUnlisted: 7 } });
+    expect(text).toContain('note: waiting for the promotion of db on n1: start of vip on n1, shutdown of n1');
+    expect(text).toContain('note: waiting for the fencing of n3: start of web on n2');
+    expect(text).toMatch(/waiting for a free slot \(.*migration-limit\): migration of vm from n2/);
+    expect(text).toContain('7 more actions are waiting');
+  });
+
   test('names an arbiter that gives no vote, a setting that does harm, and what the cluster waits for', () => {
     const quorum = { state: 'held', reason: '', device: { kind: 'arbiter', hasVoted: false } } as const;
     expect(said({ quorum })).toMatch(/the arbiter gives no vote.*systole-arbiter runs/);

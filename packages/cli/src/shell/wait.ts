@@ -123,7 +123,10 @@ async function untilIdle(context: Context, timeoutMs: number, isReached?: () => 
       const left = end - performance.now();
       if (left <= 0) throw timedOut(timeoutMs);
       // In short turns, so that progress can be shown.
-      const isIdle = await interruptible(turn(context, Math.min(left, isReached === undefined ? 2000 : 500)), INTERRUPTED);
+      const isIdle = await interruptible(
+        turn(context, Math.min(left, isReached === undefined ? 2000 : 500)),
+        INTERRUPTED,
+      );
       if (!isIdle && (await isReached?.()) === true) return;
       calm = isIdle ? calm + 1 : 0;
       if (calm === 1) await sleep(SETTLE_MS / 2);
