@@ -1,19 +1,19 @@
 /** What only the executor knows about a failure that can get its node fenced. The rule that uses it is in `cib`, `fencing-limit.ts`. */
-import type { FailureContext } from '@systole/cib';
-import { isSameAgent } from '@systole/ra';
+import type { FailureContext, OperationRecord } from '@systole/cib';
+import { executionStatus, exitCode, isSameAgent } from '@systole/ra';
 import type { Execute, StartedWith } from './contract.ts';
 import { defaultTimeoutMs, isProbe, metaOf } from './request.ts';
 import type { Current } from './resource.ts';
 import { hasSameParameters, isStart } from './started-with.ts';
 
 /** Undefined for an operation whose failure does not lead to fencing. */
-export function failureContext({ request }: Current, startedWith: StartedWith | undefined): FailureContext | undefined {
+export function failureContext({ request }: Current, startedWith: StartedWith | undefined, lastFailure: OperationRecord | undefined): FailureContext | undefined {
   if (request.operation !== 'stop' && metaOf(request, 'on_fail')?.toLowerCase() !== 'fence') return undefined;
   if (isStart(request)) return 'start-failed';
   if (startedWith === undefined) return 'not-started';
   const { request: origin, calls, isTakenOver } = startedWith;
-  if (isProbe(origin) && isTakenOver !== true) return 'not-started';
-  if (isStart(origin) && calls === undefined) return 'start-failed';
+  if (isProbe(origin) && isTakenOver !== true) return isRejection(lastFailure) ? 'rejected' : 'not-started';
+  if (isStart(origin) && calls === undefined) return isRejection(lastFailure) ? 'rejected' : 'start-failed';
   const isChanged =
     !isSameAgent(origin.agent, request.agent) ||
     !hasSameParameters(origin, request) ||
@@ -26,3 +26,9 @@ const hasOtherTimeout = ({ timeoutMs }: Execute, origin: Execute): boolean =>
   origin.stopTimeoutMs === undefined
     ? timeoutMs < Math.min(origin.timeoutMs, defaultTimeoutMs)
     : timeoutMs !== origin.stopTimeoutMs;
+
+/** Exit codes with which agents report that their parameters failed validation. */
+const rejections: ReadonlySet<number> = new Set([exitCode.arguments, exitCode.installed, exitCode.configured]);
+
+const isRejection = (failure: OperationRecord | undefined): boolean =>
+  failure?.status === executionStatus.done && failure.intervalMs === 0 && failure.operation !== 'stop' && rejections.has(failure.exitCode);

@@ -38,7 +38,7 @@ export function report(context: LrmContext, { state, current, outcome, descripti
   // A notification is for the instance's information: its result cannot fail the transition.
   const result = request.operation === 'notify' && !isCancelled ? succeeded : outcome.result;
   const startCalls = callsOfStart(context, state, current, result);
-  const failure = failureContext(current, state.startedWith);
+  const failure = failureContext(current, state.startedWith, state.records.get(lastFailureId(state.name)));
   const [record, ...alsoKept] = recordsOf({
     request,
     result,

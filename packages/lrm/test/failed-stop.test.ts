@@ -97,6 +97,18 @@ describe('the record of a failed stop', () => {
     host.finish('web', 1);
     expect(contextOf(host)).toBe(context);
   });
+
+  test.each([
+    ['monitor', 6],
+    ['start', 2],
+    ['start', 5],
+    ['start', 6],
+  ])('says that the agent rejected its configuration in a %s that exited with %i', (operation, code) => {
+    const host = new VirtualHost();
+    host.give(execute(operation));
+    host.finish('web', code);
+    expect(contextOf(host)).toBe('rejected');
+  });
 });
 
 test('an exit reason does not repeat secret or private parameters', () => {

@@ -14,11 +14,14 @@ export const fencingFailuresAttribute = '#fencing-failures';
 /** The name of the context among the other attributes of a failed operation's record. */
 export const failureContextName = 'failure-context';
 
-/** `not-started`: only probed on this node. `changed`: the definition differs from the one that it was started with. */
-export type FailureContext = 'not-started' | 'start-failed' | 'changed' | 'unchanged';
+/**
+ * `not-started`: only probed on this node. `rejected`: the agent answered the probe or the start with a configuration error.
+ * `changed`: the definition differs from the one that it was started with.
+ */
+export type FailureContext = 'rejected' | 'not-started' | 'start-failed' | 'changed' | 'unchanged';
 
 const causes = {
-  rejected: 'the agent rejects its configuration, and the cluster never started it there',
+  rejected: 'the agent rejects its configuration, and it never started there',
   'exit-code': 'the exit code of the agent indicates a configuration error',
   deleted: 'it was deleted from the configuration',
   disabled: 'it was stopped by a configuration change',

@@ -98,6 +98,7 @@ function failureOf(cib: Cib, node: string, resource: string, record: OperationRe
 
 function causeOf({ configuration }: Cib, resource: string, record: OperationRecord): ConfigurationCause | undefined {
   const context = record.other?.[failureContextName];
+  if (context === 'rejected') return context;
   if (configurationExitCodes.has(record.exitCode)) return context === 'not-started' ? 'rejected' : 'exit-code';
   const lineage = lineageOf(configuration.resources, resource);
   if (lineage.length === 0) return 'deleted';
