@@ -5,6 +5,8 @@ import { outputLimitBytes } from '@systole/lrm';
 import { messageBytesCeiling } from '@systole/messaging';
 import { historyLengthMax } from '@systole/stonith';
 import { expect, test } from 'vitest';
+import { parameterBytesMax } from '../../packages/answers/src/lint/identifiers.ts';
+import { bundleReplicasMax, cloneInstancesMax } from '../../packages/answers/src/lint/instances.ts';
 import { probesMax } from '../../packages/answers/src/lint/probes.ts';
 import { earlierConfigurationsMax } from '../../packages/cib/src/changes/replica.ts';
 import { text } from '../../packages/cib/src/schema/values.ts';
@@ -37,6 +39,10 @@ const limits: Readonly<Record<string, unknown>> = {
   nodes: bound('properties.nodes.maxItems'),
   'links between nodes': bound('properties.links.maxItems'),
   'the CIB, configuration and status together, as JSON': inUnit(messageBytesCeiling),
+  'one change or attribute update, as JSON': inUnit(messageBytesCeiling),
+  'all parameters of a resource': inUnit(parameterBytesMax),
+  'instances of a clone (`clone-max`), times the members of a cloned group': cloneInstancesMax,
+  'replicas of a bundle': bundleReplicasMax,
   'characters in the name of a node or a cluster': bound('properties.node.maxLength'),
   'votes of a node': (bound('properties.quorum.properties.votes.patternProperties') as Votes)[anyName]?.maximum,
   'arbiters of a cluster': bound('properties.quorum.properties.device.properties.arbiter.maxItems'),

@@ -23,7 +23,8 @@ export function refusalOf({ errors, warnings, code, problems }: Admission): Refu
   if (errors.length === 0) return undefined;
   const findings = limited([...errors, ...warnings]);
   const lines = findings.map(
-    ({ level, text, advice }) => `${level === 'warning' ? 'warning: ' : ''}${text}\n  → ${advice}`,
+    // The caller labels the first line.
+    ({ level, text, advice }, index) => `${index === 0 ? '' : `${level}: `}${text}\n  → ${advice}`,
   );
   const canForce = errors.every(({ override }) => override === 'force');
   const outcome = `Nothing was changed.${canForce ? ' If this is intended, repeat the command with --force.' : ''}`;

@@ -19,7 +19,7 @@ export function nameViolations(configuration: Configuration): readonly Violation
   const items = fromConfiguration(configuration);
   return [
     ...optionProblems(configuration).map(({ level, id, owner, text, advice }) =>
-      (level === 'error' ? invalid : warning)(id ?? owner, text.length > 300 ? excerpt(text) : text, advice),
+      (level === 'error' ? invalid : warning)(id ?? owner, text.replace(/\S{100,}/g, excerpt), advice),
     ),
     ...configuration.options.flatMap(removedOptions),
     ...configuration.options.flatMap(shortClusterTimes),
@@ -72,16 +72,30 @@ function duplicates(items: readonly Item[]): readonly Violation[] {
 
 function operationViolations(item: Item): readonly Violation[] {
   if (item.kind !== 'primitive' && item.kind !== 'template') return [];
-  return item.value.operations.list.flatMap((operation) =>
-    operation.idRef === undefined
-      ? [
-          ...unknownOperation(item.id, operation),
-          ...misspeltAttributes(item.id, operation),
-          ...shortTimeout(item.id, operation),
-        ]
-      : [],
-  );
+  const own = item.value.operations.list.filter(({ idRef }) => idRef === undefined);
+  return [...duplicateOperations(item.id, own), ...own.flatMap((operation) =>
+    [...unknownOperation(item.id, operation), ...misspeltAttributes(item.id, operation), ...shortTimeout(item.id, operation), ...longInterval(item.id, operation)])];
 }
+
+/** Of two operations with the same name, interval and role, only one is used. */
+function duplicateOperations(id: string, operations: readonly Operation[]): readonly Violation[] {
+  const keyOf = ({ name, interval = '0', role }: Operation): string => `${name} ${msOf(interval) ?? interval} ${role ?? ''}`;
+  const groups = Map.groupBy(operations.filter(({ enabled }) => enabled !== false), keyOf);
+  return [...groups.values()].flatMap(([first, second]) => {
+    if (first === undefined || second === undefined) return [];
+    return first.name === 'monitor'
+      ? warning(id, `${id} has two monitors every ${first.interval ?? '0'}`, 'give them different intervals')
+      : warning(id, `${id} has two ${first.name} operations, and only one applies`, 'remove one of them');
+  });
+}
+
+/** Pacemaker cannot represent a longer interval either. */
+const intervalMsMax = 2 ** 32 - 1;
+
+const longInterval = (id: string, { name, interval }: Operation): readonly Violation[] =>
+  (msOf(interval) ?? 0) > intervalMsMax
+    ? [invalid(id, `${id} op ${name}: interval=${excerpt(interval ?? '')} exceeds the limit of 49 days`, 'check the number and its unit')]
+    : [];
 
 const operationNames = [
   'start',
@@ -130,9 +144,14 @@ function misspeltAttributes(id: string, operation: Operation): readonly Violatio
 /** Agents are shell scripts. On a busy node, none is certain to finish in less time than this. */
 const timeoutMsMin = 1000;
 
+function msOf(duration: string | undefined): number | undefined {
+  const parsed = duration === undefined ? undefined : parseDuration(duration);
+  return parsed?.ok === true ? parsed.value : undefined;
+}
+
 function isTooShort(timeout: string | undefined): boolean {
-  const parsed = timeout === undefined ? undefined : parseDuration(timeout);
-  return parsed?.ok === true && parsed.value > 0 && parsed.value < timeoutMsMin;
+  const ms = msOf(timeout) ?? 0;
+  return ms > 0 && ms < timeoutMsMin;
 }
 
 const checkUnit = 'check the unit (ms is milliseconds, s is seconds, min is minutes) and use at least 1s';

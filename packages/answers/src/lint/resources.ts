@@ -77,17 +77,6 @@ export function monitors(primitive: Primitive): readonly Finding[] {
       advice: `monitor ${id} 10s:20s`,
     });
   }
-  const twins = own.filter(
-    (operation, index) =>
-      own.findIndex((other) => other.interval === operation.interval && other.role === operation.role) < index,
-  );
-  for (const twin of twins)
-    found.push({
-      level: 'error',
-      id,
-      text: `${id} has two monitors every ${twin.interval ?? '0'}`,
-      advice: 'give them different intervals',
-    });
   const stop = operations.list.find((operation) => operation.name === 'stop');
   if (stop?.onFail === 'ignore') {
     found.push({
