@@ -4,10 +4,11 @@ import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { soakMistakes } from '../mistakes/soak.ts';
 import { buildPrograms } from '../support/build.ts';
 import { type JobOptions, parseOptions, type SoakOptions, usage } from './options.ts';
 import type { SoakEvent } from './report.ts';
-import { Summary } from './summary.ts';
+import { Summary, table } from './summary.ts';
 
 const exitStatus = { passed: 0, violated: 1, failed: 2, usage: 64 };
 
@@ -61,6 +62,29 @@ async function soak(options: SoakOptions): Promise<number> {
   return exitStatus.violated;
 }
 
+async function mistakes(options: SoakOptions, count: number): Promise<number> {
+  const programs = options.programs ?? (await buildPrograms());
+  mkdirSync(options.logs, { recursive: true });
+  const results = await Promise.all(
+    options.jobs.map(async ({ seed, firstRound: first, profile, logFile }) => {
+      const { rows, hasHarmed } = await soakMistakes({
+        seed,
+        first,
+        count,
+        profile,
+        programs,
+        logFile,
+        failsFast: options.failsFast,
+      });
+      console.log(`\nseed ${seed}\n${table(rows)}`);
+      return hasHarmed;
+    }),
+  );
+  if (!results.includes(true)) return exitStatus.passed;
+  console.log(`The logs are in ${options.logs}. To repeat a mistake, add --seed SEED --from NUMBER --mistakes 1.`);
+  return exitStatus.violated;
+}
+
 async function main(): Promise<number> {
   let options: SoakOptions;
   try {
@@ -73,7 +97,8 @@ async function main(): Promise<number> {
     console.log(usage);
     return exitStatus.passed;
   }
-  if (process.getuid?.() === 0) return soak(options);
+  if (process.getuid?.() === 0)
+    return options.mistakes === undefined ? soak(options) : mistakes(options, options.mistakes);
   console.error('The soak needs root: it creates namespaces and mounts loop devices.');
   return exitStatus.failed;
 }

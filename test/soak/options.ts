@@ -16,6 +16,7 @@ export const usage = `npm run soak -- [OPTION…]: injects faults into clusters 
   --topology NAME   ${topologyNames.join(', ')} (default: by seed)
   --only A,B        inject only these kinds of fault
   --rounds TYPE     run only mixed or only degraded rounds
+  --mistakes N      instead of faults, apply N configuration mistakes through every route, to one cluster of Debian's agents
   --profile NAME    the nodes' timing profile: lan (default), or wan for a busy host
   --timeout N       seconds for the cluster to converge after a round (default: 90)
   --fail-fast       stop after the first violation
@@ -41,6 +42,8 @@ export interface SoakOptions {
   readonly wantsHelp: boolean;
   readonly faults: number;
   readonly minutes: number;
+  /** Absent: faults are injected. */
+  readonly mistakes: number | undefined;
   readonly failsFast: boolean;
   readonly programs: string | undefined;
   readonly logs: string;
@@ -66,6 +69,7 @@ export function parseOptions(args: readonly string[]): SoakOptions {
     options: {
       faults: { type: 'string' },
       minutes: { type: 'string' },
+      mistakes: { type: 'string' },
       jobs: { type: 'string', default: '1' },
       seed: { type: 'string', default: '1' },
       from: { type: 'string', default: '1' },
@@ -116,6 +120,7 @@ export function parseOptions(args: readonly string[]): SoakOptions {
     wantsHelp: values.help,
     faults: faults === undefined ? Infinity : positive('faults', faults),
     minutes: values.minutes === undefined ? Infinity : positive('minutes', values.minutes, false),
+    mistakes: values.mistakes === undefined ? undefined : positive('mistakes', values.mistakes),
     failsFast: values['fail-fast'],
     programs: values.programs === undefined ? undefined : resolve(values.programs),
     logs,

@@ -30,7 +30,7 @@ class Tally {
 }
 
 /** The first column is aligned left, the others right. */
-function table(rows: readonly (readonly (string | number)[])[]): string {
+export function table(rows: readonly (readonly (string | number)[])[]): string {
   const width = (column: number): number => Math.max(...rows.map((row) => String(row[column]).length));
   const pad = (cell: string | number, column: number): string =>
     column === 0 ? String(cell).padEnd(width(column)) : String(cell).padStart(width(column));

@@ -7,7 +7,11 @@ import type { Current } from './resource.ts';
 import { hasSameParameters, isStart } from './started-with.ts';
 
 /** Undefined for an operation whose failure does not lead to fencing. */
-export function failureContext({ request }: Current, startedWith: StartedWith | undefined, lastFailure: OperationRecord | undefined): FailureContext | undefined {
+export function failureContext(
+  { request }: Current,
+  startedWith: StartedWith | undefined,
+  lastFailure: OperationRecord | undefined,
+): FailureContext | undefined {
   if (request.operation !== 'stop' && metaOf(request, 'on_fail')?.toLowerCase() !== 'fence') return undefined;
   if (isStart(request)) return 'start-failed';
   if (startedWith === undefined) return 'not-started';
@@ -31,4 +35,7 @@ const hasOtherTimeout = ({ timeoutMs }: Execute, origin: Execute): boolean =>
 const rejections: ReadonlySet<number> = new Set([exitCode.arguments, exitCode.installed, exitCode.configured]);
 
 const isRejection = (failure: OperationRecord | undefined): boolean =>
-  failure?.status === executionStatus.done && failure.intervalMs === 0 && failure.operation !== 'stop' && rejections.has(failure.exitCode);
+  failure?.status === executionStatus.done &&
+  failure.intervalMs === 0 &&
+  failure.operation !== 'stop' &&
+  rejections.has(failure.exitCode);

@@ -27,6 +27,15 @@ const locks = ['--locks'];
 
 export const variants: readonly Variant[] = [
   {
+    name: 'a change is admitted without checking its values',
+    file: 'answers/src/admission/admit-change.ts',
+    find: '...addedViolations(old, configuration),',
+    replace: '',
+    seeds: 20,
+    took: 1,
+    with: ['--mistakes'],
+  },
+  {
     name: 'a restarted node reuses the numbers of views that it had not saved',
     file: 'messaging/src/membership/restart-floor.ts',
     find: 'quorum.memory.lineage === 0 ? 0 : floor;',

@@ -73,14 +73,25 @@ function duplicates(items: readonly Item[]): readonly Violation[] {
 function operationViolations(item: Item): readonly Violation[] {
   if (item.kind !== 'primitive' && item.kind !== 'template') return [];
   const own = item.value.operations.list.filter(({ idRef }) => idRef === undefined);
-  return [...duplicateOperations(item.id, own), ...own.flatMap((operation) =>
-    [...unknownOperation(item.id, operation), ...misspeltAttributes(item.id, operation), ...shortTimeout(item.id, operation), ...longInterval(item.id, operation)])];
+  return [
+    ...duplicateOperations(item.id, own),
+    ...own.flatMap((operation) => [
+      ...unknownOperation(item.id, operation),
+      ...misspeltAttributes(item.id, operation),
+      ...shortTimeout(item.id, operation),
+      ...longInterval(item.id, operation),
+    ]),
+  ];
 }
 
 /** Of two operations with the same name, interval and role, only one is used. */
 function duplicateOperations(id: string, operations: readonly Operation[]): readonly Violation[] {
-  const keyOf = ({ name, interval = '0', role }: Operation): string => `${name} ${msOf(interval) ?? interval} ${role ?? ''}`;
-  const groups = Map.groupBy(operations.filter(({ enabled }) => enabled !== false), keyOf);
+  const keyOf = ({ name, interval = '0', role }: Operation): string =>
+    `${name} ${msOf(interval) ?? interval} ${role ?? ''}`;
+  const groups = Map.groupBy(
+    operations.filter(({ enabled }) => enabled !== false),
+    keyOf,
+  );
   return [...groups.values()].flatMap(([first, second]) => {
     if (first === undefined || second === undefined) return [];
     return first.name === 'monitor'
@@ -94,7 +105,13 @@ const intervalMsMax = 2 ** 32 - 1;
 
 const longInterval = (id: string, { name, interval }: Operation): readonly Violation[] =>
   (msOf(interval) ?? 0) > intervalMsMax
-    ? [invalid(id, `${id} op ${name}: interval=${excerpt(interval ?? '')} exceeds the limit of 49 days`, 'check the number and its unit')]
+    ? [
+        invalid(
+          id,
+          `${id} op ${name}: interval=${excerpt(interval ?? '')} exceeds the limit of 49 days`,
+          'check the number and its unit',
+        ),
+      ]
     : [];
 
 const operationNames = [

@@ -6,6 +6,7 @@ import { keepsPrerequisites } from './s35-prerequisites.ts';
 import { sparesWhoIsBack } from './s14-spared.ts';
 import { toldOnce } from './s17-alerts.ts';
 import { locksAreShared } from './s23-locks.ts';
+import { mistakesAreContained } from './s27-mistakes.ts';
 import { restsWhenDone } from './s24-rest.ts';
 import { nothingWaitsNeedlessly } from './s29-no-waiting.ts';
 import { refusedIsAbsent } from './s30-refused.ts';
@@ -59,6 +60,7 @@ export const safetyLaws = (settings: ClusterSettings): readonly Law[] => [
   keepsPrerequisites(settings),
   nothingWaitsNeedlessly(),
   refusedIsAbsent(),
+  mistakesAreContained(),
   keepsDeadlines(),
   ...(settings.fencing ? [oneMachineAName()] : []),
   ...(settings.alerts === true ? [toldOnce()] : []),

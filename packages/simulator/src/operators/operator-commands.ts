@@ -80,6 +80,7 @@ export function applyCommand(cib: Cib, command: OperatorCommand, settings: Clust
     case 'addLink':
     case 'removeLink':
     case 'quorumProceed':
+    case 'mistake':
       return undefined;
   }
 }

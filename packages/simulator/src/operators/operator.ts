@@ -14,6 +14,9 @@ import type { Daemons, Running } from '../world/daemons/daemons.ts';
 import { between, pick } from '../determinism/random-choices.ts';
 import type { WorldEvent } from '../reporting/world-event.ts';
 import { applyCommand, commandsToEndMaintenance, requestOf } from './operator-commands.ts';
+import { intendedStatements, mistakeLastsMs } from '../plan/mistaken-operator.ts';
+import { mistakeIn } from '../plan/mistakes.ts';
+import { resourcesOf, withStatement } from '../plan/statement.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { OperatorCommand } from '../plan/operator-command.ts';
 
@@ -100,6 +103,7 @@ export class Operator {
     const cib = chosen?.[1].cib;
     if (chosen === undefined || cib === undefined) return;
     const [machine] = chosen;
+    if (command.type === 'mistake') return this.#makeMistake(machine, cib, command.index);
     const request = requestOf(command, this.#parts.plan.settings.nodes);
     if (request !== undefined) {
       daemons.ask(machine, request, () => undefined);
@@ -108,6 +112,33 @@ export class Operator {
     }
     const wanted = applyCommand(cib, command, this.#parts.plan.settings);
     if (wanted !== undefined) this.#change(machine, wanted, cib, undefined);
+  }
+
+  #makeMistake(machine: number, cib: Cib, index: number): void {
+    const { daemons, events, plan, see } = this.#parts;
+    const { statement, text, mustBeReported } = mistakeIn(intendedStatements, plan.seed, index);
+    const { configuration: correct } = cib;
+    const change = diff(cib, { ...cib, configuration: withStatement(correct, statement) });
+    see({ type: 'mistake', machine, text, resources: resourcesOf(statement), configuration: correct });
+    daemons.ask(machine, { type: 'change', change, user: 'root' }, (answer) => {
+      const isSilent = answer.ok && (answer.value as { readonly warnings?: unknown }).warnings === undefined;
+      see({ type: 'mistakeAnswered', machine, isAccepted: answer.ok, isSilentlyIgnored: isSilent && mustBeReported });
+      if (answer.ok) events.after(mistakeLastsMs, () => this.#restore(correct));
+    });
+  }
+
+  /** Returns to an earlier configuration, except for the client's markers, and clears the failures. */
+  #restore(configuration: Cib['configuration']): void {
+    const chosen = this.#someNode('restore', this.#parts.events.now);
+    const cib = chosen?.[1].cib;
+    if (chosen === undefined || cib === undefined) return;
+    this.#change(
+      chosen[0],
+      { ...cib, configuration: { ...configuration, tags: cib.configuration.tags } },
+      cib,
+      undefined,
+    );
+    this.#parts.daemons.ask(chosen[0], { type: 'cleanUp', isWhole: false }, () => undefined);
   }
 
   /** Changes a parameter of the first of the instances that is a primitive: it is restarted. */

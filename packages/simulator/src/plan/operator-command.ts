@@ -14,6 +14,8 @@ export type OperatorCommand =
   /** Takes a node out of the configuration, whether it runs or not; it comes back by itself when it joins. */
   | { readonly type: 'removeNode'; readonly node: number }
   | { readonly type: 'fence'; readonly node: number; readonly action: 'off' | 'reboot' }
+  /** Submits the statement with this mistake of the seed (`mistakes.ts`), and undoes it later if it is accepted. */
+  | { readonly type: 'mistake'; readonly index: number }
   /** A new cluster key for all. */
   | { readonly type: 'rotateKey' }
   /** A link more, or less, for all. What came to no end is asked for again after the faults. */

@@ -51,6 +51,7 @@ const commands: Readonly<Record<OperatorCommand['type'], TObject>> = {
   maintenance: Type.Object({ node: Type.Optional(node), isOn: Type.Boolean() }),
   removeNode: Type.Object({ node }),
   fence: Type.Object({ node, action: oneOf('off', 'reboot') }),
+  mistake: Type.Object({ index: whole }),
   rotateKey: Type.Object({}),
   addLink: Type.Object({ link: whole }),
   removeLink: Type.Object({ link: whole }),

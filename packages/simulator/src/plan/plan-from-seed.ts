@@ -10,6 +10,7 @@ import { withGrace } from './grace.ts';
 import { withLongTimeouts } from './long-operations.ts';
 import { remoteFaultsFor } from './remote-faults.ts';
 import { withDegradedPrelude } from './degraded-machines.ts';
+import { mistakenOperatorPlan } from './mistaken-operator.ts';
 import { rareFaultsFor } from './rare-faults.ts';
 import { type Plan, type PlanEntry } from './plan.ts';
 import {
@@ -38,6 +39,8 @@ export interface PlanLimits {
   readonly isReconfigured?: boolean;
   /** In every cluster a virtual machine migrates, and is interrupted. */
   readonly hasMigrations?: boolean;
+  /** Nothing fails; instead an operator makes configuration mistakes. */
+  readonly hasMistakes?: boolean;
   /** Every cluster tells people of what happens. */
   readonly hasAlerts?: boolean;
   /** Every cluster has remote nodes. */
@@ -71,6 +74,7 @@ export const quickLimits: PlanLimits = { faultsMs: 30_000, nodesMax: 5 };
 export const soakLimits: PlanLimits = { faultsMs: 300_000, nodesMax: 16 };
 
 export function planFor(seed: number, limits: PlanLimits = quickLimits): Plan {
+  if (limits.hasMistakes === true) return mistakenOperatorPlan(seed, settingsFor(seed, limits));
   const settings = withLongTimeouts(seed, settingsFor(seed, limits));
   const faultsMs = between(Math.floor(limits.faultsMs / 3), limits.faultsMs, seed, 'faultsMs');
   const enabled = faultKinds.filter((kind) => share(seed, 'enabled', kind) < 0.45);

@@ -29,6 +29,7 @@ export const variations = [
     limit: 'hasDevices',
     text: 'every cluster has a quorum device, whose vote passes from one part to another',
   },
+  { flag: 'mistakes', limit: 'hasMistakes', text: 'nothing fails, but an operator makes configuration mistakes' },
   { flag: 'unfenced', limit: 'isUnfenced', text: 'no cluster has fencing, and no fault keeps a node from stopping' },
   { flag: 'ignore-quorum', limit: 'ignoresQuorum', text: 'every cluster has no-quorum-policy=ignore' },
 ] as const satisfies readonly { flag: string; limit: keyof PlanLimits; text: string }[];
@@ -38,7 +39,7 @@ const MIXED_SHARE = 0.25;
 
 /** Less often those that take laws or faults away from all the others. */
 const RESTRICTING_SHARE = 0.08;
-const restricting: ReadonlySet<string> = new Set(['unfenced', 'ignore-quorum']);
+const restricting: ReadonlySet<string> = new Set(['mistakes', 'unfenced', 'ignore-quorum']);
 
 /** `limits`, with the variations that this seed draws in addition. */
 export function mixedLimits(seed: number, limits: PlanLimits): PlanLimits {

@@ -36,6 +36,10 @@ function words(event: WorldEvent, world: ToldWorld): string | undefined {
       return `THREW ${event.error instanceof Error ? event.error.message : String(event.error)}`;
     case 'acknowledged':
       return event.marker === undefined ? 'change acknowledged' : `change ${event.marker} acknowledged`;
+    case 'mistake':
+      return `an operator mistypes ${event.text}`;
+    case 'mistakeAnswered':
+      return `the mistake is ${event.isAccepted ? 'accepted' : 'refused'}`;
     case 'changeRefused':
       return `change ${event.marker} refused: ${event.reason}`;
     case 'locks':

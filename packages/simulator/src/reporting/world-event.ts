@@ -59,6 +59,20 @@ export type WorldEvent =
     }
   /** A client was told that the change with this marker was not made. */
   | { readonly type: 'changeRefused'; readonly marker: string; readonly reason: string }
+  /** An operator submits a change with a mistake that names these resources. `configuration`: before it. */
+  | {
+      readonly type: 'mistake';
+      readonly machine: number;
+      readonly text: string;
+      readonly resources: readonly string[];
+      readonly configuration: Cib['configuration'];
+    }
+  | {
+      readonly type: 'mistakeAnswered';
+      readonly machine: number;
+      readonly isAccepted: boolean;
+      readonly isSilentlyIgnored: boolean;
+    }
   /** A record on its disk was not what had been written. */
   | { readonly type: 'damage'; readonly machine: number; readonly text: string; readonly isBelieved: boolean }
   | { readonly type: 'threw'; readonly machine: number; readonly daemon: number; readonly error: unknown }

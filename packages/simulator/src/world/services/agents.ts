@@ -246,7 +246,7 @@ export function operationIn({
 /** What the simulated OCF agents say of themselves. */
 export const agentDescription = `<resource-agent name="service"><version>1.1</version>
 <parameters>
-<parameter name="address" unique="1"><content type="string"/></parameter>
+<parameter name="address" required="1" unique="1"><content type="string"/></parameter>
 <parameter name="value"><content type="string"/></parameter>
 <parameter name="level" reloadable="1"><content type="string"/></parameter>
 </parameters>
