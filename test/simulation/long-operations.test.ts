@@ -84,6 +84,13 @@ describe('during a long start', () => {
     expect(timeOf(lines, /agent start of db/, failedAt)).toBeNaN();
   });
 
+  test('a renamed resource is not started a second time', () => {
+    const rename = { kind: 'operator', command: { type: 'rename', resource: 'db' } } as const;
+    const lines = longRun('start', longMs, [[failureAt, rename]], dc);
+    const stoppedAt = timeOf(lines, /db: stopping → stopped/, timeOf(lines, /FAULT operator.*rename/));
+    expect(timeOf(lines, /agent start of db-renamed/)).toBeGreaterThanOrEqual(stoppedAt);
+  });
+
   test('another node shuts down gracefully without waiting for it', () => {
     const lines = longRun('start', longMs, [[failureAt, { kind: 'leave', node: 5, forMs: 5000 }]], 5);
     const askedAt = timeOf(lines, /FAULT leave/);

@@ -56,6 +56,12 @@ describe('a plan around operations in flight', () => {
     expect(kept(probes, running('migrate_to'))).toEqual([]);
   });
 
+  test('starts nothing while a resource that has been removed is probed', () => {
+    const probe = running('monitor', { isProbe: true });
+    expect(kept(transition([action('b', 'start')]), probe)).toEqual([]);
+    expect(kept(transition([action('a', 'monitor', 'db'), action('b', 'start')]), probe)).toEqual(['start web b']);
+  });
+
   test('fences the node of the operation, and shuts down only nodes that it does not involve', () => {
     const planned = transition([fence('a'), shutdown('a'), shutdown('b'), shutdown('c')]);
     expect(kept(planned, running('migrate_to', { source: 'a', target: 'b' }))).toEqual(['reboot a', 'do_shutdown c']);

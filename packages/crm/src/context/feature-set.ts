@@ -55,7 +55,7 @@ export const recordsFencingFailures = 10;
 /** From this one on, the status keeps shutdown locks (`status/shutdown-locks.ts`). */
 export const keepsShutdownLocks = 10;
 
-/** From this one on a stop or demotion is recorded as pending when it is ordered (`status/operations.ts`). */
+/** From this one on stops and demotions are recorded as pending, and a pending start has a digest (`status/operations.ts`). */
 export const recordsPendingStops = 10;
 
 /** From this one on the DC tells members which resources run nowhere (`status/outages.ts`). */

@@ -42,8 +42,10 @@ function blockersOf(
   };
   const byResource = Map.groupBy(inFlight, ({ resource }) => resource);
   const fencing = byResource.get(undefined) ?? [];
+  const orphanedProbe = probeOfRemoved(actions, inFlight);
   for (const [index, action] of actions.entries()) {
     if (action.kind === 'pseudo') continue;
+    if (action.operation === 'start') block(index, orphanedProbe);
     block(
       index,
       fencing.find((fence) => waitsForFencing(action, fence)),
@@ -68,6 +70,14 @@ function blockersOf(
   // Iterating a map also visits the entries that are added meanwhile.
   for (const [first, blocker] of blockers) for (const [, then] of next.get(first) ?? []) block(then, blocker);
   return blockers;
+}
+
+/** A probe that the new plan does not repeat is of a resource that was removed. It may find a service that any new resource manages. */
+function probeOfRemoved(actions: Transition['actions'], inFlight: readonly InFlight[]): InFlight | undefined {
+  const probes = inFlight.filter(({ isProbe }) => isProbe === true);
+  if (probes.length === 0) return undefined;
+  const monitored = new Set(actions.filter(({ operation }) => operation === 'monitor').map(historyName));
+  return probes.find(({ resource = '' }) => !monitored.has(resource));
 }
 
 /** Nothing is ordered on a node that is being fenced, and no second fencing action targets it. */

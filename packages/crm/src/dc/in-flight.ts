@@ -1,9 +1,9 @@
 /** Operations in flight: those that this DC has ordered, and those that the status records as pending. */
 import { type Cib, parseBoolean } from '@systole/cib';
 import type { TransitionAction } from '@systole/pe';
-import { agentName, historyName } from '../context/transition-action.ts';
+import { historyName } from '../context/transition-action.ts';
 import { isPending } from '../status/may-run.ts';
-import { changesState, withPendingRecord } from '../status/operations.ts';
+import { changesState, pendingOperationOf, withPendingRecord } from '../status/operations.ts';
 
 export interface InFlight {
   /** The same for an order and for its pending record. */
@@ -16,6 +16,7 @@ export interface InFlight {
   /** The two nodes of a live migration. */
   readonly source?: string | undefined;
   readonly target?: string | undefined;
+  readonly isProbe?: boolean;
   /** The DC that still has to send the notifications that follow it. */
   readonly notifier?: string | undefined;
   /** Known only from the status, so the transition engine has no timer for it. */
@@ -35,9 +36,10 @@ export function asInFlight({ action, transitionKey, orderedBy }: Ordered): InFli
   const { kind, operation, node = '', source, target } = action;
   if (kind === 'fence') return { id: idOf(node, '', transitionKey), operation, node };
   const resource = historyName(action);
+  const isProbe = operation === 'monitor' && (action.intervalMs ?? 0) === 0;
   const notifier =
     changesState(operation) && parseBoolean(action.meta['notify'] ?? '') === true ? orderedBy : undefined;
-  return { id: idOf(node, resource, transitionKey), operation, node, resource, source, target, notifier };
+  return { id: idOf(node, resource, transitionKey), operation, node, resource, source, target, notifier, isProbe };
 }
 
 /** Operations on a node that is not in the cluster are not in flight: no result will arrive, and fencing ends them. */
@@ -92,11 +94,9 @@ export function withOrdersPending(cib: Cib, ordered: readonly Ordered[]): Cib {
   const online = onlineNodes(cib);
   const known = new Set(recorded(cib).map(({ node, resource }) => `${node}/${resource}`));
   return ordered.reduce((before, { action, transitionKey }) => {
-    const { kind, operation, key, node = '', source, target } = action;
-    const [resource, agent] = [historyName(action), agentName(action)];
-    if (kind !== 'rsc' || agent === undefined || !affectsOthers(operation)) return before;
-    if (!online.has(node) || known.has(`${node}/${resource}`)) return before;
-    const ends = source === undefined || target === undefined ? {} : { migrateSource: source, migrateTarget: target };
-    return withPendingRecord(before, { node, resource, agent, operation, key, transitionKey, ...ends });
+    const { operation, node = '' } = action;
+    const isMissing = affectsOthers(operation) && online.has(node) && !known.has(`${node}/${historyName(action)}`);
+    const pending = isMissing ? pendingOperationOf(action, node, transitionKey) : undefined;
+    return pending === undefined ? before : withPendingRecord(before, pending);
   }, cib);
 }

@@ -57,6 +57,7 @@ import {
 import {
   failureAttributes,
   lastFailureId,
+  pendingOperationOf,
   tellsState,
   withoutOldFailure,
   withoutPending,
@@ -64,7 +65,6 @@ import {
   withPending,
   withResult,
 } from '../status/operations.ts';
-import { agentName, historyName } from '../context/transition-action.ts';
 import type { DepartedMember, ViewMember } from '../context/contract.ts';
 import { withShutdownLocks } from '../status/shutdown-locks.ts';
 
@@ -246,21 +246,11 @@ function performed(
   { position, recordsStops }: How,
   orderedBy: string | undefined,
 ): Cib {
-  const agent = agentName(action);
-  if (action.kind !== 'rsc' || agent === undefined) return cib;
+  const operation = pendingOperationOf(action, to, transitionKey);
+  if (operation === undefined) return cib;
   // Nobody carries it out.
   if (nodeState(cib, to)?.isRemote === true && holderOf(cib, to) === undefined) return cib;
-  const pending = {
-    node: to,
-    resource: historyName(action),
-    agent,
-    operation: action.operation,
-    key: action.key,
-    transitionKey,
-    ...(action.source === undefined ? {} : { migrateSource: action.source }),
-    ...(action.target === undefined ? {} : { migrateTarget: action.target }),
-    ...(orderedBy === undefined ? {} : { orderedBy }),
-  };
+  const pending = orderedBy === undefined ? operation : { ...operation, orderedBy };
   return withPending(withTerm(cib, to, action, position), pending, recordsStops);
 }
 

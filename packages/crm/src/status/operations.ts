@@ -7,9 +7,11 @@
  * same way, so that the next DC holds back what depends on them.
  */
 import type { AgentName, Cib, OperationRecord, OperationResult, ResourceHistory } from '@systole/cib';
-import { formatScore, INFINITY, parseScore } from '@systole/cib';
+import { formatScore, INFINITY, operationDigest, parseScore } from '@systole/cib';
 import { featureSet, keepsMigrationsOpen } from '../context/feature-set.ts';
 import { replicatedOption } from '../context/replicated-options.ts';
+import type { TransitionAction } from '@systole/pe';
+import { agentName, historyName } from '../context/transition-action.ts';
 import { editNodeState, nodeState, transientAttributes, withAttributes } from './node-state.ts';
 
 const makesActive = new Set(['start', 'promote', 'migrate_to', 'migrate_from']);
@@ -26,8 +28,32 @@ export interface PendingOperation {
   readonly transitionKey: string;
   readonly migrateSource?: string;
   readonly migrateTarget?: string;
+  /** Of the parameters of a start. They identify the service if the resource is renamed before its result arrives. */
+  readonly digest?: string;
   /** The DC. */
   readonly orderedBy?: string;
+}
+
+/** Undefined for an action that no agent executes. */
+export function pendingOperationOf(
+  action: TransitionAction,
+  node: string,
+  transitionKey: string,
+): PendingOperation | undefined {
+  const { kind, operation, key, source, target, parameters } = action;
+  const agent = agentName(action);
+  if (kind !== 'rsc' || agent === undefined) return undefined;
+  return {
+    node,
+    resource: historyName(action),
+    agent,
+    operation,
+    key,
+    transitionKey,
+    ...(source === undefined ? {} : { migrateSource: source }),
+    ...(target === undefined ? {} : { migrateTarget: target }),
+    ...(operation === 'start' ? { digest: operationDigest(parameters) } : {}),
+  };
 }
 
 /** True for operations after which, or during which, the resource may be active. */
@@ -37,10 +63,11 @@ export const mayActivate = (operation: string): boolean => makesActive.has(opera
 export const changesState = (operation: string): boolean =>
   mayActivate(operation) || operation === 'stop' || operation === 'demote';
 
-/** `recordsStops` is false while a member of an earlier release enters only what may activate a resource. */
+/** `recordsStops` is false while a member of an earlier release enters only what may activate a resource, and no digest. */
 export function withPending(cib: Cib, pending: PendingOperation, recordsStops = true): Cib {
-  const isRecorded = recordsStops ? changesState : mayActivate;
-  return isRecorded(pending.operation) ? withPendingRecord(cib, pending) : cib;
+  if (recordsStops) return changesState(pending.operation) ? withPendingRecord(cib, pending) : cib;
+  const { digest: _digest, ...earlier } = pending;
+  return mayActivate(pending.operation) ? withPendingRecord(cib, earlier) : cib;
 }
 
 export function withPendingRecord(cib: Cib, pending: PendingOperation): Cib {
@@ -58,6 +85,7 @@ export function withPendingRecord(cib: Cib, pending: PendingOperation): Cib {
     onNode: node,
     ...(migrateSource === undefined ? {} : { migrateSource }),
     ...(migrateTarget === undefined ? {} : { migrateTarget }),
+    ...(pending.digest === undefined ? {} : { digest: pending.digest }),
     ...(orderedBy === undefined ? {} : { reportedBy: orderedBy }),
   };
   return editHistory(cib, node, { id: resource, agent }, (records) => withRecord(records, record));

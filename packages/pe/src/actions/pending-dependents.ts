@@ -38,6 +38,7 @@ export function pendingDependencies(
       ...orderedAfter(one, indexOf),
       ...hostedBy(one.subject, onNode, plan),
       ...hosting(one.node, plan),
+      ...relatedToRemoved(one, drafts),
       ...competingAtTarget(one, onNode, plan, constraints),
     ];
     return {
@@ -149,6 +150,23 @@ function competingAtTarget(
     operation === 'start' && other !== undefined && isPrimitive(other) && competes(other)
       ? ['start_0', 'migrate_to_0'].flatMap((key) => other.drafts.get(key) ?? [])
       : [],
+  );
+}
+
+/**
+ * The relations of a removed resource are inferred from its results (`removed-stops.ts`, `successors.ts`). A pending start has no
+ * place in the order of starts yet, so other removed resources on its node may be its prerequisites. Without any digest, any
+ * resource that starts may be the same service under a new name.
+ */
+function relatedToRemoved({ subject, node, record }: Pending, drafts: readonly Draft[]): readonly Draft[] {
+  if (!subject.of.isRemoved || subject.parent !== undefined) return [];
+  const isIdentified = primitive(subject).histories.some(({ source }) =>
+    source.operations.some(({ digest }) => digest !== undefined),
+  );
+  return drafts.filter((draft) =>
+    draft.operation === 'stop'
+      ? record.operation === 'start' && draft.node === node && draft.subject?.of.isRemoved === true
+      : draft.operation === 'start' && !isIdentified,
   );
 }
 

@@ -94,6 +94,15 @@ describe('an operation in flight', () => {
     ]);
   });
 
+  test('of a removed resource holds back the stops of other removed resources on its node', () => {
+    const ran = [...absent('web'), started('fs'), started('other', 'beta'), pending('db', 'start')];
+    const { actions, pending: dependencies } = planned({ ran });
+    const held = dependencies?.operations.flatMap((one) => one.actions.map((index) => actions[index]?.key));
+    expect(held).toContain('fs_stop_0');
+    expect(held).not.toContain('other_stop_0');
+    expect(held).not.toContain('web_start_0');
+  });
+
   test('has its configured timeout', () => {
     const resources = dummy('web', '<operations><op id="s" name="stop" interval="0" timeout="1h"/></operations>');
     const { pending: dependencies } = planned({ resources, ran: [started('web'), pending('web', 'stop')] });

@@ -68,6 +68,8 @@ const steps = [
   'stop',
   'start',
   'refresh',
+  'rename',
+  'delete',
 ] as const;
 
 function faultFor(settings: ClusterSettings, slow: ResourceSettings, seed: number, ...names: readonly number[]): Fault {
@@ -91,6 +93,9 @@ function faultFor(settings: ClusterSettings, slow: ResourceSettings, seed: numbe
     case 'stop':
     case 'start':
       return operator({ type: step, resource: id });
+    case 'rename':
+    case 'delete':
+      return operator({ type: step, resource: slow.id });
     case 'refresh':
       return operator({ type: step, resource: pick(primitivesOf([slow]), seed, 'longFaultRefresh', ...names) });
   }
