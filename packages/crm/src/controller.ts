@@ -8,7 +8,7 @@
  * A node that was paused may still believe in a quorum that others hold by now. So messaging says `uncertain` in the first
  * step after a pause, and an order to start something is carried out only while quorum is held at that moment.
  */
-import { type Cib, Replica, copiedMachineAttribute } from '@systole/cib';
+import { type Cib, clusterOption, copiedMachineAttribute, Replica } from '@systole/cib';
 import {
   type QueueUsage,
   type Instant,
@@ -30,7 +30,6 @@ import type {
   ViewMember,
 } from './context/contract.ts';
 import type { CrmContext, QuorumState } from './context/crm-context.ts';
-import { clusterOption } from './context/cluster-options.ts';
 import { clearedCauses, DcTransitions } from './dc/dc-transitions.ts';
 import { DcLoop, type PlanningWait } from './dc/dc-loop.ts';
 import { isTicketRenewal, TicketExpiry } from './dc/ticket-expiry.ts';
@@ -443,7 +442,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       if (state !== 'uncertain') this.#loop.news(`quorum ${state}`);
     }
     // Another part of the cluster may take them over; what runs there goes on.
-    if (state === 'lost' && clusterOption(this.cib, 'no-quorum-policy') !== 'ignore')
+    if (state === 'lost' && clusterOption(this.cib.configuration, 'no-quorum-policy') !== 'ignore')
       this.#context.emit({ type: 'releaseRemotes', reason: 'this member has no quorum' });
     if (state !== before) this.#isResetDue = state === 'lost';
     this.#messageQueue.quorum(state === 'held');

@@ -1,6 +1,5 @@
 /** The cluster resource manager: one CIB on all members, a DC that everyone knows, and what the DC does. */
 export type { AlertEvent } from './context/alert-event.ts';
-export { clusterOption } from './context/cluster-options.ts';
 export type {
   Answer,
   ClientRequest,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { diff, earlierConfigurationsMax } from '@systole/cib';
-import { clusterOption, nodeState, transientAttributes, unseenGaveWay } from '../src/index.ts';
+import { clusterOption, diff, earlierConfigurationsMax } from '@systole/cib';
+import { nodeState, transientAttributes, unseenGaveWay } from '../src/index.ts';
 import { Bus } from './bus.ts';
 
 const three = ['alpha', 'beta', 'gamma'];
@@ -42,7 +42,7 @@ describe('a message that its view did not deliver', () => {
     bus.give('beta', { type: 'timerExpired', id: `crm.request.${messageId}` });
     bus.view(majority);
     expect(bus.answer('beta', 'q')).toMatchObject({ ok: false, code: 'timedOut' });
-    expect(clusterOption(bus.cib('beta'), 'batch-limit')).toBeUndefined();
+    expect(clusterOption(bus.cib('beta').configuration, 'batch-limit')).toBe(0);
   });
 
   test('is refused at once if it is too large', () => {
@@ -76,14 +76,14 @@ describe('a change whose sender is cut off', () => {
     bus.run();
     bus.view(three);
     expect(bus.answer('gamma', 'q')).toMatchObject({ ok: true });
-    expect(clusterOption(bus.cib('gamma'), 'batch-limit')).toBeUndefined();
+    expect(clusterOption(bus.cib('gamma').configuration, 'batch-limit')).toBe(0);
   });
 
   test('is sent again if the others have not applied it', () => {
     const bus = cutOff([]);
     bus.view(three);
     expect(bus.answer('gamma', 'q')).toMatchObject({ ok: true });
-    expect(clusterOption(bus.cib('alpha'), 'batch-limit')).toBe('7');
+    expect(clusterOption(bus.cib('alpha').configuration, 'batch-limit')).toBe(7);
   });
 
   test('has an unknown outcome if the history no longer reaches back to it', () => {

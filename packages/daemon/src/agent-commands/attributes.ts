@@ -21,8 +21,7 @@ import {
   withAssignment,
 } from '@systole/cib';
 import { nodeState, transientAttributes } from '@systole/crm';
-import { parseDuration } from '@systole/kernel';
-import { type Arguments, lastOf, type OptionTable, readArguments, textOf } from './call/arguments.ts';
+import { type Arguments, durationArgument, lastOf, type OptionTable, readArguments, textOf } from './call/arguments.ts';
 import type { NodeRequest } from '../node/index.ts';
 import {
   type AgentCall,
@@ -288,9 +287,13 @@ export async function attrdUpdater(call: AgentCall, context: CommandContext): Pr
   if (context.isCurrent && before === (value ?? undefined)) return success();
   const request = { type: 'setAttributes', node, values: { [name]: value } } as const;
   if (options.has('private')) return setTransient(context, { ...request, isPrivate: true });
-  const delay = parseDuration(textOf(options, 'delay') ?? '0');
+  const delay = durationArgument(textOf(options, 'delay') ?? '0');
   const dampenMs = delay.ok ? delay.value : 0;
-  return setTransient(context, dampenMs === 0 ? request : { ...request, dampenMs });
+  const output = await setTransient(context, dampenMs === 0 ? request : { ...request, dampenMs });
+  // Agents pass a parameter on as the delay, and a failure here would fail their monitor.
+  return delay.ok
+    ? output
+    : { ...output, errors: [...output.errors, `attrd_updater: --delay is ignored: ${delay.error}`] };
 }
 
 /** `value++` and `value+=N` count up from what is there. */
@@ -342,8 +345,9 @@ export async function crmFailcount(call: AgentCall, context: CommandContext): Pr
   if (!isCleared && !options.has('query'))
     return failure(exitCodes.usage, 'what is to be done with the count? use --query or --delete');
   const operation = textOf(options, 'operation');
-  const interval = parseDuration(textOf(options, 'interval') ?? '0');
-  const selected = operation === undefined ? {} : { operation, intervalMs: interval.ok ? interval.value : 0 };
+  const interval = durationArgument(textOf(options, 'interval') ?? '0');
+  if (!interval.ok) return failure(exitCodes.usage, `crm_failcount: --interval: ${interval.error}`);
+  const selected = operation === undefined ? {} : { operation, intervalMs: interval.value };
   if (isCleared) {
     return outputOf(await context.request({ type: 'cleanUp', resource, node, isWhole: false, ...selected }));
   }

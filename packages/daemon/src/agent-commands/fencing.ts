@@ -1,8 +1,7 @@
 /** `stonith_admin`: fences nodes, and shows what was fenced and with which devices. */
 import type { FencingRow } from '@systole/api';
 import { allPrimitives } from '@systole/cib';
-import { parseDuration } from '@systole/kernel';
-import { type OptionTable, readArguments, textOf } from './call/arguments.ts';
+import { durationArgument, type OptionTable, readArguments, textOf } from './call/arguments.ts';
 import {
   type AgentCall,
   type CommandContext,
@@ -47,7 +46,7 @@ export async function stonithAdmin(call: AgentCall, context: CommandContext): Pr
   const { options } = read.value;
   const text = (name: string): string | undefined => textOf(options, name);
   const user = unnamedCaller;
-  const tolerance = parseDuration(text('tolerance') ?? '0');
+  const tolerance = durationArgument(text('tolerance') ?? '0');
   if (!tolerance.ok) return failure(exitCodes.usage, `stonith_admin: --tolerance: ${tolerance.error}`);
   for (const [option, action] of actions) {
     const target = text(option);

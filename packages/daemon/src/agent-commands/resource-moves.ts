@@ -1,8 +1,8 @@
 /** `crm_resource --move`, `--ban` and `--clear`: constraints that say where a resource is wanted for a while. */
 import { banId, locationOf, nodeNamedBy, preferId } from '@systole/answers/drafts/placement';
 import { type Constraint, INFINITY, parseDateTime } from '@systole/cib';
-import { parseDuration } from '@systole/kernel';
 import { withoutInstance } from './attributes.ts';
+import { durationArgument } from './call/arguments.ts';
 import {
   changeConfiguration,
   type CommandContext,
@@ -26,7 +26,7 @@ export function move(
   kind: 'ban' | 'move',
   { isPromoted, lifetime }: { readonly isPromoted: boolean; readonly lifetime: string | undefined },
 ): Promise<CommandOutput> | CommandOutput {
-  const span = lifetime === undefined ? undefined : parseDuration(lifetime);
+  const span = lifetime === undefined ? undefined : durationArgument(lifetime);
   if (span?.ok === false) return failure(exitCodes.usage, `crm_resource: --lifetime: ${span.error}`);
   const until = span === undefined ? undefined : Math.min(context.wall + span.value, latestEnd);
   const resource = withoutInstance(asked);

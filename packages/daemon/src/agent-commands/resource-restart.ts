@@ -1,6 +1,6 @@
 /** `crm_resource --wait` and `--restart`: until the cluster has nothing left to do. */
 import { unconditionalValues } from '@systole/cib';
-import { parseDuration } from '@systole/kernel';
+import { durationArgument } from './call/arguments.ts';
 import { type CommandContext, type CommandOutput, exitCodes, failure, success } from './call/command-context.ts';
 import { lineOf, nodesOf, put } from './resource-settings.ts';
 
@@ -10,7 +10,7 @@ const waitMs = 3_600_000;
 /** A number of seconds, or a duration with its unit; undefined: neither. */
 export function readTimeout(written: string | undefined): number | undefined {
   if (written === undefined) return waitMs;
-  const read = parseDuration(written);
+  const read = durationArgument(written);
   return read.ok && read.value > 0 ? read.value : undefined;
 }
 

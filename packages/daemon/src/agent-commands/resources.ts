@@ -1,8 +1,8 @@
 /** `crm_resource`: parameters, meta attributes and utilization of resources, where they run, bans, what counts as failed. */
 import { allPrimitives } from '@systole/cib';
 import { nodeState } from '@systole/crm';
-import { executionStatusWord, parseDuration } from '@systole/kernel';
-import { lastOf, type OptionTable, readArguments, textOf } from './call/arguments.ts';
+import { executionStatusWord } from '@systole/kernel';
+import { durationArgument, lastOf, type OptionTable, readArguments, textOf } from './call/arguments.ts';
 import { withoutInstance } from './attributes.ts';
 import {
   type AgentCall,
@@ -78,7 +78,7 @@ export async function crmResource(call: AgentCall, context: CommandContext): Pro
     if (resource !== undefined && !isKnown(context, withoutInstance(resource)))
       return failure(exitCodes.noSuch, `there is no resource ${resource}`);
     const operation = text('operation');
-    const interval = parseDuration(text('interval') ?? '0');
+    const interval = durationArgument(text('interval') ?? '0');
     if (!interval.ok) return failure(exitCodes.usage, `crm_resource: --interval: ${interval.error}`);
     const selected = {
       ...(resource === undefined ? {} : { resource }),

@@ -9,8 +9,8 @@
  * Messaging comes first: after a pause of the whole node its view of quorum is brought up to date before anything else
  * is looked at, so that nothing old is acted on.
  */
-import { type Cib, emptyCib } from '@systole/cib';
-import { clusterOption, Controller, mayReceive, mayRun, remoteTerm } from '@systole/crm';
+import { type Cib, clusterOption, emptyCib } from '@systole/cib';
+import { Controller, mayReceive, mayRun, remoteTerm } from '@systole/crm';
 import {
   elapsed,
   type QueueUsage,
@@ -190,7 +190,8 @@ export class ClusterNode {
         cib: () => this.#crm.cib,
         termOf: (node) => remoteTerm(this.#crm.cib, node),
         mayHold: () =>
-          this.#crm.state.quorum === 'held' || clusterOption(this.#crm.cib, 'no-quorum-policy') === 'ignore',
+          this.#crm.state.quorum === 'held' ||
+          clusterOption(this.#crm.cib.configuration, 'no-quorum-policy') === 'ignore',
       },
       now,
     );

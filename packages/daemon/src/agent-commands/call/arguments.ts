@@ -1,5 +1,5 @@
 /** Reads a command line as GNU getopt does, since that is what the programs that agents call have always understood. */
-import { fail, ok, type Result } from '@systole/kernel';
+import { durationExamples, fail, ok, readDuration, type Result } from '@systole/kernel';
 
 /** What follows an option: nothing, a value, or (long options only, after `=`) perhaps one. */
 type OptionKind = 'flag' | 'value' | 'maybe';
@@ -97,4 +97,10 @@ export function readNetstrings(body: Uint8Array): Result<readonly string[], stri
     at = end + 1;
   }
   return ok(texts);
+}
+
+/** A duration in milliseconds, read as Pacemaker's programs read it. */
+export function durationArgument(written: string): Result<number, string> {
+  const reading = readDuration(written);
+  return reading === undefined ? fail(`"${written}" is not a duration; write ${durationExamples}`) : ok(reading.ms);
 }
