@@ -219,7 +219,7 @@ export const variants: readonly Variant[] = [
   {
     name: "a watchdog's silence proves at once that it has fired",
     file: 'stonith/src/fencing/operation.ts',
-    find: "this.#timer('watchdog', this.#around().watchdogMs);",
+    find: "this.#timer('watchdog', Math.max(0, watchdogMs - silentMs));",
     replace: "this.#timer('watchdog', 1);",
     seeds: 600,
     took: 5,
@@ -262,7 +262,7 @@ export const variants: readonly Variant[] = [
   {
     name: 'no-quorum-policy=fence only stops',
     file: 'crm/src/controller.ts',
-    find: "if (state === 'lost' && before !== 'lost' && !this.#gracefulLeave.isUnderWay) this.#resetIfPolicySaysSo();",
+    find: "if (state !== before) this.#isResetDue = state === 'lost';",
     replace: '',
     seeds: 300,
     took: 37,
