@@ -42,6 +42,7 @@ import {
   silenceMs,
   type Welcome,
 } from './protocol.ts';
+import { UnconfirmedOrders } from './unconfirmed-orders.ts';
 
 export type LinksInput =
   | AskConnection
@@ -117,6 +118,7 @@ interface Hold {
   unsent: readonly RemoteOrder[];
   /** Operations that were sent and have no result, by id, with their resources. */
   readonly sent: Map<string, string>;
+  readonly unconfirmed: UnconfirmedOrders;
   problem: string;
 }
 
@@ -290,6 +292,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
       strangeSince: undefined,
       unsent: [],
       sent: new Map(),
+      unconfirmed: new UnconfirmedOrders(),
       problem: 'it does not answer',
     };
     this.#holds.set(asked.node, hold);
@@ -350,6 +353,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
 
   #order(hold: Hold, order: RemoteOrder): void {
     if ('operationId' in order && order.operationId !== undefined) hold.sent.set(order.operationId, order.resource);
+    hold.unconfirmed.sent(order);
     this.#send(hold, { type: 'order', order });
   }
 
@@ -462,6 +466,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
       case 'told': {
         const { number, message: told } = message;
         if (told.type !== 'result' || told.record.intervalMs === 0) hold.sent.delete(told.operationId);
+        hold.unconfirmed.arrived(told.operationId);
         this.#context.emit({ type: 'toCrm', input: { type: 'remoteTold', node, term, number, message: told } });
         break;
       }
@@ -505,7 +510,8 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
       hold.sent.delete(operationId);
       tell({ message: { type: 'refused', operationId, resource, reason: 'the order was lost with the link' } });
     }
-    const waiting = hold.unsent;
+    for (const operationId of known) hold.unconfirmed.arrived(operationId);
+    const waiting = [...hold.unconfirmed.takeCleanups(), ...hold.unsent];
     hold.unsent = [];
     for (const order of waiting) this.#order(hold, order);
   }

@@ -1,0 +1,27 @@
+/**
+ * Orders to a remote node that may have been lost with a link. A `forget` without an operation id is never answered, but
+ * a link keeps order: it has arrived once any later operation has.
+ */
+import type { RemoteOrder } from '@systole/crm';
+
+const operationIdOf = (order: RemoteOrder): string | undefined => ('operationId' in order ? order.operationId : undefined);
+
+export class UnconfirmedOrders {
+  readonly #orders: RemoteOrder[] = [];
+
+  sent(order: RemoteOrder): void {
+    this.#orders.push(order);
+  }
+
+  arrived(operationId: string): void {
+    this.#orders.splice(0, this.#orders.findIndex((order) => operationIdOf(order) === operationId) + 1);
+  }
+
+  /**
+   * The cleanups to send again over a new link. The CIB has already dropped their history; the remote node's probe after
+   * each is what reports a resource that is still running. Repeating one is harmless, since nothing has run after it.
+   */
+  takeCleanups(): readonly RemoteOrder[] {
+    return this.#orders.splice(0).filter((order) => order.type === 'forget' && operationIdOf(order) === undefined);
+  }
+}
