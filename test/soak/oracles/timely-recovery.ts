@@ -12,11 +12,12 @@ const RECOVERY_TIMEOUT_MS = 30_000;
 /** Call before the failure. Resolves once a new process provides the node's home service, or with a violation. */
 export async function expectRecovery({ cluster, allow, report }: Soak, node: string): Promise<void> {
   const resource = homeServiceOf(node);
+  // A process id can recur after a reboot.
   const instances = (): readonly string[] =>
     cluster
       .running()
       .filter(({ name }) => name === resource)
-      .map((service) => `${service.node}/${service.pid}`);
+      .map((service) => `${cluster.node(service.node).machine.pid}/${service.pid}`);
   const [before, begin] = [instances(), performance.now()];
   const timeoutMs = RECOVERY_TIMEOUT_MS + allow.extraRecoveryMs;
   const hasRecovered = (): boolean => instances().some((instance) => !before.includes(instance));

@@ -4,7 +4,8 @@
  */
 import type { RemoteOrder } from '@systole/crm';
 
-const operationIdOf = (order: RemoteOrder): string | undefined => ('operationId' in order ? order.operationId : undefined);
+const operationIdOf = (order: RemoteOrder): string | undefined =>
+  'operationId' in order ? order.operationId : undefined;
 
 export class UnconfirmedOrders {
   readonly #orders: RemoteOrder[] = [];
