@@ -55,7 +55,7 @@ export function planRound({ seed, round, nodeCount, kinds, type }: PlanInput): R
     node,
     other: except(node),
     durationMs: random.between(200, maxDurationMs),
-    delayMs: random.between(20, 1500),
+    delayMs: random.between(20, 1000),
     awaitsEvent: random.chance(0.2) ? random.pick(recoverySteps) : undefined,
     seed: random.seed(),
   });
@@ -72,7 +72,7 @@ export function planRound({ seed, round, nodeCount, kinds, type }: PlanInput): R
     const trigger = fault(triggers, except(victim), 4000);
     return { type: 'degraded', graceMs: GRACE_MS, writerSeed, degradations: distinct, trigger };
   }
-  const faults = Array.from({ length: random.between(4, 24) }, () =>
+  const faults = Array.from({ length: random.between(8, 36) }, () =>
     fault(kinds, anyNode(), random.chance(0.02) ? 20_000 : 4000),
   );
   return { type: 'mixed', graceMs: random.chance(0.3) ? GRACE_MS : 0, writerSeed, faults };

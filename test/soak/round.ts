@@ -7,7 +7,7 @@ import type { SoakNode } from './rig/node.ts';
 import type { Soak } from './soak.ts';
 import { within } from './timeout.ts';
 
-const EVENT_TIMEOUT_MS = 1500;
+const EVENT_TIMEOUT_MS = 1000;
 const BEGIN_TIMEOUT_MS = 5000;
 
 /** How long degradations outlast the trigger, so that a late overreaction is seen. */

@@ -5,7 +5,7 @@ import type { Soak } from '../soak.ts';
 import { within } from '../timeout.ts';
 import { application } from '../workload.ts';
 
-type Outcome = 'acknowledged' | 'refused' | 'unknown';
+type Outcome = 'acknowledged' | 'refused' | 'unknown' | 'not sent';
 
 interface Tag {
   readonly id: string;
@@ -15,7 +15,8 @@ interface Tag {
 const PREFIX = 'change-';
 
 /** Errors that promise that nothing was changed. */
-const refusal = /"(?:noQuorum|unavailable|refused|conflict)"|^connect E| is off$/u;
+const refusal = /"(?:noQuorum|unavailable|refused|conflict)"/u;
+const unreachable = /^connect E| is off$/u;
 
 /** Each change adds a tag with a unique id. */
 export class ChangeWriters {
@@ -29,17 +30,18 @@ export class ChangeWriters {
   /** Sends changes to one node until `end` is fulfilled. */
   async write(node: string, random: Choices, end: Promise<unknown>): Promise<void> {
     const { report } = this.#soak;
-    for (let number = 0; !(await within(random.between(100, 3000), end)); number += 1) {
+    for (let number = 0; !(await within(random.between(100, 2000), end)); number += 1) {
       const id = `${PREFIX}${report.round}-${node}-${number}`;
       const outcome = await this.#edit(node, 'insert', [{ id, members: application.slice(0, 1) }]).then(
         (): Outcome => 'acknowledged',
         ({ message }: Error): Outcome => {
+          if (unreachable.test(message)) return 'not sent';
           report.log(`${node} CHANGE ${id}: ${message.trim()}`);
           return refusal.test(message) ? 'refused' : 'unknown';
         },
       );
       this.#outcomes.set(id, outcome);
-      report.count(outcome);
+      if (outcome !== 'not sent') report.count(outcome);
     }
   }
 
