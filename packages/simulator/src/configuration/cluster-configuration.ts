@@ -5,6 +5,7 @@ import { type ClusterSettings, type FenceDelay, type ResourceSettings } from '..
 import { firstNameOf } from '../world/services/services.ts';
 import { machineName } from '../world/machines/machine-names.ts';
 import { WATCHDOG_MS } from '../world/machines/machine-control.ts';
+import { respelled } from './option-spellings.ts';
 
 /** One set of pairs; ids are made from where it stands. */
 export const attributeSets = (id: string, values: Readonly<Record<string, string>>): Configuration['options'] => {
@@ -193,7 +194,7 @@ export function configurationFor(settings: ClusterSettings, before: Configuratio
   return {
     ...emptyConfiguration,
     ...before,
-    options: attributeSets('cluster-options', options),
+    options: respelled(attributeSets('cluster-options', options), settings.spellingSeed),
     resources: [
       ...remoteNames.map(remoteNode),
       ...resources.map((one, index) =>

@@ -174,6 +174,7 @@ const settingsShape = Type.Object({
       closed,
     ),
   ),
+  spellingSeed: Type.Optional(Type.Integer()),
   alerts: Type.Optional(Type.Boolean()),
   locks: Type.Optional(Type.Boolean()),
   loadMs: ms,

@@ -177,6 +177,7 @@ function settingsFor(seed: number, limits: PlanLimits): ClusterSettings {
     ],
     loadMs: share(seed, 'load') < 0.7 ? between(100, 2000, seed, 'loadMs') : 0,
     isSealed: share(seed, 'sealed') < 0.05,
+    ...(share(seed, 'spelling') < 0.3 ? { spellingSeed: seed } : {}),
     ...(limits.hasAlerts === true ? { alerts: true } : {}),
     ...(limits.hasLocks === true ? { locks: true } : {}),
   };

@@ -56,6 +56,8 @@ export interface ClusterSettings {
   /** How kernels say that something of a service has ended; absent: not at all, and the next monitor finds out. */
   readonly hints?: HintKind;
   readonly resources: readonly ResourceSettings[];
+  /** Cluster options are written in several sets, under former names and in mixed letter case, as this seed decides. */
+  readonly spellingSeed?: number;
   /** People are told of what happens. */
   readonly alerts?: boolean;
   /** All machines mount one file system, whose locks their kernels share. */
