@@ -46,7 +46,7 @@ describe.skipIf(notHere !== undefined)('a cluster with a fencing grace period', 
     await using cluster = await openCluster(configuration, { settings: { initial_fencing_grace: '600s' } });
     const { lab } = cluster;
     expect(await cluster.runsOn('app')).toBe('n2');
-    expect(await lab.systole('n1', 'configure', 'show')).toContain('fencing-grace=600s');
+    expect(await lab.systole('n1', 'configure', 'show')).toContain('fencing-grace=10min');
     const since = lab.log.length;
 
     for (const choose of [() => 'n1', (dc = 'n2') => dc]) {

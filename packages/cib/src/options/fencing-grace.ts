@@ -1,4 +1,5 @@
 /** Whether `fencing-grace` applies to a configuration. The cluster and `verify` both use this rule. */
+import { formatDuration } from '@systole/kernel';
 import type { Configuration } from '../model/configuration.ts';
 import { bootstrapSetId, clusterOption, readClusterOptions } from './read.ts';
 
@@ -27,8 +28,7 @@ export const hasGraceSetting = (configuration: Configuration): boolean =>
 export function withDefaultGrace(configuration: Configuration, graceMs: number): Configuration {
   if (hasGraceSetting(configuration)) return configuration;
   const { options } = configuration;
-  const value = graceMs % 1000 === 0 ? `${graceMs / 1000}s` : `${graceMs}ms`;
-  const pair = { id: `${bootstrapSetId}-fencing-grace`, name: 'fencing-grace', value };
+  const pair = { id: `${bootstrapSetId}-fencing-grace`, name: 'fencing-grace', value: formatDuration(graceMs) };
   const index = options.findIndex(({ id }) => id === bootstrapSetId);
   const set = options[index];
   return {
