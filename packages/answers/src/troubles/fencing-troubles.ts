@@ -41,7 +41,6 @@ export function absenceTroubles(node: NodeRow, report: StatusReport, facts: Trou
         cause: report.quorate
           ? 'it may only be paused, so its resources are not recovered yet; it is fenced when the time is up, or as soon as a fence device reports that it is off'
           : 'it may only be paused; no-quorum-policy applies when the time is up',
-        ...(report.quorate ? { advice: `to recover its resources now: systole node fence ${name}` } : {}),
         ...(since === undefined ? {} : { since }),
         about,
         cures: report.quorate ? [fenceNow(name), certainlyOff(name)] : [],

@@ -77,7 +77,7 @@ function nodeLines(report: StatusReport, paint: Paint): string {
 
 function nodeState(node: NodeRow, paint: Paint): string {
   if (node.graceLeftMs !== undefined)
-    return paint('red', `${node.state}, UNCLEAN (fencing grace: ${Math.ceil(node.graceLeftMs / 1000)}s left)`);
+    return paint('red', `${node.state}, UNCLEAN (fencing grace: ${Math.round(node.graceLeftMs / 1000)}s left)`);
   if (node.unclean === true) return paint('red', `${node.state}, UNCLEAN`);
   const states: string[] = [node.state];
   if (node.standby === true) states.push('standby');
