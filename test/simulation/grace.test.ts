@@ -49,6 +49,20 @@ test.for([
   expect(simulate([[0, { kind: 'partition', side: [1], forMs: 7000 }]], settings).harm).toEqual([]);
 });
 
+test.for([pause(1, 7000), { kind: 'arbiterDown', forMs: 6000 }] as const)(
+  'the last node keeps its services while the lease of the arbiter is interrupted: %o',
+  (fault) => {
+    const faults = [
+      [0, { kind: 'leave', node: 2, forMs: 60_000 }],
+      [3, fault],
+    ] as const;
+    const settings = { nodes: 2, quorum: 'arbiter', noQuorumPolicy: 'suicide', resources: [service('web', 1)] } as const;
+    const { first, harm } = simulate(faults, settings, 16);
+    expect(first(/n1 +quorum\.lost/)).toBeLessThan(11);
+    expect(harm).toEqual([]);
+  },
+);
+
 test('frequent pauses do not trigger flap damping', () => {
   const faults = Array.from({ length: 8 }, (_, index) => [4 * index, pause(1, 3000)] as const);
   expect(simulate(faults, {}, 34).harm).toEqual([]);

@@ -103,6 +103,16 @@ const cases: readonly { readonly mutant: MutantName; readonly plan: Plan; readon
   { mutant: 'half of the votes are enough', plan: evenSplit, law: /S3|S4/ },
   { mutant: 'every partition is quorate', plan: cutOff, law: /S1|S3|S4|S7/ },
   { mutant: 'a fence device that fails is taken for one that works', plan: deadDevices, law: /S8|S1/ },
+  {
+    mutant: 'a machine that has power is taken to be off',
+    plan: plan([[3, { kind: 'pause', node: 2, forMs: 4000 }]], { graceMs: 8000 }),
+    law: /S26/,
+  },
+  {
+    mutant: 'a machine that is off is taken to have power',
+    plan: plan([[3, { kind: 'power', node: 2, forMs: 8000 }]], { graceMs: 8000 }),
+    law: /S26/,
+  },
   { mutant: 'a node that should reset itself goes on', plan: cutOffForGood({ noQuorumPolicy: 'suicide' }), law: /S9/ },
   {
     mutant: 'the watchdog is fed as long as the daemon runs',

@@ -57,7 +57,7 @@ const asItIs = (effect: NodeEffect) => ({ effects: [effect], told: [] });
 const isOperation = (effect: NodeEffect, operation: string): effect is Extract<NodeEffect, { type: 'startProcess' }> =>
   effect.type === 'startProcess' && effect.argv[1] === operation;
 
-const succeeded = (id: string): NodeInput => ({
+const succeeded = (id: string): Extract<NodeInput, { type: 'processEnded' }> => ({
   type: 'processEnded',
   id,
   outcome: { type: 'exited', code: 0 },
@@ -66,6 +66,15 @@ const succeeded = (id: string): NodeInput => ({
   startedAt: 0 as Extract<NodeInput, { type: 'processEnded' }>['startedAt'],
   durationMs: 1,
 });
+
+/** Every query for the power state of a lost node exits with this code. */
+function withPowerStatus(code: number): MakeNode {
+  return around((effect) =>
+    effect.type === 'startProcess' && effect.id.startsWith('stonith/job/power/')
+      ? { effects: [], told: [{ ...succeeded(effect.id), outcome: { type: 'exited', code } }] }
+      : asItIs(effect),
+  );
+}
 
 /** The policy that a node would use, changed. */
 function withPolicy(change: (policy: QuorumPolicy) => QuorumPolicy, votes = 1): MakeNode {
@@ -214,6 +223,8 @@ export const mutants = {
       enough: () => true,
     })),
   ),
+  'a machine that has power is taken to be off': mutant(withPowerStatus(2)),
+  'a machine that is off is taken to have power': mutant(withPowerStatus(0)),
   'a fence device that fails is taken for one that works': mutant((start) => {
     const node = createNode(start);
     const isFenceAgent = (id: string): boolean => id.startsWith('stonith/');

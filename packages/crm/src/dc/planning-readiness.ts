@@ -10,6 +10,7 @@ import { elapsed, type Instant } from '@systole/kernel';
 import type { CrmOptions } from '../context/contract.ts';
 import { clusterAuthor, type ControllerMessage } from '../context/messages.ts';
 import type { QuorumState } from '../context/crm-context.ts';
+import type { QuorumWait } from '../member/fencing-grace.ts';
 import { isJoined, nodeState } from '../status/node-state.ts';
 import { type StoppingTime, stoppingTime } from '../status/stopping-time.ts';
 import type { View } from '../replication/view.ts';
@@ -25,8 +26,8 @@ export interface PartitionState {
   readonly firstQuorateAt: Instant | undefined;
   /** From then on no other partition believes itself quorate. */
   readonly exclusiveAt: Instant | undefined;
-  /** Without quorum, the partition waits until then for this lost node before it applies `no-quorum-policy`. */
-  readonly quorumWait?: { readonly node: string; readonly until: Instant } | undefined;
+  /** Without quorum, the partition waits until then before it applies `no-quorum-policy`. */
+  readonly quorumWait?: QuorumWait | undefined;
   /** So long the DC still pauses after transitions that failed. */
   readonly backoffLeftMs: number;
   readonly now: Instant;
@@ -78,8 +79,8 @@ export class PlanningReadiness {
       return { type: 'wait', delayMs: joinMs, reason: `${names} has to tell first what runs there` };
     }
     if (quorum === 'lost' && partition.quorumWait !== undefined) {
-      const { node, until } = partition.quorumWait;
-      const reason = `no-quorum-policy is postponed, because ${node} may only be paused (fencing-grace)`;
+      const { reason: why, until } = partition.quorumWait;
+      const reason = `no-quorum-policy is postponed, because ${why} (fencing-grace)`;
       return { type: 'wait', delayMs: elapsed(now, until), reason };
     }
     // Nodes can be entered only with quorum. Where services may be started without it, those of a member that is not in the

@@ -26,6 +26,11 @@ export interface GracePeriod {
   readonly attributes: NodeState['transientAttributes'];
 }
 
+export interface QuorumWait {
+  readonly until: Instant;
+  readonly reason: string;
+}
+
 interface Absence {
   readonly since: Instant;
   /** Undefined once the grace period has ended, or if there was none. */
@@ -48,6 +53,10 @@ export class FencingGrace {
   readonly #attributes = new Map<string, NodeState['transientAttributes']>();
   /** The CIB that `#absences` reflects. */
   #seen: Cib | undefined;
+  /** The CIB when quorum was last held; undefined once it has been lost. */
+  #quorateCib: Cib | undefined;
+  /** When quorum was lost although no member had gone: a quorum device's lease expired, for example during a pause. */
+  #voteLostAt: Instant | undefined;
   /** Why periods have ended since `takeEnded` was last called. */
   #ended: string[] = [];
   #timerAt: Instant | undefined;
@@ -75,19 +84,23 @@ export class FencingGrace {
    * Until when a partition without quorum postpones `no-quorum-policy`; undefined if it does not. This is safe because the
    * other side starts nothing before it has fenced. A node with a watchdog keeps half of the timeout to stop its resources.
    */
-  quorumWait(): Pick<GracePeriod, 'node' | 'until'> | undefined {
+  quorumWait(): QuorumWait | undefined {
     this.#follow();
     const { options, context } = this.#parts;
     const { configuration, status } = context.cib();
-    if (this.#absences.size === 0 || clusterOption(configuration, 'no-quorum-policy') === 'ignore') return undefined;
+    if (this.#absences.size === 0 && this.#voteLostAt === undefined) return undefined;
+    if (clusterOption(configuration, 'no-quorum-policy') === 'ignore') return undefined;
     if (status.nodes.some((state) => transientAttributes(state).has('shutdown'))) return undefined;
-    const { watchdogMs = 0 } = options;
-    return this.periods
+    const waits = this.periods
       .filter(({ isRemote }) => !isRemote)
-      .map(({ node, since, until }) => ({
-        node,
-        until: watchdogMs === 0 ? until : (Math.min(until, later(since, Math.floor(watchdogMs / 2))) as Instant),
-      }))
+      .map(({ node, since, until }) => ({ since, until, reason: `${node} may only be paused` }));
+    const since = this.#voteLostAt;
+    if (since !== undefined && this.#parts.isSupported())
+      waits.push({ since, until: later(since, fencingGraceMs(configuration)), reason: 'quorum may return' });
+    const { watchdogMs = 0 } = options;
+    const limitMs = watchdogMs === 0 ? Infinity : Math.floor(watchdogMs / 2);
+    return waits
+      .map((wait) => ({ ...wait, until: later(wait.since, Math.min(limitMs, elapsed(wait.since, wait.until))) }))
       .filter(({ until }) => until > context.now)
       .toSorted((a, b) => b.until - a.until)[0];
   }
@@ -116,7 +129,8 @@ export class FencingGrace {
   /** To be called at the end of each step. Returns why periods have ended while their nodes are still lost. */
   takeEnded(): readonly string[] {
     this.#follow();
-    if (this.#absences.size === 0 && this.#timerAt === undefined && this.#watched === '') return [];
+    const isWaiting = this.#absences.size > 0 || this.#voteLostAt !== undefined;
+    if (!isWaiting && this.#timerAt === undefined && this.#watched === '') return [];
     const { now } = this.#parts.context;
     for (const [node, absence] of this.#absences) {
       if (absence.period !== undefined && absence.period.until <= now)
@@ -138,6 +152,7 @@ export class FencingGrace {
   #follow(): void {
     const { options, context } = this.#parts;
     const cib = context.cib();
+    this.#followQuorum(cib);
     if (cib === this.#seen) return;
     this.#seen = cib;
     const absent = new Set<string>();
@@ -154,6 +169,18 @@ export class FencingGrace {
       if (period === undefined || nodeState(cib, node)?.inCluster !== 'true') continue;
       const text = `${node} returned after ${seconds(elapsed(period.since, context.now))} and is not fenced`;
       context.emit(report('info', 'grace.returned', text, { node }));
+    }
+  }
+
+  #followQuorum(cib: Cib): void {
+    const { quorum, now } = this.#parts.context;
+    if (quorum() === 'held') {
+      this.#quorateCib = cib;
+      this.#voteLostAt = undefined;
+    } else if (quorum() === 'lost' && this.#quorateCib !== undefined) {
+      const members = this.#quorateCib.status.nodes.filter((one) => one.inCluster === 'true' && one.isRemote !== true);
+      if (members.every(({ id, name = id }) => nodeState(cib, name)?.inCluster === 'true')) this.#voteLostAt = now;
+      this.#quorateCib = undefined;
     }
   }
 
