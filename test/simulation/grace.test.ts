@@ -56,7 +56,12 @@ test.for([pause(1, 7000), { kind: 'arbiterDown', forMs: 6000 }] as const)(
       [0, { kind: 'leave', node: 2, forMs: 60_000 }],
       [3, fault],
     ] as const;
-    const settings = { nodes: 2, quorum: 'arbiter', noQuorumPolicy: 'suicide', resources: [service('web', 1)] } as const;
+    const settings = {
+      nodes: 2,
+      quorum: 'arbiter',
+      noQuorumPolicy: 'suicide',
+      resources: [service('web', 1)],
+    } as const;
     const { first, harm } = simulate(faults, settings, 16);
     expect(first(/n1 +quorum\.lost/)).toBeLessThan(11);
     expect(harm).toEqual([]);

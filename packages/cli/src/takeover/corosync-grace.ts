@@ -27,6 +27,6 @@ export function corosyncGrace({ sections }: Section): CorosyncGrace {
   const seconds = Math.ceil((tokenMs + consensusMs) / 1000);
   return {
     graceMs: 1000 * seconds,
-    text: `Corosync tolerates a pause for its token timeout (${tokenMs / 1000} s) plus consensus (${consensusMs / 1000} s), which becomes fencing-grace=${seconds}s at the switch; a node that is powered off is recovered without that wait`,
+    text: `Corosync tolerates a pause for its token timeout (${tokenMs / 1000} s) plus consensus (${consensusMs / 1000} s), which becomes fencing-grace=${seconds}s at the switch; the wait is skipped if a fence device reports the node as off`,
   };
 }

@@ -80,7 +80,7 @@ export function withoutAbsent(transition: Transition, cib: Cib, periods: readonl
   // Only a resource that is active here cannot be among them, so only such a resource may be restarted or moved.
   const isUnsafe = (action: TransitionAction): boolean => activates(action) && !endings.has(roleKey(action));
   const allowed = withoutActions(transition, (one) => !isFencing(one) && (needsAbsent(one) || isUnsafe(one)));
-  return withoutHalfMoves(allowed, transition, cib);
+  return withoutEarlyNotifications(withoutHalfMoves(allowed, transition, cib), transition);
 }
 
 /**
@@ -92,11 +92,24 @@ function withoutHalfMoves(allowed: Transition, whole: Transition, cib: Cib): Tra
   const optional = new Set(withoutActions(reversed, (action) => isUrgent(action, cib)).actions);
   for (let rest = allowed; ;) {
     const kept = new Set(rest.actions);
-    const waiting = new Set(whole.actions.filter((action) => activates(action) && !kept.has(action)).map(roleKey));
+    const held = whole.actions.filter((one) => one.kind === 'rsc' && mayActivate(one.operation) && !kept.has(one));
+    const waiting = new Set(held.map(roleKey));
     const next = withoutActions(rest, (one) => isEnding(one) && optional.has(one) && waiting.has(roleKey(one)));
     if (next === rest) return rest;
     rest = next;
   }
+}
+
+/** Clone instances are not notified in advance of an operation that has to wait. */
+function withoutEarlyNotifications(rest: Transition, whole: Transition): Transition {
+  const operationsOf = ({ actions }: Transition): ReadonlySet<string> =>
+    new Set(actions.filter(({ kind }) => kind === 'rsc').map((one) => `${one.operation} ${historyName(one)}`));
+  const [planned, kept] = [operationsOf(whole), operationsOf(rest)];
+  return withoutActions(rest, (action) => {
+    if (action.operation !== 'notify' || action.meta['notify_type'] !== 'pre') return false;
+    const announced = `${action.meta['notify_operation']} ${historyName(action)}`;
+    return planned.has(announced) && !kept.has(announced);
+  });
 }
 
 function isUrgent(action: TransitionAction, cib: Cib): boolean {

@@ -300,15 +300,14 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
   }
 
   /** It was connected, and has not been for so long that its machine is to be restarted. */
-  #isGuestLost(hold: Hold): boolean {
-    const { giveUpAt, incarnation, failingSince } = hold;
+  #isGuestLost({ giveUpAt, incarnation, failingSince }: Hold): boolean {
     if (giveUpAt === undefined || incarnation === undefined || failingSince === undefined) return false;
-    return elapsed(failingSince, this.#context.now) >= this.#guestTimeoutMs(hold);
+    return elapsed(failingSince, this.#context.now) >= this.#guestTimeoutMs;
   }
 
-  /** A virtual machine may only be paused, so it gets the fencing grace period. A container does not. */
-  #guestTimeoutMs({ container }: Hold): number {
-    return Math.max(guestPatienceMs, container === undefined ? fencingGraceMs(this.#parts.cib().configuration) : 0);
+  /** A guest may only be paused, so it gets the fencing grace period. Its machine's own monitor notices if it has stopped. */
+  get #guestTimeoutMs(): number {
+    return Math.max(guestPatienceMs, fencingGraceMs(this.#parts.cib().configuration));
   }
 
   #answer(hold: Hold, result: AgentResult): void {
@@ -608,12 +607,9 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
     if (!this.#isGuestLost(hold)) hold.isToldLost = false;
     else if (!hold.isToldLost) {
       hold.isToldLost = true;
-      const what = `the link to ${node} has been down for ${this.#guestTimeoutMs(hold) / 1000} s`;
+      const what = `the link to ${node} has been down for ${this.#guestTimeoutMs / 1000} s`;
       this.#context.emit({ type: 'toLrm', input: { type: 'hint', resource: node, what } });
-    } else if (
-      hold.unsent.length > 0 &&
-      elapsed(hold.failingSince ?? now, now) >= this.#guestTimeoutMs(hold) + patienceMs
-    ) {
+    } else if (hold.unsent.length > 0 && elapsed(hold.failingSince ?? now, now) >= this.#guestTimeoutMs + patienceMs) {
       // No monitor has come, as after maintenance, and orders wait: the connection counts as stopped.
       this.#lost(hold, true, problem);
       return true;
