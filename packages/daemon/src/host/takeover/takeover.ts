@@ -67,6 +67,8 @@ export class Takeover {
   readonly #configuration: string;
   readonly #selfFencing: SelfFencing;
   readonly #folders: UnitFolders;
+  /** Once false, the state disk is not asked again: this is read with every configuration change, and the disk may hang. */
+  #isBeside = true;
 
   /** `state`: the daemon's folder. `configuration`: the node's file, whose presence keeps Pacemaker from starting. */
   constructor(state: string, configuration: string, selfFencing: SelfFencing, folders = systemFolders) {
@@ -87,7 +89,8 @@ export class Takeover {
 
   /** The daemon may run beside Pacemaker: the new cluster is formed while the old one serves. */
   get isBeside(): boolean {
-    return existsSync(join(this.#folder, 'beside'));
+    this.#isBeside &&= existsSync(join(this.#folder, 'beside'));
+    return this.#isBeside;
   }
 
   /** Does what is asked, in that order, until something fails; and tells how this machine is then. */
@@ -180,6 +183,7 @@ export class Takeover {
 
   async #bootPacemaker(): Promise<void> {
     await writeFile(join(this.#folder, 'beside'), '');
+    this.#isBeside = true;
     await rm(this.#guard, { force: true });
     await this.#handBackUnits();
     await systemctl('daemon-reload');

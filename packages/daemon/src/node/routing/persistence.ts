@@ -22,6 +22,7 @@ export class Persistence {
   #nextToken = 1;
   /** The token by which messaging knows a save, by ours. */
   readonly #membershipSaves = new Map<number, number>();
+  #isFailing = false;
   #keysToken: number | undefined;
   /** The last quorate view, and the save from which on the disk holds its CIB. */
   #confirmed = { view: 0, token: 0, isTold: true };
@@ -94,9 +95,10 @@ export class Persistence {
   /** A save has ended: the part that waits for it is told. */
   saved({ token, isOk, problem }: Extract<NodeInput, { type: 'saved' }>): void {
     const { enqueue, report, startTimer } = this.#context;
-    if (!isOk) {
-      report('node', 'error', 'disk.failed', `could not write what must survive: ${problem ?? 'unknown'}`, {});
-    }
+    // Saves are retried every second, and a failed disk may stay so for days.
+    if (!isOk && !this.#isFailing)
+      report('node', 'error', 'disk.failed', `could not save to disk; retrying: ${problem ?? 'unknown'}`, {});
+    this.#isFailing = !isOk;
     const messagingToken = this.#membershipSaves.get(token);
     if (messagingToken !== undefined) {
       if (!isOk) return; // the host tries again
