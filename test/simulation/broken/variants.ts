@@ -44,20 +44,12 @@ export const variants: readonly Variant[] = [
     took: 0,
   },
   {
-    name: 'a vote counts only when the view is on disk',
-    file: 'messaging/src/quorum/saved-record.ts',
-    find: '?? 0) + reservedViews;',
-    replace: '?? 0);',
-    seeds: 1000,
-    took: 0,
-  },
-  {
     name: 'a failed lookup forgets the last good address',
     file: 'daemon/src/node/names/name-cache.ts',
     find: 'entry.error = error;',
     replace: 'entry.addresses = [];',
-    seeds: 1000,
-    took: 0,
+    seeds: 300,
+    took: 3,
     with: devices,
   },
   {

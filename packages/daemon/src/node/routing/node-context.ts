@@ -12,8 +12,13 @@ import type { NodeEffect, ProcessOwner } from '../context/contract.ts';
 import type { LinksInput } from '../remote/remote-links.ts';
 import type { LocksInput } from '../locks/contract.ts';
 import type { Submission } from './submissions.ts';
-import type { OrderPosition } from './unconfirmed-changes.ts';
 import type { NetworkInput } from '../network/network.ts';
+
+/** A place in the agreed order. */
+export interface OrderPosition {
+  readonly view: number;
+  readonly sequence: number;
+}
 
 export type RoutedInput =
   /** `view`: a message that means something in that view only. */

@@ -3,15 +3,9 @@
  * change so that slow disks do not delay a failover; the client hears of success only when the change is durable.
  */
 import type { NodeEffect } from '../context/contract.ts';
-import type { NodeContext } from './node-context.ts';
+import type { NodeContext, OrderPosition } from './node-context.ts';
 
 type AnswerEffect = Extract<NodeEffect, { type: 'answer' }>;
-
-/** A place in the agreed order. */
-export interface OrderPosition {
-  readonly view: number;
-  readonly sequence: number;
-}
 
 /** Within the time that clients wait for an answer. */
 const timeoutMs = 29_000;
