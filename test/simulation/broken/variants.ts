@@ -40,8 +40,9 @@ export const variants: readonly Variant[] = [
     file: 'messaging/src/membership/restart-floor.ts',
     find: 'quorum.memory.lineage === 0 ? 0 : floor;',
     replace: '0 * floor;',
-    seeds: 600,
-    took: 0,
+    scenario: 'S4-unsaved-views.json',
+    seeds: 1,
+    took: 1,
   },
   {
     name: 'a failed lookup forgets the last good address',
@@ -57,8 +58,9 @@ export const variants: readonly Variant[] = [
     file: 'daemon/src/node/routing/unconfirmed-changes.ts',
     find: 'view === this.#durable.view && sequence <= this.#durable.sequence',
     replace: 'sequence > 0',
-    seeds: 1000,
-    took: 0,
+    scenario: 'S6-unconfirmed-change.json',
+    seeds: 1,
+    took: 1,
   },
   {
     name: 'a DC rests after it has cleared failures',
