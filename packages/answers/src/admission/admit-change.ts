@@ -13,7 +13,7 @@ import { nameViolations } from '../lint/names.ts';
 import { type AgentLookup, changedPrimitives, parameterViolations } from '../lint/parameters.ts';
 import { addedViolations } from '../lint/rules.ts';
 import type { Violation } from '../lint/violation.ts';
-import { bytesOf, type CibSize, cibSize, growthViolations, messageViolations } from './size.ts';
+import { bytesOf, growthOf, growthViolations, messageViolations } from './size.ts';
 
 /** What the decision needs to know besides the two CIBs. */
 export interface AdmissionFacts {
@@ -74,14 +74,12 @@ export function admitAttributes(
       ...pairs.flatMap((pair) => valueLengthViolations(`node ${node}`, pair)),
       ...nameViolations({ ...emptyConfiguration, nodes: [written] }),
       ...messageViolations(values, messageBytesMax),
-      ...growthViolations(growth, () => grownBy(cibSize(cib), growth), messageBytesMax),
+      ...growthViolations(cib, { configuration: 0, status: growth }, messageBytesMax),
     ],
     // Agents do not retry, and a takeover copies attributes as they are, so only a limit refuses them.
     'import',
   );
 }
-
-const grownBy = (size: CibSize, bytes: number): CibSize => ({ ...size, status: size.status + bytes });
 
 function decide(violations: readonly Violation[], override: Override | undefined): Admission {
   const refuses = (violation: Violation): boolean =>
@@ -118,11 +116,9 @@ function ruleViolations(
 
 function sizeViolations(before: Cib, after: Cib, { messageBytesMax }: AdmissionFacts): readonly Violation[] {
   if (messageBytesMax === undefined) return [];
-  const [from, to] = [cibSize(before), cibSize(after)];
-  const growth = to.configuration + to.status - from.configuration - from.status;
   return [
     ...messageViolations(diff(before, after), messageBytesMax),
-    ...growthViolations(growth, () => to, messageBytesMax),
+    ...growthViolations(before, growthOf(before, after), messageBytesMax),
   ];
 }
 

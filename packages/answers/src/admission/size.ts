@@ -58,7 +58,7 @@ function reservedStatusBytes({ nodes, resources }: Configuration): number {
   return sum(resources, records) * operationRecordBytes;
 }
 
-export interface CibSize {
+interface CibSize {
   readonly configuration: number;
   /** The larger of the current size of the status section and the size that it is expected to reach. */
   readonly status: number;
@@ -68,6 +68,16 @@ export const cibSize = (cib: Cib): CibSize => ({
   configuration: configurationBytes(cib.configuration),
   status: Math.max(statusBytes(cib), reservedStatusBytes(cib.configuration)),
 });
+
+/** By how much a change makes the CIB grow, now and when its resources have been probed. Reads the status only if it differs. */
+export function growthOf(before: Cib, after: Cib): CibSize {
+  const [from, to] = [before.configuration, after.configuration];
+  const reserved = from.resources === to.resources && from.nodes === to.nodes ? 0 : reservedStatusBytes(to) - reservedStatusBytes(from);
+  return {
+    configuration: configurationBytes(to) - configurationBytes(from),
+    status: reserved + (before.status === after.status ? 0 : statusBytes(after) - statusBytes(before)),
+  };
+}
 
 const formatBytes = (bytes: number): string =>
   bytes >= 1024 * 1024 ? `${(bytes / 1024 / 1024).toFixed(1)} MiB` : `${Math.round(bytes / 1024)} KiB`;
@@ -86,8 +96,11 @@ export function sizeViolation({ configuration, status }: CibSize, bytesMax: numb
 }
 
 /** A change that shrinks the CIB, or adds next to nothing, is always admitted. */
-export function growthViolations(growth: number, sizeAfter: () => CibSize, bytesMax: number): readonly Violation[] {
-  const violation = growth > operationalBytesMax ? sizeViolation(sizeAfter(), bytesMax) : undefined;
+export function growthViolations(before: Cib, growth: CibSize, bytesMax: number): readonly Violation[] {
+  if (growth.configuration + growth.status <= operationalBytesMax) return [];
+  const { configuration, status } = cibSize(before);
+  const after = { configuration: configuration + growth.configuration, status: status + growth.status };
+  const violation = sizeViolation(after, bytesMax);
   return violation === undefined ? [] : [{ ...violation, text: `with this change ${violation.text}` }];
 }
 

@@ -33,6 +33,15 @@ export function problemsOf(items: readonly Item[]): readonly LanguageProblem[] {
   return problems;
 }
 
+/** The part of `problemsOf` that is about the devices of fencing levels and the members of tags. */
+export function danglingMembers(items: readonly Item[]): readonly { readonly id: string; readonly message: string }[] {
+  const found: { id: string; message: string }[] = [];
+  const byId = new Map(items.filter((item) => item.kind !== 'node').map((item) => [item.id, item]));
+  for (const item of items.filter(({ kind }) => kind === 'fencing' || kind === 'tag'))
+    checkNames(item, items, byId, ({ id }, message) => found.push({ id, message }));
+  return found;
+}
+
 /** `name` is the word that is wrong. */
 type Report = (item: Item, message: string, name?: string) => void;
 
@@ -142,11 +151,11 @@ function checkDevice(
   report: Report,
 ): void {
   const found = byId.get(device);
-  const devices = items.flatMap((each) => (isFencingDevice(each, byId) ? [each.id] : []));
+  const devices = (): readonly string[] => items.flatMap((each) => (isFencingDevice(each, byId) ? [each.id] : []));
   if (found === undefined)
     report(
       item,
-      `fencing_topology uses the device "${device}", which does not exist${didYouMean(device, devices)}`,
+      `fencing_topology uses the device "${device}", which does not exist${didYouMean(device, devices())}`,
       device,
     );
   else if (!isFencingDevice(found, byId))

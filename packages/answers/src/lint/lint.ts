@@ -32,12 +32,11 @@ export interface LintFacts extends QuorumFacts {
 const worstFirst = (findings: readonly Finding[]): readonly Finding[] =>
   findings.toSorted((a, b) => Number(a.level === 'warning') - Number(b.level === 'warning'));
 
-export const lint = (configuration: Configuration, now: number, facts: LintFacts = {}): readonly Finding[] =>
-  worstFirst([
-    ...configurationViolations(configuration),
-    ...traps(configuration, now, facts),
-    ...leftovers(configuration, fromConfiguration(configuration)),
-  ]);
+export function lint(configuration: Configuration, now: number, facts: LintFacts = {}): readonly Finding[] {
+  const found = traps(configuration, now, facts);
+  const violations = addedFindings(found, configurationViolations(configuration));
+  return worstFirst([...violations, ...found, ...leftovers(configuration, fromConfiguration(configuration))]);
+}
 
 function traps(configuration: Configuration, now: number, facts: LintFacts): readonly Finding[] {
   const items = fromConfiguration(configuration);

@@ -13,6 +13,7 @@ import { parseDuration } from '@systole/kernel';
 import { fromConfiguration, isOptions, type Item, wordOf } from '../language/items.ts';
 import { nearest } from '../language/suggest.ts';
 import { mapSets } from '../language/walk.ts';
+import { values } from './finding.ts';
 import { excerpt, invalid, suspicious, type Violation, warning } from './violation.ts';
 
 export function nameViolations(configuration: Configuration): readonly Violation[] {
@@ -174,7 +175,7 @@ function isTooShort(timeout: string | undefined): boolean {
 const checkUnit = 'check the unit (ms is milliseconds, s is seconds, min is minutes) and use at least 1s';
 const stopFails = 'is so short that stopping will time out, and a node is fenced when a stop fails';
 
-function shortTimeout(id: string, { name, timeout }: Operation): readonly Violation[] {
+function shortTimeout(id: string, { name, meta, timeout = values(meta, 'timeout') }: Operation): readonly Violation[] {
   if (!isTooShort(timeout)) return [];
   const subject = `${id} op ${name}: timeout=${timeout ?? ''}`;
   return name === 'stop'

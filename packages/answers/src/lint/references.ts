@@ -4,12 +4,14 @@ import {
   type AttributeSet,
   clusterOption,
   type Configuration,
+  type Constraint,
   nodesOutside,
   references,
   type Resource,
   type Rule,
 } from '@systole/cib';
 import { compilePosixRegex } from '@systole/kernel/posix-regex';
+import { danglingMembers } from '../language/checks.ts';
 import { fromConfiguration } from '../language/items.ts';
 import { nearest } from '../language/suggest.ts';
 import { forEachReference } from '../language/walk.ts';
@@ -28,6 +30,44 @@ export function patternViolations({ constraints, fencingLevels }: Configuration)
     ),
     ...fencingLevels.flatMap(({ id, target }) => (target.type === 'pattern' ? check(id, target.pattern, true) : [])),
   ];
+}
+
+/** The shell cannot express these; XML and JSON can. The policy engine would ignore them. */
+export const incompleteConstraints = ({ constraints }: Configuration): readonly Violation[] =>
+  constraints.flatMap((constraint) => {
+    const { id, kind } = constraint;
+    const missing = missingIn(constraint);
+    if (missing !== undefined) return invalid(id, `${kind} constraint ${id} has no ${missing}`, `add ${missing}`);
+    const hasNoScore = kind === 'colocation' && constraint.sets === undefined && constraint.score === undefined;
+    return hasNoScore ? warning(id, `colocation constraint ${id} has no score, and so no effect`, 'add a score') : [];
+  });
+
+/** By the names of the XML attributes. */
+function missingIn(constraint: Constraint): string | undefined {
+  const hasSets = (constraint.sets?.length ?? 0) > 0;
+  const firstAbsent = (fields: Readonly<Record<string, unknown>>): string | undefined =>
+    Object.keys(fields).find((name) => fields[name] === undefined);
+  switch (constraint.kind) {
+    case 'location': {
+      const { resource, pattern, node, score, rules } = constraint;
+      return firstAbsent({ ...(hasSets ? {} : { rsc: resource ?? pattern }), ...(rules.length > 0 ? {} : { node, score }) });
+    }
+    case 'colocation':
+      return hasSets ? undefined : firstAbsent({ rsc: constraint.dependent, 'with-rsc': constraint.primary });
+    case 'order':
+      return hasSets ? undefined : firstAbsent({ first: constraint.first, 'then (the second resource)': constraint.then });
+    case 'ticket':
+      return hasSets ? undefined : firstAbsent({ rsc: constraint.resource });
+  }
+}
+
+/** Of fencing levels and tags. Only a warning, because Pacemaker's tools may delete a fence device before its level. */
+export function unknownMembers(configuration: Configuration): readonly Violation[] {
+  const { fencingLevels, tags } = configuration;
+  if (fencingLevels.length === 0 && tags.every(({ members }) => members.length === 0)) return [];
+  return danglingMembers(fromConfiguration(configuration)).map(({ id, message }) =>
+    warning(id, message, 'correct the name, or define what is missing'),
+  );
 }
 
 type Reference = Parameters<Parameters<typeof forEachReference>[1]>;

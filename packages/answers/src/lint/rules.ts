@@ -9,7 +9,7 @@ import { addedFindings } from './finding.ts';
 import { identifierViolations } from './identifiers.ts';
 import { instanceViolations } from './instances.ts';
 import { nameViolations } from './names.ts';
-import { danglingReferences, patternViolations, unknownNodes, unknownUtilization } from './references.ts';
+import { danglingReferences, incompleteConstraints, patternViolations, unknownMembers, unknownNodes, unknownUtilization } from './references.ts';
 import type { Violation } from './violation.ts';
 
 /** Rules about single elements. They give the same result for any part of a configuration as for the whole. */
@@ -20,6 +20,7 @@ function elementViolations(part: Configuration): readonly Violation[] {
     ...nameViolations(part),
     ...instanceViolations(part),
     ...patternViolations(part),
+    ...incompleteConstraints(part),
     ...dates(items),
   ];
 }
@@ -27,6 +28,7 @@ function elementViolations(part: Configuration): readonly Violation[] {
 /** Rules about what elements refer to. Deleting one element can break another, so they read the whole configuration. */
 const relationViolations = (configuration: Configuration): readonly Violation[] => [
   ...danglingReferences(configuration),
+  ...unknownMembers(configuration),
   ...unknownNodes(configuration),
   ...unknownUtilization(configuration),
 ];

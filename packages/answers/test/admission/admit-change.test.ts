@@ -57,7 +57,7 @@ const refused: readonly (readonly [script: string, message: string, override: Ov
   ['clone c web meta clone-max=INFINITY', 'clone-max=INFINITY', 'import'],
   ['bundle b podman image=x replicas=5000', 'b: replicas=5000 exceeds the limit', 'import'],
   ['bundle b podman image=x replica=2', 'did you mean replicas?', 'import'],
-  [`primitive a Dummy params x=${'€'.repeat(60_000)}`, 'too large to pass to an agent', 'import'],
+  [`primitive a Dummy params x='${'€'.repeat(45_000)}'`, 'too large to pass to an agent', 'import'],
   ['primitive a IPaddr2 params ipp=10.0.0.1', 'a: ocf:heartbeat:IPaddr2 cannot do without ip', 'force'],
   ['primitive a IPaddr2 params ip=""', 'cannot do without ip', 'force'],
   [
@@ -145,6 +145,16 @@ test.for([
   const imported = importCib(`<configuration><resources>${xml}</resources></configuration>`);
   const after = imported.ok ? imported.value.cib : expect.unreachable();
   expect(refusalOf(admitChange(emptyCib, after, { now: 0 }))?.message).toContain(message);
+});
+
+test.for([
+  ['<constraints><rsc_location id="l" rsc="b" score="1"/></constraints>', 'errors', 'l has no node'],
+  ['<constraints><rsc_colocation id="c" rsc="b" with-rsc="b"/></constraints>', 'warnings', 'c has no score'],
+  ['<fencing-topology><fencing-level id="f" index="1" target="n1" devices="ipmi"/></fencing-topology>', 'warnings', 'the device "ipmi"'],
+] as const)('XML that would have no effect is reported: %s', ([xml, level, message]) => {
+  const imported = importCib(`<configuration><resources><primitive id="b" class="lsb" type="x"/></resources>${xml}</configuration>`);
+  const after = imported.ok ? imported.value.cib : expect.unreachable();
+  expect(admitChange(emptyCib, after, { now: 0 })[level]).toMatchObject([{ text: expect.stringContaining(message) as string }]);
 });
 
 test.for([null, 7, {}, { ...emptyConfiguration, resources: [null] }, { ...emptyConfiguration, nodes: 'n1' }])(

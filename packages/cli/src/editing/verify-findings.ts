@@ -14,6 +14,7 @@ import { detectPlatform } from '../shell/platform.ts';
 import { programProblem } from '../shell/program-problem.ts';
 import { liveQuorumFacts } from '../shell/quorum-facts.ts';
 import { clusterTimeZone } from '../shell/time-zone.ts';
+import { statusNow } from '../shell/wait.ts';
 
 export const verifyFindings = (configuration: Configuration, facts: QuorumFacts): readonly Finding[] =>
   lint(configuration, Date.now(), { ...facts, timeZone: clusterTimeZone() });
@@ -27,11 +28,20 @@ export async function verifyConfiguration(
   const findings = [
     ...verifyFindings(configuration, facts ?? (await liveQuorumFacts(context))),
     ...(facts === undefined ? missingGrace(configuration, detectPlatform()) : []),
+    ...(facts === undefined ? await sizeFindings(context) : []),
     ...(await agentFindings(configuration)),
   ];
   const text = findings.map(findingInWords).join('\n');
   context.answer(findings, text === '' ? 'no mistakes and no known traps' : text);
   return findings.some(({ level }) => level === 'error') ? exitStatus.failed : exitStatus.done;
+}
+
+/** Only the daemon knows the limit and the size of the status section. */
+async function sizeFindings(context: Context): Promise<readonly Finding[]> {
+  const { troubles = [] } = (await statusNow(context)) ?? {};
+  return troubles
+    .filter(({ code }) => code === 'configuration.size')
+    .map(({ text, advice = '' }) => ({ level: 'warning', text, advice }));
 }
 
 /** Measured against what the agents of this machine say of themselves; those that are not here, or say nothing, are left out. */

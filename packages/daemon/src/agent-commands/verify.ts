@@ -1,4 +1,5 @@
-/** `crm_verify`: whether the policy engine finds errors in a configuration. `systole verify` looks for more, as people want it. */
+/** `crm_verify`: whether a configuration breaks a rule, or the policy engine finds errors in it. `systole verify` looks for more, as people want it. */
+import { configurationViolations } from '@systole/answers/lint/rules';
 import { readConstraints } from '@systole/pe';
 import { type OptionTable, readArguments, textOf } from './call/arguments.ts';
 import {
@@ -29,7 +30,8 @@ export function crmVerify(call: AgentCall, live: CommandContext): CommandOutput 
   const given = withCibFile(live, text);
   if (!given.ok) return failure(exitCodes.invalidConfiguration, `crm_verify: ${given.error}`);
   const state = given.value.clusterState();
-  const messages = [...state.messages, ...readConstraints(state).messages];
+  const violations = configurationViolations(given.value.cib.configuration);
+  const messages = [...violations, ...state.messages, ...readConstraints(state).messages];
   const told = options.has('verbose') ? messages.map((one) => `${one.level}: ${one.text}`) : [];
   if (!messages.some(({ level }) => level === 'error')) return { ...success(), errors: told };
   const hint = options.has('verbose') ? '' : '; -V tells them, and systole verify what to do';
