@@ -72,7 +72,10 @@ export const cibSize = (cib: Cib): CibSize => ({
 /** By how much a change makes the CIB grow, now and when its resources have been probed. Reads the status only if it differs. */
 export function growthOf(before: Cib, after: Cib): CibSize {
   const [from, to] = [before.configuration, after.configuration];
-  const reserved = from.resources === to.resources && from.nodes === to.nodes ? 0 : reservedStatusBytes(to) - reservedStatusBytes(from);
+  const reserved =
+    from.resources === to.resources && from.nodes === to.nodes
+      ? 0
+      : reservedStatusBytes(to) - reservedStatusBytes(from);
   return {
     configuration: configurationBytes(to) - configurationBytes(from),
     status: reserved + (before.status === after.status ? 0 : statusBytes(after) - statusBytes(before)),

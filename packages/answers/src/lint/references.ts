@@ -50,12 +50,17 @@ function missingIn(constraint: Constraint): string | undefined {
   switch (constraint.kind) {
     case 'location': {
       const { resource, pattern, node, score, rules } = constraint;
-      return firstAbsent({ ...(hasSets ? {} : { rsc: resource ?? pattern }), ...(rules.length > 0 ? {} : { node, score }) });
+      return firstAbsent({
+        ...(hasSets ? {} : { rsc: resource ?? pattern }),
+        ...(rules.length > 0 ? {} : { node, score }),
+      });
     }
     case 'colocation':
       return hasSets ? undefined : firstAbsent({ rsc: constraint.dependent, 'with-rsc': constraint.primary });
     case 'order':
-      return hasSets ? undefined : firstAbsent({ first: constraint.first, 'then (the second resource)': constraint.then });
+      return hasSets
+        ? undefined
+        : firstAbsent({ first: constraint.first, 'then (the second resource)': constraint.then });
     case 'ticket':
       return hasSets ? undefined : firstAbsent({ rsc: constraint.resource });
   }

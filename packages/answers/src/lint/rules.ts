@@ -9,7 +9,14 @@ import { addedFindings } from './finding.ts';
 import { identifierViolations } from './identifiers.ts';
 import { instanceViolations } from './instances.ts';
 import { nameViolations } from './names.ts';
-import { danglingReferences, incompleteConstraints, patternViolations, unknownMembers, unknownNodes, unknownUtilization } from './references.ts';
+import {
+  danglingReferences,
+  incompleteConstraints,
+  patternViolations,
+  unknownMembers,
+  unknownNodes,
+  unknownUtilization,
+} from './references.ts';
 import type { Violation } from './violation.ts';
 
 /** Rules about single elements. They give the same result for any part of a configuration as for the whole. */

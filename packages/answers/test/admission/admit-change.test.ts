@@ -150,11 +150,19 @@ test.for([
 test.for([
   ['<constraints><rsc_location id="l" rsc="b" score="1"/></constraints>', 'errors', 'l has no node'],
   ['<constraints><rsc_colocation id="c" rsc="b" with-rsc="b"/></constraints>', 'warnings', 'c has no score'],
-  ['<fencing-topology><fencing-level id="f" index="1" target="n1" devices="ipmi"/></fencing-topology>', 'warnings', 'the device "ipmi"'],
+  [
+    '<fencing-topology><fencing-level id="f" index="1" target="n1" devices="ipmi"/></fencing-topology>',
+    'warnings',
+    'the device "ipmi"',
+  ],
 ] as const)('XML that would have no effect is reported: %s', ([xml, level, message]) => {
-  const imported = importCib(`<configuration><resources><primitive id="b" class="lsb" type="x"/></resources>${xml}</configuration>`);
+  const imported = importCib(
+    `<configuration><resources><primitive id="b" class="lsb" type="x"/></resources>${xml}</configuration>`,
+  );
   const after = imported.ok ? imported.value.cib : expect.unreachable();
-  expect(admitChange(emptyCib, after, { now: 0 })[level]).toMatchObject([{ text: expect.stringContaining(message) as string }]);
+  expect(admitChange(emptyCib, after, { now: 0 })[level]).toMatchObject([
+    { text: expect.stringContaining(message) as string },
+  ]);
 });
 
 test.for([null, 7, {}, { ...emptyConfiguration, resources: [null] }, { ...emptyConfiguration, nodes: 'n1' }])(

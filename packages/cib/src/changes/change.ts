@@ -220,7 +220,7 @@ const conflict = (edit: Edit, expected: Json | undefined, found: Json | undefine
 };
 
 const isRecord = (value: Json | undefined): value is { readonly [key: string]: Json } =>
-  typeof value === 'object' && !Array.isArray(value);
+  typeof value === 'object' && (value as unknown) !== null && !Array.isArray(value); // a client may send null
 
 function idOf(value: Json | undefined): string | undefined {
   const id = isRecord(value) ? value['id'] : undefined;
