@@ -72,6 +72,22 @@ export const variants: readonly Variant[] = [
     with: reconfigured,
   },
   {
+    name: 'a change that has left the node is reported as not made',
+    file: 'crm/src/member/client-requests.ts',
+    find: 'const wasSent = this.#context.wasSent(messageId);',
+    replace: 'const wasSent = false;',
+    seeds: 300,
+    took: 33,
+  },
+  {
+    name: 'an operation begins beside an agent that cannot be killed',
+    file: 'lrm/src/runner.ts',
+    find: 'if (obstacle !== undefined) {',
+    replace: 'if (false) {',
+    seeds: 100,
+    took: 8,
+  },
+  {
     name: 'locks are shared anew before all kernels have stopped',
     file: 'daemon/src/node/locks/lockspace.ts',
     find: 'if (!participants.every((node) => stopped.has(node))) return undefined;',
