@@ -165,6 +165,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   of('site ticket standby T'),
   of('site ticket activate T'),
   fails('site ticket move T south', 1, /knows no other sites/),
+  fails('site ticket seize T', 1, /is not leased among sites/),
   of('--force site ticket guard T off'),
   of('site ticket guard T on'),
   of('--dry-run site ticket revoke T', { says: /t1/ }),

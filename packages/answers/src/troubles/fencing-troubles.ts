@@ -49,7 +49,9 @@ export function absenceTroubles(node: NodeRow, report: StatusReport, facts: Trou
   }
   if (unclean) {
     const what =
-      state === 'online' ? 'it has to be fenced' : 'it was lost without shutting down, and its resources may still run';
+      state === 'online'
+        ? 'it has to be fenced'
+        : (node.uncleanReason ?? 'it was lost without shutting down, and its resources may still run');
     const hasFailed = newestOf(report).some((row) => row.target === name && row.state !== 'ok');
     return [
       {
