@@ -10,37 +10,40 @@ const fussy = 'primitive db ocf:trial:fussy params broken=FOLDER/broken op monit
 
 describe.skipIf(notHere !== undefined)('a configuration error', () => {
   test('fences one node, then blocks the resource, also under a new DC and after that node has returned', async () => {
-    await using cluster = await openCluster(`${fencing}${fussy}location db-prefers-n1 db 50: n1\n`, { agents });
+    await using cluster = await openCluster(fencing, { agents });
     const { lab } = cluster;
-    const fenced = (): readonly unknown[] =>
-      lab.log.filter(({ event }) => event === 'fencing.requested').map((line) => line['target']);
-    expect(await cluster.runsOn('db')).toBe('n1');
-    await lab.systole('n3', 'configure', 'rsc_defaults', 'resource-stickiness=100');
+    const nodes = ['n1', 'n2', 'n3'];
+    const { dc: first = '' } = await lab.settled(nodes);
+    const [second = '', third = ''] = nodes.filter((node) => node !== first);
+    const places = `location first db 50: ${first}\nlocation second db 40: ${second}\n`;
+    const file = await lab.file('db.crm', fussy.replace('FOLDER', lab.folder) + places);
+    await lab.systole(third, 'configure', 'load', 'update', file);
+    expect(await cluster.runsOn('db')).toBe(first);
     await writeFile(join(lab.folder, 'broken'), '');
 
-    await lab.systole('n3', 'resource', 'move', 'db', 'n2');
-    expect(await cluster.runsOn('db', 'n3', 'n1')).toBe('n2');
-    await lab.settled(['n1', 'n2', 'n3'], 120_000);
-    await lab.systole('n3', 'resource', 'move', 'db', 'n3').catch(() => 'the move cannot succeed');
-    const blocked = 'db is blocked on n2 and may still be running there; n2 was not fenced';
-    const isReported = async (node: string): Promise<boolean> =>
-      JSON.stringify(await lab.status(node)).includes(blocked);
-    await lab.until('the returned node reports the block', () => isReported('n1'));
-    await lab.settled(['n1', 'n2', 'n3']);
-    expect(new Set(fenced())).toEqual(new Set(['n1']));
-    expect(lab.log.filter(({ msg }) => msg.startsWith('start of db on n3'))).toEqual([]);
+    await lab.systole(third, 'node', 'standby', first);
+    expect(await cluster.runsOn('db', third, first)).toBe(second);
+    await lab.settled([third, second, first], 120_000);
+    await lab.systole(third, 'node', 'standby', second);
+    const blocked = `db is blocked on ${second} and may still be running there; ${second} was not fenced`;
+    await lab.until('the returned node reports the block', async () =>
+      JSON.stringify((await lab.status(first)) ?? '').includes(blocked),
+    );
+    await lab.settled(nodes);
+    expect(lab.log.filter(({ msg }) => msg.startsWith(`start of db on ${third}`))).toEqual([]);
 
     await rm(join(lab.folder, 'broken'));
-    await lab.systole('n3', 'resource', 'cleanup', 'db');
-    expect(await cluster.runsOn('db', 'n3', 'n2')).toBe('n3');
-    expect(new Set(fenced())).toEqual(new Set(['n1']));
+    await lab.systole(third, 'resource', 'cleanup', 'db');
+    expect(await cluster.runsOn('db', third, second)).toBe(third);
+    const fenced = lab.log.filter(({ event }) => event === 'fencing.requested').map((line) => line['target']);
+    expect(new Set(fenced)).toEqual(new Set([first]));
   }, 240_000);
 
   test('does not arise when a clone is deleted whose agent reads its own definition', async () => {
     const clone = 'primitive db ocf:trial:fussy params meta=notify\nclone dbs db meta notify=true\n';
     await using cluster = await openCluster(fencing + clone, { agents });
     const { lab } = cluster;
-    await cluster.runsOn('db:2');
+    await lab.until('all instances run', async () => (await cluster.status()).resources.filter(({ role }) => role === 'Started').flatMap(({ nodes }) => nodes).length === 4);
     const rest = await lab.file(
       'rest.crm',
       `node n1\nnode n2\nnode n3\n${fencing.replace('POWER', lab.power.socketPath)}`,

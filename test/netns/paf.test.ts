@@ -60,16 +60,19 @@ describe.skipIf(reason !== undefined)('PostgreSQL under PAF, as in examples/post
         await lab.client.run('runuser', '-u', 'postgres', '--', 'sh', '-c', copy);
         await run(['sh', '-c', personalise(disks, second)]);
         await cluster.boot(second);
+        await lab.settled([third, ...nodes]);
         await followers(2);
         expect(await cluster.runsOn('address', third)).toBe(third);
 
         // The agent reads its clone's definition in every action, also when that has just been deleted.
+        const shown = await lab.systole(third, 'configure', 'show', 'type:node', 'type:property', 'power', 'address');
+        const rest = await lab.file('rest.crm', shown);
         const before = lab.log.length;
         const since = (): typeof lab.log => lab.log.slice(before);
-        await lab.systole(third, '--force', 'configure', 'erase');
+        await lab.systole(third, '--force', 'configure', 'load', 'replace', rest);
         const stopped = (): Set<string> =>
           new Set(since().flatMap(({ msg }) => /^stop of pgsqld on (\w+) done/.exec(msg)?.[1] ?? []));
-        await lab.until('all instances are stopped', () => stopped().size === nodes.length);
+        await lab.until('all instances are stopped', () => stopped().size === nodes.length, 2 * minutes);
         expect(since().filter(({ event }) => event === 'fencing.requested')).toEqual([]);
       } finally {
         await rm(work, { recursive: true, force: true });

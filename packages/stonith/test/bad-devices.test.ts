@@ -109,6 +109,12 @@ describe('a device that', () => {
     expect(await fencers(['n1'], device(chatty)).fence('n1', off('n3'))).toMatchObject({ outcome: 'ok' });
   });
 
+  test('prints its password in an error has it masked', async () => {
+    const leaky = agent('echo "ipmitool -P Zebra4711 failed" >&2; exit 1');
+    const all = fencers(['n1'], device(leaky, { passwd: 'Zebra4711', pcmk_off_retries: '1' }));
+    expect((await all.fence('n1', off('n3'))).reason).toContain('ipmitool -P ****** failed');
+  });
+
   test('answers with a foreign code has failed, and why is told', async () => {
     const foreign = agent(String.raw`printf '\033[2J\001no such \007plug\n' >&2; exit 42`);
     const ending = await fencers(['n1'], device(foreign, { pcmk_off_retries: '1' })).fence('n1', off('n3'));

@@ -444,4 +444,12 @@ export const variants: readonly Variant[] = [
     took: 147,
     with: ['--migrations'],
   },
+  {
+    name: 'every node is fenced for a configuration error',
+    file: 'pe/src/read-status/resource-history.ts',
+    find: "if (onFail !== 'fence' || node.isUnclean) return onFail;",
+    replace: 'if (node.name !== "") return onFail;',
+    seeds: 300,
+    took: 999,
+  },
 ];

@@ -172,12 +172,12 @@ export function removedResource(reader: Reader, history: ResourceHistory): Draft
   return draft;
 }
 
-/** Its stop has the time that it had when the resource was started. */
+/** Its stop has the time that it had when the resource was started. So has its demotion, which often is a stop and a start. */
 function recordedStop(reader: Reader, name: string): readonly Operation[] {
   for (const node of reader.recorded.nodes) {
     for (const { other } of reader.recorded.of(name, node)?.operations ?? []) {
       const timeoutMs = other?.[stopTimeoutName];
-      if (timeoutMs !== undefined) return [{ name: 'stop', timeout: `${timeoutMs}ms`, parameters: [], meta: [] }];
+      if (timeoutMs !== undefined) return ['stop', 'demote'].map((operation) => ({ name: operation, timeout: `${timeoutMs}ms`, parameters: [], meta: [] }));
     }
   }
   return [];

@@ -13,6 +13,7 @@ import { refusedIsAbsent } from './s30-refused.ts';
 import { keepsDeadlines } from './s31-deadlines.ts';
 import { graceLaws } from './s26-grace.ts';
 import { slownessIsHarmless } from './s25-slowness.ts';
+import { fencesOneAtMost } from './s28-fencing-limit.ts';
 import { oneMachineAName } from './s16-one-name.ts';
 import { exclusive } from './s1-exclusive.ts';
 import { exclusiveWithoutFencing } from './s1-without-fencing.ts';
@@ -54,6 +55,7 @@ export const safetyLaws = (settings: ClusterSettings): readonly Law[] => [
   sparesWhoIsBack(),
   asStarted(),
   restsWhenDone(),
+  fencesOneAtMost(),
   ...graceLaws(settings),
   slownessIsHarmless(settings),
   recoversIndependently(),

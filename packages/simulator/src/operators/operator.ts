@@ -3,7 +3,7 @@
  * configuration again and again. What either was told is safe must never be lost.
  */
 import type { Cib } from '@systole/cib';
-import { diff } from '@systole/cib';
+import { diff, fencingFailures, whyNotFenced } from '@systole/cib';
 import { nodeIdOf } from '@systole/daemon/node';
 import type { ClusterKey } from '@systole/messaging';
 import type { EventQueue } from '../determinism/event-queue.ts';
@@ -82,6 +82,7 @@ export class Operator {
       events.after(after, () => {
         for (const [, { daemon }] of daemons.all) for (const node of nodes) daemon.give({ type: 'readmit', node });
         this.#endMaintenance();
+        this.#cleanUpBlocked();
         for (const [index, command] of this.#linkChanges().entries())
           events.after(index * LINK_CHANGE_MS, () => this.command(command));
       });
@@ -163,6 +164,14 @@ export class Operator {
   }
 
   /** Maintenance ends: what runs is not looked after while it lasts. Asked until the configuration says so. */
+  /** A resource that was blocked instead of its node being fenced waits for the operator. */
+  #cleanUpBlocked(): void {
+    const cib = this.#someNode('cleanUpBlocked', this.#parts.events.now)?.[1].cib;
+    const failures = cib === undefined ? [] : fencingFailures(cib);
+    const blocked = failures.filter(({ resource, node }) => whyNotFenced(failures, resource, node) !== undefined);
+    for (const resource of new Set(blocked.map((failure) => failure.resource))) this.command({ type: 'cleanUp', resource });
+  }
+
   #endMaintenance(): void {
     const { events, daemons } = this.#parts;
     const cib = this.#someNode('endMaintenance', events.now)?.[1].cib;

@@ -3,8 +3,11 @@ import type { DiskMessage } from '@systole/stonith';
 import type { OperatorCommand } from './operator-command.ts';
 
 export interface AgentFault {
-  /** `lies`: a monitor says that a healthy service is broken. `unkillable`: it hangs in state D until the fault ends. */
-  readonly kind: 'fails' | 'hangs' | 'slow' | 'lies' | 'unkillable' | 'long';
+  /**
+   * `lies`: a monitor says that a healthy service is broken. `unkillable`: it hangs in state D until the fault ends.
+   * `misconfigured`: a stop exits with "not configured".
+   */
+  readonly kind: 'fails' | 'hangs' | 'slow' | 'lies' | 'unkillable' | 'long' | 'misconfigured';
   /** How long a `long` operation takes. */
   readonly ms?: number;
   readonly resource: string;

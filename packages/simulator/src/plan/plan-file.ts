@@ -115,7 +115,7 @@ const faults: Readonly<Record<FaultKind, TObject>> = {
   agent: Type.Object({
     fault: Type.Object(
       {
-        kind: oneOf('fails', 'hangs', 'slow', 'lies', 'unkillable', 'long'),
+        kind: oneOf('fails', 'hangs', 'slow', 'lies', 'unkillable', 'misconfigured', 'long'),
         ms: Type.Optional(ms),
         resource: id,
         operation: Type.Optional(id),

@@ -71,6 +71,22 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
       return [...(share(seed, 'hiccupSlow', index) < 0.5 ? slow : []), [20, { kind: 'partition', side, forMs }]];
     },
   },
+  /** A resource's stop exits with "not configured" on every node, and something makes it stop again and again. */
+  misconfigured: {
+    share: 0.12,
+    make: (seed, { resources }, index) => {
+      const outer = pick(resources, seed, 'misconfigured', index);
+      const resource = pick(primitivesOf([outer]), seed, 'misconfiguredMember', index);
+      const fault = { kind: 'misconfigured', resource, operation: 'stop' } as const;
+      const type = pick(['stop', 'delete', 'dies'] as const, seed, 'misconfiguredHow', index);
+      const cause: Fault =
+        type === 'dies' ? { kind: 'serviceDies', resource } : { kind: 'operator', command: { type, resource: outer.id } };
+      return [
+        [0, { kind: 'agent', fault, forMs: 25_000 }],
+        ...[100, 5000, 10_000].map((ms) => [ms, cause] as const),
+      ];
+    },
+  },
   /** The cluster's key is changed, and then, by hand, the arbiter's. */
   arbiterKey: {
     share: 0.4,

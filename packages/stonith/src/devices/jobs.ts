@@ -5,6 +5,7 @@
  * A failed agent is tried again after a second, as often as configured (2 tries in all) and not past 70 % of the time
  * it has, because an answer that comes too late is no answer. A timeout is final.
  */
+import { secretParameters, withoutValues } from '@systole/cib';
 import {
   type Instant,
   type KillProcess,
@@ -215,8 +216,14 @@ export class Jobs {
   ): JobResult {
     this.#jobs.delete(job.id);
     this.#fill(job.device, now);
-    return { id: job.id, device: job.device, outcome, exitCode, stdout: ended.stdout, reason };
+    return { id: job.id, device: job.device, outcome, exitCode, stdout: ended.stdout, reason: withoutValues(reason, secretsOf(job.command)) };
   }
+}
+
+/** Fence agents repeat their options, or whole command lines, in error messages. Options are on standard input or in the environment. */
+function secretsOf({ stdin, environment }: AgentCommand): readonly string[] {
+  const options = stdin.split('\n').map((line) => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1)]);
+  return secretParameters({ ...environment, ...(Object.fromEntries(options) as Record<string, string>) });
 }
 
 /** The last line that an agent wrote about itself: it goes into histories and onto screens, so it is short and plain. */

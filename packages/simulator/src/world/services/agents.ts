@@ -141,6 +141,7 @@ export class Agents {
         return {
           end: () => {
             if (fails) return result(exitCode.generic, 'the plan says so');
+            if (fault?.kind === 'misconfigured') return result(exitCode.configured, 'the plan says so');
             set('stopped', 'stopped');
             return result(exitCode.ok);
           },

@@ -1,0 +1,46 @@
+/** A resource whose stop exits with "not configured" on every node. */
+import { type Fault, type Plan, run, shipped } from '@systole/simulator';
+import { expect, test } from 'vitest';
+import { plan } from './plan.ts';
+
+const misconfigured = (resource: string): Fault => ({
+  kind: 'agent',
+  fault: { kind: 'misconfigured', resource, operation: 'stop' },
+  forMs: 40_000,
+});
+const standby = (node: number): Fault => ({ kind: 'operator', command: { type: 'standby', node } });
+const online = (node: number): Fault => ({ kind: 'operator', command: { type: 'online', node } });
+
+/** The nodes that were ordered to be fenced for a failed stop. */
+function fencedIn(planned: Plan): readonly string[] {
+  const { violation, transcript } = run(planned, shipped);
+  expect(violation).toBeUndefined();
+  const lines = transcript.lines(0, Number.MAX_SAFE_INTEGER);
+  expect(lines.filter((line) => line.includes('failed: not configured')).length).toBeGreaterThan(1);
+  return [...new Set(lines.flatMap((line) => /fencing (\w+) \(reboot\): the stop/.exec(line)?.[1] ?? []))];
+}
+
+test('one node is fenced, although the others are restarted in turn before the next stop fails', () => {
+  const crash = (node: number): Fault => ({ kind: 'crash', node, forMs: 100 });
+  const faults = [
+    [1, misconfigured('web0')],
+    [2, standby(2)],
+    [14, crash(1)],
+    [22, crash(3)],
+    [30, online(2)],
+    [32, standby(1)],
+    [33, standby(2)],
+    [34, standby(3)],
+    [42, online(1)],
+  ] as const;
+  expect(fencedIn(plan(faults))).toEqual(['n2']);
+});
+
+test('a clone that fails to stop on all nodes at once costs at most one of them', () => {
+  const resources = [{ id: 'clone0', kind: 'clone', members: [], stickiness: 1, migrationThreshold: 0 }] as const;
+  const faults = [
+    [1, misconfigured('clone0-p')],
+    [3, { kind: 'operator', command: { type: 'delete', resource: 'clone0' } }],
+  ] as const;
+  expect(fencedIn(plan(faults, { resources, nodes: 5 })).length).toBeLessThanOrEqual(1);
+});
