@@ -43,7 +43,12 @@ describe.skipIf(notHere !== undefined)('a configuration error', () => {
     const clone = 'primitive db ocf:trial:fussy params meta=notify\nclone dbs db meta notify=true\n';
     await using cluster = await openCluster(fencing + clone, { agents });
     const { lab } = cluster;
-    await lab.until('all instances run', async () => (await cluster.status()).resources.filter(({ role }) => role === 'Started').flatMap(({ nodes }) => nodes).length === 4);
+    await lab.until(
+      'all instances run',
+      async () =>
+        (await cluster.status()).resources.filter(({ role }) => role === 'Started').flatMap(({ nodes }) => nodes)
+          .length === 4,
+    );
     const rest = await lab.file(
       'rest.crm',
       `node n1\nnode n2\nnode n3\n${fencing.replace('POWER', lab.power.socketPath)}`,

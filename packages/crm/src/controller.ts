@@ -67,6 +67,7 @@ import { MigrationOrders } from './member/migration-orders.ts';
 import type { Arrival } from './status/open-migrations.ts';
 import { MessageQueue, queuedMessagesMax } from './replication/message-queue.ts';
 import { alertEvents, departureEvents } from './status/alert-events.ts';
+import { fencingWithheld } from './status/fencing-failures.ts';
 import { noteOf, secondCopies } from './status/second-copies.ts';
 import { LocalNodeState } from './member/local-node-state.ts';
 import { FencingGrace, type GracePeriod } from './member/fencing-grace.ts';
@@ -719,6 +720,8 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   #resultDelivered(from: string, message: Extract<ControllerMessage, { type: 'result' }>, hasChanged: boolean): void {
     const { operationId, record, hasSucceeded } = message;
     this.#context.emit(operationEnded(from, message));
+    const withheld = hasSucceeded ? undefined : fencingWithheld(this.cib, from, message);
+    if (withheld !== undefined) this.#context.emit(withheld);
     if (record.operation === 'monitor' && record.intervalMs === 0) this.#noteSecondCopies(from, message.resource);
     const isAwaited = this.#dc.isAwaited(operationId);
     this.#dc.actionEnded(operationId, hasSucceeded, record.exitCode);

@@ -15,7 +15,10 @@ import {
   type OperationRecord,
   type Resource,
   startCallsName,
+  whyNotFenced,
 } from '@systole/cib';
+import type { Report } from '../context/contract.ts';
+import { report } from '../context/reports.ts';
 import { nodeState, targetIncarnation, withAttributes } from './node-state.ts';
 import { lastFailureId, type ResultOnNode, tellsState } from './operations.ts';
 
@@ -54,6 +57,18 @@ export function withJoinedFailures(before: Cib, after: Cib, node: string): Cib {
     !known.some((one) => one.node === node && one.resource === resource && one.at === at);
   const failures = brought.filter(isNew).reduce(added, known.length > 0 ? known : fencingFailures(after));
   return failures.length === 0 ? after : withFailures(after, failures);
+}
+
+/** For the log, after a failure has been recorded. */
+export function fencingWithheld(
+  cib: Cib,
+  node: string,
+  { resource, record }: Omit<ResultOnNode, 'node'>,
+): Report | undefined {
+  const reason = leadsToFencing(record) ? whyNotFenced(fencingFailures(cib), resource, node) : undefined;
+  if (reason === undefined) return undefined;
+  const text = `${resource} is blocked on ${node}, which is not fenced because ${reason}`;
+  return report('error', 'resource.blocked', text, { resource, node });
 }
 
 export const leadsToFencing = (record: OperationRecord): boolean =>

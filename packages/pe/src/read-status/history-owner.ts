@@ -177,7 +177,13 @@ function recordedStop(reader: Reader, name: string): readonly Operation[] {
   for (const node of reader.recorded.nodes) {
     for (const { other } of reader.recorded.of(name, node)?.operations ?? []) {
       const timeoutMs = other?.[stopTimeoutName];
-      if (timeoutMs !== undefined) return ['stop', 'demote'].map((operation) => ({ name: operation, timeout: `${timeoutMs}ms`, parameters: [], meta: [] }));
+      if (timeoutMs !== undefined)
+        return ['stop', 'demote'].map((operation) => ({
+          name: operation,
+          timeout: `${timeoutMs}ms`,
+          parameters: [],
+          meta: [],
+        }));
     }
   }
   return [];

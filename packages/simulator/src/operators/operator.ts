@@ -169,7 +169,8 @@ export class Operator {
     const cib = this.#someNode('cleanUpBlocked', this.#parts.events.now)?.[1].cib;
     const failures = cib === undefined ? [] : fencingFailures(cib);
     const blocked = failures.filter(({ resource, node }) => whyNotFenced(failures, resource, node) !== undefined);
-    for (const resource of new Set(blocked.map((failure) => failure.resource))) this.command({ type: 'cleanUp', resource });
+    for (const resource of new Set(blocked.map((failure) => failure.resource)))
+      this.command({ type: 'cleanUp', resource });
   }
 
   #endMaintenance(): void {

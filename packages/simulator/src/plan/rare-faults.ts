@@ -80,11 +80,10 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
       const fault = { kind: 'misconfigured', resource, operation: 'stop' } as const;
       const type = pick(['stop', 'delete', 'dies'] as const, seed, 'misconfiguredHow', index);
       const cause: Fault =
-        type === 'dies' ? { kind: 'serviceDies', resource } : { kind: 'operator', command: { type, resource: outer.id } };
-      return [
-        [0, { kind: 'agent', fault, forMs: 25_000 }],
-        ...[100, 5000, 10_000].map((ms) => [ms, cause] as const),
-      ];
+        type === 'dies'
+          ? { kind: 'serviceDies', resource }
+          : { kind: 'operator', command: { type, resource: outer.id } };
+      return [[0, { kind: 'agent', fault, forMs: 25_000 }], ...[100, 5000, 10_000].map((ms) => [ms, cause] as const)];
     },
   },
   /** The cluster's key is changed, and then, by hand, the arbiter's. */

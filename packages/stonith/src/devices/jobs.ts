@@ -216,13 +216,22 @@ export class Jobs {
   ): JobResult {
     this.#jobs.delete(job.id);
     this.#fill(job.device, now);
-    return { id: job.id, device: job.device, outcome, exitCode, stdout: ended.stdout, reason: withoutValues(reason, secretsOf(job.command)) };
+    return {
+      id: job.id,
+      device: job.device,
+      outcome,
+      exitCode,
+      stdout: ended.stdout,
+      reason: withoutValues(reason, secretsOf(job.command)),
+    };
   }
 }
 
 /** Fence agents repeat their options, or whole command lines, in error messages. Options are on standard input or in the environment. */
 function secretsOf({ stdin, environment }: AgentCommand): readonly string[] {
-  const options = stdin.split('\n').map((line) => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1)]);
+  const options = stdin
+    .split('\n')
+    .map((line) => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1)]);
   return secretParameters({ ...environment, ...(Object.fromEntries(options) as Record<string, string>) });
 }
 

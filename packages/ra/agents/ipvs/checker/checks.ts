@@ -8,6 +8,7 @@ import type { Check, CheckKind } from './check-line.ts';
 import { converse, unescape } from './conversation.ts';
 import { groupGone, withDeadline } from './deadline.ts';
 import { askForPage } from './page.ts';
+import { compilePattern } from './pattern.ts';
 import { bad, good, type CheckResult, type Target } from './result.ts';
 
 /** A program that is killed at its timeout has so long to exit. */
@@ -83,7 +84,7 @@ async function dns(check: Check, target: Target): Promise<CheckResult> {
     resolver.setLocalAddress(...(isIPv6(from) ? (['0.0.0.0', from] as const) : ([from] as const)));
   resolver.setServers([isIPv6(target.host) ? `[${target.host}]:${target.port}` : `${target.host}:${target.port}`]);
   const answer = await resolver.resolve(name, type);
-  if (expect === undefined || new RegExp(expect, 'u').test(JSON.stringify(answer))) return good;
+  if (expect === undefined || compilePattern(expect).test(JSON.stringify(answer))) return good;
   return bad(`the answer lacks ${expect}`);
 }
 
@@ -103,7 +104,7 @@ function udp(check: Check, target: Target): Promise<CheckResult> {
     );
     socket.once('error', (error) => done(bad(error.message)));
     socket.on('message', (message) => {
-      if (expect === undefined || new RegExp(expect, 'u').test(message.toString('latin1'))) done(good);
+      if (expect === undefined || compilePattern(expect).test(message.toString('latin1'))) done(good);
     });
     const ask = (): void => {
       socket.connect(target.port, target.host, () => socket.send(Buffer.from(unescape(send), 'latin1')));

@@ -2,6 +2,7 @@
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { Check } from './check-line.ts';
+import { compilePattern } from './pattern.ts';
 import { bad, good, tlsOptions, type CheckResult, type Target } from './result.ts';
 
 /** Perhaps something said, then what must be heard. */
@@ -82,7 +83,7 @@ function dialogue({ kind, options }: Check): readonly Step[] {
       return [
         {
           ...(send === undefined ? {} : { say: unescape(send) }),
-          hear: expect === undefined ? /(?:)/u : new RegExp(expect, 'u'),
+          hear: expect === undefined ? /(?:)/u : compilePattern(expect),
         },
       ];
     }

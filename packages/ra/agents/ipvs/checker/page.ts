@@ -4,6 +4,7 @@ import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { isIPv6 } from 'node:net';
 import type { Check } from './check-line.ts';
+import { compilePattern } from './pattern.ts';
 import { bad, good, tlsOptions, type CheckResult, type Target } from './result.ts';
 
 /** The largest page that is looked at. */
@@ -55,8 +56,8 @@ function judge(check: Check, code: number, page: Buffer): CheckResult {
   const { status = '200-299', contains, lacks, md5 } = check.options;
   if (!isInRanges(code, status)) return bad(`status ${code}`);
   const text = page.toString('utf8');
-  if (contains !== undefined && !new RegExp(contains, 'u').test(text)) return bad(`no match for ${contains}`);
-  if (lacks !== undefined && new RegExp(lacks, 'u').test(text)) return bad(`a match for ${lacks}`);
+  if (contains !== undefined && !compilePattern(contains).test(text)) return bad(`no match for ${contains}`);
+  if (lacks !== undefined && compilePattern(lacks).test(text)) return bad(`a match for ${lacks}`);
   if (md5 !== undefined && createHash('md5').update(page).digest('hex') !== md5.toLowerCase()) {
     return bad('the page has another digest');
   }
