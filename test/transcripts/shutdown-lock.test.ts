@@ -1,4 +1,5 @@
 /** `shutdown-lock` on a running cluster: what ran on a node that was shut down gracefully waits for that node. */
+import { readClusterState, resourceRows } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
 import { isUnguarded, nodeState } from '../../packages/crm/src/index.ts';
 import { ScriptedCluster } from '../support/scripted-cluster.ts';
@@ -19,6 +20,8 @@ describe.for(['n1', 'n2', 'n3'])('a resource on %s, which is shut down', (node) 
   test('stays stopped, starts there when the node returns, and then fails over as usual', () => {
     const cluster = running(node).shutDown(node).run(10_000);
     expect([cluster.isUp(node), cluster.where('web')]).toEqual([false, []]);
+    const rows = resourceRows(readClusterState(cluster.cib, 0));
+    expect(rows.find(({ id }) => id === 'web')).toMatchObject({ role: 'Stopped', nodes: [], flags: ['locked'] });
     const state = nodeState(cluster.cib, node);
     expect(state !== undefined && isUnguarded(state)).toBe(false);
     expect(cluster.boot(node).run(5000).where('web')).toEqual([node]);

@@ -185,6 +185,9 @@ function nowhereTroubles(report: StatusReport, { endings, leftovers }: TroubleFa
       level: 'warning',
       text: isEmpty ? `${inside} does not run in ${name}` : `${listed(names)} ${isAlone ? 'runs' : 'run'} nowhere`,
       ...(isAlone && ban !== undefined ? { cause: `${ban.id} keeps it from ${ban.node ?? 'a node'}` } : {}),
+      ...(names.every((each) => rows.get(each)?.flags.includes('locked'))
+        ? { cause: `waiting for a node that was shut down (shutdown-lock); to release: ${sh`systole resource refresh ${name}`}` }
+        : {}),
       ...(since === undefined ? {} : { since }),
       advice: `why: ${sh`systole explain ${configured(report, name)}`}${handOver}`,
       about: isAlone ? { resource: name } : {},

@@ -25,6 +25,8 @@ export const resourceRows = (clusterState: ClusterState, options?: ReportOptions
     const group = instance?.parent?.kind === 'group' ? instance.parent.configId : undefined;
     return {
       ...row,
+      // Pacemaker shows the node of a shutdown lock here. Readers of these rows take `nodes` for where the resource runs.
+      ...(row.role === 'Stopped' && row.flags.includes('locked') ? { nodes: [] } : {}),
       id: row.rsc,
       managed: !row.flags.some((flag) => unmanaged.includes(flag)),
       failed: row.flags.includes('failed'),
