@@ -46,7 +46,7 @@ export const fenceParameterEffects: Effects = {
   pcmk_host_list: effect('n1', ['reboot n3'], [], (setting) => fencings(afterCrash(setting))),
   pcmk_host_map: effect('n3:7', 'n3', '7', parameter('plug')),
   pcmk_host_check: effect('none', [], ['reboot n3'], (setting) => fencings(afterCrash(`pcmk_host_list=n1 ${setting}`))),
-  pcmk_host_argument: effect('outlet', undefined, 'n3', parameter('outlet')),
+  pcmk_host_argument: effect('socket', undefined, 'n3', parameter('socket')),
   pcmk_delay_base: effect('2s', false, true, isDelayed),
   pcmk_delay_max: effect('1h', false, true, isDelayed),
   pcmk_action_limit: effect('2', false, true, (setting) => {

@@ -186,7 +186,9 @@ function nowhereTroubles(report: StatusReport, { endings, leftovers }: TroubleFa
       text: isEmpty ? `${inside} does not run in ${name}` : `${listed(names)} ${isAlone ? 'runs' : 'run'} nowhere`,
       ...(isAlone && ban !== undefined ? { cause: `${ban.id} keeps it from ${ban.node ?? 'a node'}` } : {}),
       ...(names.every((each) => rows.get(each)?.flags.includes('locked'))
-        ? { cause: `waiting for a node that was shut down (shutdown-lock); to release: ${sh`systole resource refresh ${name}`}` }
+        ? {
+            cause: `waiting for a node that was shut down (shutdown-lock); to release: ${sh`systole resource refresh ${name}`}`,
+          }
         : {}),
       ...(since === undefined ? {} : { since }),
       advice: `why: ${sh`systole explain ${configured(report, name)}`}${handOver}`,
