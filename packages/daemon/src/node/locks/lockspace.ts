@@ -58,8 +58,13 @@ export class Lockspace {
     return space;
   }
 
+  /**
+   * A node that joins with the change under way counts as a holder. It may have seen the change complete, and started its
+   * kernel, although the view ended before this node saw that.
+   */
   get record(): LockspaceRecord {
-    return { change: this.#change, begun: this.#begun, holders: Object.fromEntries(this.#holders) };
+    const joining = [...this.#joining].filter(([node]) => this.#next?.members.has(node) === true);
+    return { change: this.#change, begun: this.#begun, holders: Object.fromEntries([...this.#holders, ...joining]) };
   }
 
   /** Who may write. */
