@@ -2,7 +2,15 @@
  * Liveness: some time after the faults have stopped there is one quorate view of all machines, one DC, one CIB, nothing
  * left to do, and what really runs is what the CIB says (L1); told to leave, all are gone in order some time later (L2).
  */
-import { type Cib, isRemoteAgent, machineName, type NodeState, withClusterFacts } from '@systole/cib';
+import {
+  type Cib,
+  fencingFailures,
+  whyNotFenced,
+  isRemoteAgent,
+  machineName,
+  type NodeState,
+  withClusterFacts,
+} from '@systole/cib';
 import { byNumber } from '@systole/kernel';
 import type { KeyRing } from '@systole/messaging';
 import { Digester } from './digest.ts';
@@ -59,6 +67,7 @@ export class Settlement {
       return `the CIBs of ${world.nameOf(first.machine)} and ${world.nameOf(machine)} differ`;
     }
     if (commandsToEndMaintenance(cib).length > 0) return 'a maintenance has not been ended'; // what runs may be left behind during it
+    if (awaitsCleanup(cib)) return 'a resource that is blocked instead of fenced has not been cleaned up';
     const fencing = machines.find(({ processes }) => processes.some((id) => id.startsWith('stonith/')));
     if (fencing !== undefined) return `a fence agent is at work on ${fencing.name}`; // perhaps an operator's order
     const rings = machines.map(({ disk }) => disk.read('keys') as KeyRing | undefined);
@@ -135,6 +144,16 @@ const isAllStandby = ({ configuration }: Cib): boolean =>
       type !== 'member' ||
       attributes.some(({ pairs }) => pairs.some(({ name, value }) => name === 'standby' && value === 'on')),
   );
+
+/** The operator cleans these up some time after the faults; until then their nodes cannot shut down. */
+function awaitsCleanup(cib: Cib): boolean {
+  const failures = fencingFailures(cib);
+  return failures.some(
+    ({ resource, node }) =>
+      whyNotFenced(failures, resource, node) !== undefined &&
+      activeOn(cib.status.nodes.find(({ name }) => name === node)).get(resource) === 'stuck',
+  );
+}
 
 const isStuck = (cib: Cib, resource: string | undefined): boolean =>
   resource !== undefined && cib.status.nodes.some((state) => activeOn(state).get(resource) === 'stuck');
