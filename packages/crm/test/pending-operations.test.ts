@@ -1,3 +1,4 @@
+import { emptyCib } from '@systole/cib';
 import type { Transition, TransitionAction } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
 import { holdBack } from '../src/dc/hold-back.ts';
@@ -26,7 +27,7 @@ describe('a plan around operations in flight', () => {
     ...more,
   });
   const kept = (planned: Transition, one: InFlight): readonly string[] =>
-    holdBack(planned, [one]).transition.actions.map(words);
+    holdBack(planned, [one], emptyCib).transition.actions.map(words);
 
   test('leaves out the actions of the same resource and their successors; the rest keeps its order', () => {
     const actions = [
@@ -41,6 +42,7 @@ describe('a plan around operations in flight', () => {
         [1, 2],
       ]),
       [running('stop')],
+      emptyCib,
     );
     expect(rest.actions.map(words)).toEqual(['stop web a', 'start web b']);
     expect(rest.orderings).toEqual([[0, 1]]);
@@ -78,9 +80,7 @@ describe('a plan around operations in flight', () => {
       [[0, 1]],
     );
     const operations = [{ resource: 'db', node: 'a', timeoutMs: 1000, actions: [1] }];
-    expect(kept({ ...planned, pending: { operations, restarts: [[1, 0]] } }, running('promote'))).toEqual([
-      'start web b',
-    ]);
+    expect(kept({ ...planned, pending: operations }, running('promote'))).toEqual(['start web b']);
   });
 });
 

@@ -12,7 +12,8 @@ import { agentName, historyName } from '../context/transition-action.ts';
 import { type GracePeriod, unreachableMark } from '../member/fencing-grace.ts';
 import { isPending, mayRun, newestOf, runsNothing } from '../status/may-run.ts';
 import { editNodeState, nodeState, transientAttributes, withAttributes } from '../status/node-state.ts';
-import { lastFailureId, mayActivate } from '../status/operations.ts';
+import { mayActivate } from '../status/operations.ts';
+import { isEnding, roleKey, withoutPremature } from './premature-actions.ts';
 import { withoutActions } from './without-actions.ts';
 
 export const asIfPresent = (cib: Cib, periods: readonly GracePeriod[]): Cib =>
@@ -80,46 +81,7 @@ export function withoutAbsent(transition: Transition, cib: Cib, periods: readonl
   // Only a resource that is active here cannot be among them, so only such a resource may be restarted or moved.
   const isUnsafe = (action: TransitionAction): boolean => activates(action) && !endings.has(roleKey(action));
   const allowed = withoutActions(transition, (one) => !isFencing(one) && (needsAbsent(one) || isUnsafe(one)));
-  return withoutEarlyNotifications(withoutHalfMoves(allowed, transition, cib), transition);
-}
-
-/**
- * A healthy resource is not stopped or demoted for a move or restart whose second half has to wait. It is if it has failed,
- * if its node is shutting down, or if such a stop waits for it.
- */
-function withoutHalfMoves(allowed: Transition, whole: Transition, cib: Cib): Transition {
-  const reversed = { ...allowed, orderings: allowed.orderings.map(([first, then]) => [then, first] as const) };
-  const optional = new Set(withoutActions(reversed, (action) => isUrgent(action, cib)).actions);
-  for (let rest = allowed; ;) {
-    const kept = new Set(rest.actions);
-    const held = whole.actions.filter((one) => one.kind === 'rsc' && mayActivate(one.operation) && !kept.has(one));
-    const waiting = new Set(held.map(roleKey));
-    const next = withoutActions(rest, (one) => isEnding(one) && optional.has(one) && waiting.has(roleKey(one)));
-    if (next === rest) return rest;
-    rest = next;
-  }
-}
-
-/** Clone instances are not notified in advance of an operation that has to wait. */
-function withoutEarlyNotifications(rest: Transition, whole: Transition): Transition {
-  const operationsOf = ({ actions }: Transition): ReadonlySet<string> =>
-    new Set(actions.filter(({ kind }) => kind === 'rsc').map((one) => `${one.operation} ${historyName(one)}`));
-  const [planned, kept] = [operationsOf(whole), operationsOf(rest)];
-  return withoutActions(rest, (action) => {
-    if (action.operation !== 'notify' || action.meta['notify_type'] !== 'pre') return false;
-    const announced = `${action.meta['notify_operation']} ${historyName(action)}`;
-    return planned.has(announced) && !kept.has(announced);
-  });
-}
-
-function isUrgent(action: TransitionAction, cib: Cib): boolean {
-  const state = isEnding(action) ? nodeState(cib, action.node ?? '') : undefined;
-  if (state === undefined) return false;
-  const resource = historyName(action);
-  const records = state.history.find(({ id }) => id === resource)?.operations ?? [];
-  const failure = records.find(({ id }) => id === lastFailureId(resource));
-  const hasFailed = records.every(({ intervalMs, callId }) => intervalMs > 0 || callId <= (failure?.callId ?? -1));
-  return hasFailed || transientAttributes(state).has('shutdown');
+  return withoutPremature(allowed, transition, cib);
 }
 
 /** Fence devices and connections to remote nodes do no harm if they are started twice. */
@@ -127,13 +89,6 @@ function activates(action: TransitionAction): boolean {
   const agent = agentName(action);
   return action.kind === 'rsc' && mayActivate(action.operation) && (agent === undefined || !runsNothing(agent));
 }
-
-const isEnding = ({ kind, operation }: TransitionAction): boolean =>
-  kind === 'rsc' && (operation === 'stop' || operation === 'demote');
-
-/** The same for the stop and the start of an instance, and for its demotion and promotion. */
-const roleKey = (action: TransitionAction): string =>
-  `${action.operation === 'promote' || action.operation === 'demote' ? 'promoted' : 'started'} ${action.instance ?? historyName(action)}`;
 
 /** A stop or demotion of a resource that, by the last result from its node, is still active or promoted there. */
 function endsActiveRole(action: TransitionAction, cib: Cib): boolean {

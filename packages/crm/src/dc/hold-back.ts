@@ -2,9 +2,11 @@
  * Removes from a transition the actions that must wait for operations in flight. The remaining actions are safe whatever the
  * results of those operations are; `docs/decisions/0021-planning-around-pending-operations.md` has the argument.
  */
+import type { Cib } from '@systole/cib';
 import type { Transition, TransitionAction } from '@systole/pe';
 import { historyName } from '../context/transition-action.ts';
 import { affectsOthers, type InFlight, isMigration } from './in-flight.ts';
+import { withoutPremature } from './premature-actions.ts';
 import { withoutActions } from './without-actions.ts';
 
 export interface HeldAction {
@@ -19,57 +21,59 @@ export interface HeldBack {
   readonly held: readonly HeldAction[];
 }
 
-export function holdBack(planned: Transition, inFlight: readonly InFlight[]): HeldBack {
-  if (inFlight.length === 0) return { transition: planned, held: [] };
-  const blockers = blockersOf(planned, inFlight);
-  return {
-    transition: withoutActions(planned, (_, index) => blockers.has(index)),
-    held: planned.actions.flatMap((action, index) => {
-      const blocker = blockers.get(index);
-      return blocker === undefined ? [] : [{ action, blocker }];
-    }),
-  };
+/** For each action that must wait, the operation that it waits for. */
+type Blockers = Map<TransitionAction, InFlight>;
+
+export function holdBack(planned: Transition, inFlight: readonly InFlight[], cib: Cib): HeldBack {
+  const blockers: Blockers = inFlight.length === 0 ? new Map() : directBlockers(planned, inFlight);
+  if (blockers.size === 0) return { transition: planned, held: [] };
+  const allowed = withoutActions(planned, (action) => blockers.has(action));
+  const transition = withoutPremature(allowed, planned, cib);
+  return { transition, held: heldActions(planned, transition, blockers) };
 }
 
-/** For each action that must wait, by its index, the operation that it waits for. */
-function blockersOf(
-  { actions, orderings, pending }: Transition,
-  inFlight: readonly InFlight[],
-): ReadonlyMap<number, InFlight> {
-  const blockers = new Map<number, InFlight>();
-  const block = (index: number, blocker: InFlight | undefined): void => {
-    if (blocker !== undefined && !blockers.has(index)) blockers.set(index, blocker);
-  };
+function directBlockers({ actions, pending }: Transition, inFlight: readonly InFlight[]): Blockers {
   const byResource = Map.groupBy(inFlight, ({ resource }) => resource);
-  const fencing = byResource.get(undefined) ?? [];
   const orphanedProbe = probeOfRemoved(actions, inFlight);
-  for (const [index, action] of actions.entries()) {
-    if (action.kind === 'pseudo') continue;
-    if (action.operation === 'start') block(index, orphanedProbe);
-    block(
-      index,
-      fencing.find((fence) => waitsForFencing(action, fence)),
-    );
-    if (action.kind === 'fence') continue;
-    if (action.operation === 'do_shutdown')
-      block(
-        index,
-        inFlight.find((one) => involves(one, action.node)),
-      );
-    else
-      block(
-        index,
-        byResource.get(historyName(action))?.find((one) => conflicts(action, one)),
-      );
-  }
-  for (const { resource, node, actions: dependents } of pending?.operations ?? []) {
+  const conflictOf = (action: TransitionAction): InFlight | undefined => {
+    if (action.kind === 'pseudo') return undefined;
+    const fencing = byResource.get(undefined)?.find((fence) => waitsForFencing(action, fence));
+    if (fencing !== undefined || action.kind === 'fence') return fencing;
+    if (action.operation === 'do_shutdown') return inFlight.find((one) => involves(one, action.node));
+    const ofSameResource = byResource.get(historyName(action))?.find((one) => conflicts(action, one));
+    return ofSameResource ?? (action.operation === 'start' ? orphanedProbe : undefined);
+  };
+  const blockers: Blockers = new Map();
+  const block = (action: TransitionAction | undefined, blocker: InFlight | undefined): void => {
+    if (action !== undefined && blocker !== undefined && !blockers.has(action)) blockers.set(action, blocker);
+  };
+  for (const action of actions) block(action, conflictOf(action));
+  for (const { resource, node, actions: dependents } of pending ?? []) {
     const blocker = byResource.get(resource)?.find((one) => one.node === node);
-    for (const index of dependents) block(index, blocker);
+    for (const index of dependents) block(actions[index], blocker);
   }
-  const next = Map.groupBy([...orderings, ...(pending?.restarts ?? [])], ([first]) => first);
-  // Iterating a map also visits the entries that are added meanwhile.
-  for (const [first, blocker] of blockers) for (const [, then] of next.get(first) ?? []) block(then, blocker);
   return blockers;
+}
+
+/** An action that was removed indirectly gets the blocker of a predecessor, or of the action of its resource that it prepares. */
+function heldActions({ actions, orderings }: Transition, rest: Transition, direct: Blockers): readonly HeldAction[] {
+  const kept = new Set(rest.actions);
+  const removed = actions.filter((action) => !kept.has(action));
+  const next = Map.groupBy(orderings, ([first]) => actions[first]);
+  const byResource = Map.groupBy(removed, ({ resource }) => resource);
+  byResource.delete(undefined);
+  const blockers = new Map(direct);
+  // Iterating a map also visits the entries that are added meanwhile.
+  for (const [action, blocker] of blockers) {
+    const successors = (next.get(action) ?? []).flatMap(([, then]) => actions[then] ?? []);
+    for (const other of [...successors, ...(byResource.get(action.resource) ?? [])])
+      if (!blockers.has(other)) blockers.set(other, blocker);
+    byResource.delete(action.resource);
+  }
+  return removed.flatMap((action) => {
+    const blocker = blockers.get(action);
+    return blocker === undefined ? [] : [{ action, blocker }];
+  });
 }
 
 /** A probe that the new plan does not repeat is of a resource that was removed. It may find a service that any new resource manages. */

@@ -78,7 +78,7 @@ export class PendingWork {
 
   /** Returns the part of the plan that can be executed now. */
   takePlan(planned: Transition): Transition {
-    const { transition, held } = holdBack(planned, this.#plannedAround);
+    const { transition, held } = holdBack(planned, this.#plannedAround, this.#sources.cib());
     this.#held = held;
     for (const one of this.#watched) if (one.isInherited === true) this.#startTimer(one, planned);
     return transition;
@@ -138,9 +138,7 @@ export class PendingWork {
   #startTimer(operation: InFlight, { settings, pending }: Transition): void {
     if (this.#timed.has(operation.id) || isMigration(operation.operation)) return;
     this.#timed.set(operation.id, operation);
-    const known = pending?.operations.find(
-      ({ resource, node }) => resource === operation.resource && node === operation.node,
-    );
+    const known = pending?.find(({ resource, node }) => resource === operation.resource && node === operation.node);
     const delayMs = Math.min((known?.timeoutMs ?? timeoutDefaultMs) + settings.clusterDelayMs, timerMaxMs);
     this.#context.emit({ type: 'startTimer', id: timerPrefix + operation.id, delayMs });
   }

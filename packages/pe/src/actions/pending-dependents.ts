@@ -13,7 +13,7 @@ import { Means } from '../graph/link-meaning.ts';
 import type { Draft, Subject } from '../graph/plan-elements.ts';
 import type { Plan } from '../graph/plan.ts';
 import { isPrimitive, primitive, Role } from '../graph/subject.ts';
-import type { PendingDependencies, PendingDependents } from '../graph/transition.ts';
+import type { PendingDependents } from '../graph/transition.ts';
 
 interface Pending {
   readonly subject: Subject;
@@ -24,16 +24,16 @@ interface Pending {
 }
 
 /** `drafts`: the actions of the transition, in its order. Undefined if no operation is pending. */
-export function pendingDependencies(
+export function pendingDependents(
   plan: Plan,
   constraints: Constraints,
   drafts: readonly Draft[],
-): PendingDependencies | undefined {
+): readonly PendingDependents[] | undefined {
   const pending = pendingOperations(plan);
   if (pending.length === 0) return undefined;
   const indexOf = new Map(drafts.map((draft, index) => [draft, index]));
   const onNode = Map.groupBy(drafts, ({ node }) => node);
-  const operations = pending.map((one): PendingDependents => {
+  return pending.map((one): PendingDependents => {
     const dependents = [
       ...orderedAfter(one, indexOf),
       ...hostedBy(one.subject, onNode, plan),
@@ -48,7 +48,6 @@ export function pendingDependencies(
       actions: dependents.flatMap((draft) => indexOf.get(draft) ?? []),
     };
   });
-  return { operations, restarts: restartsOf(plan, indexOf) };
 }
 
 const pendingOperations = (plan: Plan): readonly Pending[] =>
@@ -172,18 +171,3 @@ function relatedToRemoved({ subject, node, record }: Pending, drafts: readonly D
 
 const isPartOf = (subject: Subject | undefined, whole: Subject['of']): boolean =>
   subject !== undefined && (subject.of === whole || isPartOf(subject.parent, whole));
-
-/** Pairs of a start or promotion and the stop or demotion before it, for healthy resources on nodes that stay. */
-function restartsOf(plan: Plan, indexOf: ReadonlyMap<Draft, number>): PendingDependencies['restarts'] {
-  return [...indexOf].flatMap(([{ subject, operation }, up]) => {
-    if (subject === undefined || !isPrimitive(subject) || subject.isFailed) return [];
-    const keys = operation === 'start' ? ['stop_0', 'demote_0'] : operation === 'promote' ? ['demote_0'] : [];
-    return keys
-      .flatMap((key) => subject.drafts.get(key) ?? [])
-      .flatMap((draft) => {
-        const down = indexOf.get(draft);
-        const isDeferrable = !isPseudo(draft) && draft.node !== undefined && !plan.isLeaving(draft.node);
-        return down !== undefined && isDeferrable ? [[up, down] as const] : [];
-      });
-  });
-}

@@ -5,7 +5,7 @@
  *   settle               what of it is needed, and what is possible                     `graph/settle.ts`
  *   draftNotifications   which instances are told of it                                 `notify.ts`
  *   buildTransition      the graph that is carried out                                  `graph/build-transition.ts`
- *   pendingDependencies  which of its actions wait for operations in flight             `pending-dependents.ts`
+ *   pendingDependents    which of its actions wait for operations in flight             `pending-dependents.ts`
  */
 import type { Placement } from '../placement/placement.ts';
 import type { Constraints } from '../constraints/constraint.ts';
@@ -19,7 +19,7 @@ import { earlier, type ClusterState } from '../cluster-state/cluster-state.ts';
 import { describer, maintenanceChanges } from './describe-action.ts';
 import { draftActions } from './draft-actions.ts';
 import { draftNotifications } from './notify.ts';
-import { pendingDependencies } from './pending-dependents.ts';
+import { pendingDependents } from './pending-dependents.ts';
 import type { PlanOptions } from './subjects.ts';
 
 export interface Planned extends BuiltTransition {
@@ -43,6 +43,6 @@ export function planActions(
   if (Object.keys(maintenanceChanges(plan)).length > 0) set(plan.point('maintenance_nodes'), Flag.always);
   const recheck = earlier(earlier(clusterState.recheck, constraints.recheck), placement.recheck);
   const built = buildTransition(plan, describer(plan), recheck);
-  const pending = clusterState.options.isLive ? pendingDependencies(plan, constraints, built.drafts) : undefined;
+  const pending = clusterState.options.isLive ? pendingDependents(plan, constraints, built.drafts) : undefined;
   return { ...built, ...(pending === undefined ? {} : { transition: { ...built.transition, pending } }), plan };
 }

@@ -10,16 +10,10 @@ export interface Transition {
   /** Pairs of indexes into `actions`: the first must be complete before the second may start. Without loops. */
   readonly orderings: readonly (readonly [number, number])[];
   /** Only in a running cluster, and only while operations are pending. */
-  readonly pending?: PendingDependencies;
+  readonly pending?: readonly PendingDependents[];
 }
 
-/** Which actions of a transition must wait for operations that were already in flight when it was planned. */
-export interface PendingDependencies {
-  readonly operations: readonly PendingDependents[];
-  /** Pairs of indexes: while the first (a start or promotion) must wait, the second (a stop or demotion) is postponed too. */
-  readonly restarts: readonly (readonly [number, number])[];
-}
-
+/** An operation that was already in flight when the transition was planned, and the actions that must wait for it. */
 export interface PendingDependents {
   /** The name of the resource in the history. */
   readonly resource: string;

@@ -32,7 +32,7 @@ function planned(parts: Parts, constraints = ''): Transition {
 
 /** The starts and migrations that depend on the pending operation, directly or through the orderings. */
 function waiting({ actions, orderings, pending: dependencies }: Transition): readonly string[] {
-  const reached = new Set(dependencies?.operations.flatMap((one) => one.actions));
+  const reached = new Set(dependencies?.flatMap((one) => one.actions));
   for (const index of reached) for (const [first, then] of orderings) if (first === index) reached.add(then);
   return actions
     .filter(({ kind, operation }, index) => reached.has(index) && kind === 'rsc' && operation === 'start')
@@ -97,7 +97,7 @@ describe('an operation in flight', () => {
   test('of a removed resource holds back the stops of other removed resources on its node', () => {
     const ran = [...absent('web'), started('fs'), started('other', 'beta'), pending('db', 'start')];
     const { actions, pending: dependencies } = planned({ ran });
-    const held = dependencies?.operations.flatMap((one) => one.actions.map((index) => actions[index]?.key));
+    const held = dependencies?.flatMap((one) => one.actions.map((index) => actions[index]?.key));
     expect(held).toContain('fs_stop_0');
     expect(held).not.toContain('other_stop_0');
     expect(held).not.toContain('web_start_0');
@@ -106,6 +106,6 @@ describe('an operation in flight', () => {
   test('has its configured timeout', () => {
     const resources = dummy('web', '<operations><op id="s" name="stop" interval="0" timeout="1h"/></operations>');
     const { pending: dependencies } = planned({ resources, ran: [started('web'), pending('web', 'stop')] });
-    expect(dependencies?.operations).toMatchObject([{ resource: 'web', node: 'alpha', timeoutMs: 3_600_000 }]);
+    expect(dependencies).toMatchObject([{ resource: 'web', node: 'alpha', timeoutMs: 3_600_000 }]);
   });
 });
