@@ -25,7 +25,7 @@ function refusal(context: Context, path: string, content: string): string | unde
   const draft = `${path}.check`;
   writeFileSync(draft, content, { mode: 0o600 });
   try {
-    const PATH = [dirname(process.argv[1] ?? ''), process.env['PATH'], '/usr/sbin'].join(':');
+    const PATH = [dirname(process.argv[1] ?? '/'), process.env['PATH'] ?? '/usr/bin', '/usr/sbin'].join(':');
     const { status, stderr, error } = spawnSync('systoled', ['--config', draft, '--check'], {
       encoding: 'utf8',
       env: { ...process.env, PATH },

@@ -1,6 +1,6 @@
 /** `cluster init` and `cluster join`: two nodes' files, written without a daemon. */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -55,3 +55,26 @@ test('nodes that speak through Corosync need no address, and the token says so',
     rmSync(folder, { recursive: true, force: true });
   }
 });
+
+test(
+  'cluster init quotes what YAML would misread, and writes nothing that the daemon refuses',
+  { timeout: 120_000 },
+  () => {
+    const folder = mkdtempSync(join(tmpdir(), 'systole-join-'));
+    const binaries = fileURLToPath(new URL('../../../../../node_modules/.bin', import.meta.url));
+    const init = (line: string) =>
+      spawnSync(process.execPath, [program, 'cluster', 'init', ...line.split(' '), '--corosync', '--dir', folder], {
+        encoding: 'utf8',
+        env: { ...process.env, PATH: `${binaries}:${process.env['PATH']}` },
+      });
+    try {
+      expect(init('--name c --node n1 --nodes N1,N2').stderr).toContain('it would be counted twice');
+      expect(readdirSync(folder)).toEqual([]);
+      expect(init('--name 2024 --node 1 --nodes 1,true').status).toBe(0);
+      const written: unknown = parse(readFileSync(join(folder, 'systole.yaml'), 'utf8'));
+      expect(written).toMatchObject({ cluster: '2024', node: '1', nodes: ['1', 'true'] });
+    } finally {
+      rmSync(folder, { recursive: true, force: true });
+    }
+  },
+);

@@ -1,0 +1,60 @@
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, test } from 'vitest';
+import { readArbiterFile } from '../../src/configuration/arbiter-file.ts';
+import { readConfiguration } from '../../src/configuration/configuration.ts';
+import { checkSettings } from '../../src/host/check-settings.ts';
+import { RecordStore } from '../../src/host/storage/record-store.ts';
+import { VirtualNodes } from '../node/virtual-nodes.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'systole-check-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+writeFileSync(join(folder, 'key'), 'a'.repeat(64), { mode: 0o600 });
+writeFileSync(join(folder, 'short-key'), 'a', { mode: 0o600 });
+
+function check(more: string, { key = 'key', state = 'none' } = {}): Promise<readonly string[]> {
+  const path = join(folder, 'systole.yaml');
+  const read = readConfiguration(
+    `cluster: c\nnode: n1\nkey: ${key}\nstate: ${state}\nmessaging: corosync\n${more}`,
+    path,
+  );
+  return read.ok ? checkSettings(read.value, path) : expect.fail(read.error.join());
+}
+
+describe('systoled --check', () => {
+  const twoNode = 'quorum: { two_node: true }';
+
+  test('refuses quorum options that a start refuses, and writes nothing', async () => {
+    await expect(check(`nodes: [n1, n2]\n${twoNode}`)).resolves.toEqual([]);
+    await expect(check(`nodes: [n1, n2, n3]\n${twoNode}`)).rejects.toThrow('two_node needs exactly two nodes');
+    expect(existsSync(join(folder, 'none'))).toBe(false);
+  });
+
+  test('counts the nodes of the stored CIB', async () => {
+    const nodes = new VirtualNodes(['n1', 'n2', 'n3']);
+    nodes.run(3000);
+    const store = await RecordStore.open(join(folder, 'state'), (text) => expect.fail(text));
+    await store.save('cib', JSON.stringify(nodes.machine('n1').disk.cib));
+    await expect(check(`nodes: [n1, n2]\n${twoNode}`, { state: 'state' })).rejects.toThrow('there are 3');
+  });
+
+  test('refuses a malformed key, and warns about a missing one', async () => {
+    await expect(check('', { key: 'short-key' })).rejects.toThrow('64 hexadecimal digits');
+    await expect(check('', { key: 'no-key' })).resolves.toEqual([
+      expect.stringContaining('cannot start without its key'),
+    ]);
+  });
+});
+
+test("a mistake in an arbiter's file is reported with its line and cause", () => {
+  const path = join(folder, 'arbiter.yaml');
+  writeFileSync(path, 'port: 5416\nclusters:\n  - name: c\n    kye: k\n');
+  expect(readArbiterFile(path)).toEqual({
+    ok: false,
+    error: [
+      `${path}:3: clusters.0 is missing the required setting "key"`,
+      `${path}:4: clusters.0 has no setting "kye"; did you mean "key"?`,
+    ],
+  });
+});
