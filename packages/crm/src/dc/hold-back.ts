@@ -5,6 +5,7 @@
 import type { Cib } from '@systole/cib';
 import type { Transition, TransitionAction } from '@systole/pe';
 import { historyName } from '../context/transition-action.ts';
+import { nodeState } from '../status/node-state.ts';
 import { affectsOthers, type InFlight, isMigration } from './in-flight.ts';
 import { withoutPremature } from './premature-actions.ts';
 import { withoutActions } from './without-actions.ts';
@@ -25,21 +26,27 @@ export interface HeldBack {
 type Blockers = Map<TransitionAction, InFlight>;
 
 export function holdBack(planned: Transition, inFlight: readonly InFlight[], cib: Cib): HeldBack {
-  const blockers: Blockers = inFlight.length === 0 ? new Map() : directBlockers(planned, inFlight);
+  const blockers: Blockers = inFlight.length === 0 ? new Map() : directBlockers(planned, inFlight, cib);
   if (blockers.size === 0) return { transition: planned, held: [] };
   const allowed = withoutActions(planned, (action) => blockers.has(action));
   const transition = withoutPremature(allowed, planned, cib);
   return { transition, held: heldActions(planned, transition, blockers) };
 }
 
-function directBlockers({ actions, pending }: Transition, inFlight: readonly InFlight[]): Blockers {
+function directBlockers({ actions, pending }: Transition, inFlight: readonly InFlight[], cib: Cib): Blockers {
   const byResource = Map.groupBy(inFlight, ({ resource }) => resource);
   const orphanedProbe = probeOfRemoved(actions, inFlight);
+  // What arrives on a remote node can be stopped only while its connection and the quorum last.
+  const toRemote = inFlight.filter(
+    ({ operation, target = '' }) => isMigration(operation) && nodeState(cib, target)?.isRemote === true,
+  );
   const conflictOf = (action: TransitionAction): InFlight | undefined => {
     if (action.kind === 'pseudo') return undefined;
     const fencing = byResource.get(undefined)?.find((fence) => waitsForFencing(action, fence));
     if (fencing !== undefined || action.kind === 'fence') return fencing;
-    if (action.operation === 'do_shutdown') return inFlight.find((one) => involves(one, action.node));
+    if (action.operation === 'do_shutdown') return inFlight.find((one) => involves(one, action.node)) ?? toRemote[0];
+    const arrival = action.operation === 'stop' ? toRemote.find(({ target }) => target === action.resource) : undefined;
+    if (arrival !== undefined) return arrival;
     const ofSameResource = byResource.get(historyName(action))?.find((one) => conflicts(action, one));
     return ofSameResource ?? (action.operation === 'start' ? orphanedProbe : undefined);
   };
