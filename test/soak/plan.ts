@@ -70,7 +70,9 @@ export function planRound({ seed, round, nodeCount, kinds, type }: PlanInput): R
     const drawn = Array.from({ length: count }, () => fault(degradations, victim, 4000));
     const distinct = drawn.filter(({ kind }, index) => drawn.findIndex((each) => each.kind === kind) === index);
     const trigger = fault(triggers, except(victim), 4000);
-    return { type: 'degraded', graceMs: GRACE_MS, writerSeed, degradations: distinct, trigger };
+    // A pause needs the grace period. After a failure it would postpone no-quorum-policy, and hide a needless loss of quorum.
+    const graceMs = trigger.kind.role === 'disturbance' ? GRACE_MS : 0;
+    return { type: 'degraded', graceMs, writerSeed, degradations: distinct, trigger };
   }
   const faults = Array.from({ length: random.between(8, 36) }, () =>
     fault(kinds, anyNode(), random.chance(0.02) ? 20_000 : 4000),

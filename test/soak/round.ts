@@ -54,12 +54,19 @@ export class Round {
     await this.#waitToBegin(trigger);
     if (trigger.kind.role === 'failure') {
       const recovered = expectRecovery(this.#soak, this.#node(trigger.node).name);
-      active.push(this.#inject(trigger, () => recovered));
+      const holds = [recovered];
+      const hold = async (minimumMs = 0): Promise<void> => {
+        holds.push(sleep(minimumMs));
+        await Promise.all(holds);
+      };
+      active.push(this.#inject(trigger, hold));
       await recovered;
+      await sleep(AFTERMATH_MS);
+      await Promise.all(holds);
     } else {
       await this.#inject(trigger, () => sleep(trigger.durationMs));
+      await sleep(AFTERMATH_MS);
     }
-    await sleep(AFTERMATH_MS);
     end.resolve();
     await Promise.all(active);
   }

@@ -30,17 +30,18 @@ export const defects: Readonly<Record<OracleName, SoakDefect>> = {
     options: ['--only', 'pause', '--rounds', 'degraded'],
   },
   'needless-stop': {
-    name: 'a node votes only when its view is on disk',
-    file: 'messaging/src/quorum/saved-record.ts',
-    find: '?? 0) + reservedViews;',
-    replace: '?? 0);',
-    options: ['--only', 'hung-disk,daemon-restart', '--rounds', 'degraded'],
+    name: 'all nodes stop their services while one is down',
+    file: 'pe/src/read-status/node-state.ts',
+    find: 'node.isShutdown = isShutdownRequested(node);',
+    replace: `node.isShutdown = isShutdownRequested(node);
+      node.isStandby ||= reader.cib.status.nodes.some(({ inCluster }) => inCluster === 'false');`,
+    options: ['--only', 'shutdown', '--rounds', 'degraded'],
   },
   'timely-recovery': {
     name: 'every action waits for every operation in flight',
     file: 'crm/src/dc/hold-back.ts',
-    find: "if (action.kind === 'pseudo') continue;",
-    replace: "if (action.kind === 'pseudo') continue;\nblock(index, inFlight[0]);",
+    find: 'block(action, conflictOf(action));',
+    replace: 'block(action, inFlight[0]);',
     options: ['--only', 'long-operation,service-crash', '--rounds', 'degraded'],
   },
   convergence: {

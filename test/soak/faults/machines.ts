@@ -6,6 +6,11 @@ import type { FaultContext, FaultKind } from './fault.ts';
 
 const SHUTDOWN_TIMEOUT_MS = 120_000;
 
+const SHORT_SHUTDOWN_MS = 3000;
+
+/** Longer than quorum may stay uncertain, so that a stuck membership change stops services. */
+const LONG_SHUTDOWN_MS = 23_000;
+
 /** Time that a paused node gets to rejoin before its grace period expires. */
 const REJOIN_MARGIN_MS = 5000;
 
@@ -28,7 +33,18 @@ export const machineFaults: readonly FaultKind[] = [
   { name: 'power-cut', weight: 4, role: 'failure', inject: (context) => powerCut(context, [context.node]) },
   { name: 'power-cut-two', weight: 1, inject: (context) => powerCut(context, [context.node, context.other]) },
   { name: 'power-cut-all', weight: 1, inject: (context) => powerCut(context, context.cluster.nodes) },
-  { name: 'daemon-restart', weight: 3, role: 'failure', inject: stopGracefully },
+  { name: 'daemon-restart', weight: 2, role: 'failure', inject: stopGracefully },
+  {
+    name: 'shutdown',
+    weight: 2,
+    role: 'failure',
+    inject: async (context) => {
+      await stopGracefully(context);
+      await context.node.powerOff();
+      await context.hold(context.random.chance(0.1) ? LONG_SHUTDOWN_MS : SHORT_SHUTDOWN_MS);
+      await context.node.powerOn();
+    },
+  },
   {
     name: 'daemon-crash',
     weight: 3,
