@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmdirSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { soakMistakes } from '../mistakes/soak.ts';
 import { buildPrograms } from '../support/build.ts';
@@ -33,6 +33,7 @@ async function soak(options: SoakOptions): Promise<number> {
   // Only a mount point: each worker mounts its own file system there.
   const work = mkdtempSync(join(tmpdir(), 'soak-'));
   process.once('exit', () => rmdirSync(work));
+  process.once('SIGTERM', () => process.exit(128 + constants.signals.SIGTERM));
   process.once('SIGINT', () => {
     console.log('Stopping after the current round. Press Ctrl-C again to abort.');
     stop();
