@@ -91,7 +91,10 @@ describe.skipIf(reason !== undefined)('two machines with systemd and our package
     );
     const own = (node: string): readonly string[] => ['--node', node, '--address', lab.address(node)];
     const init = ['systole', '--format=json', 'cluster', 'init', '--name=web', `--nodes=${nodes.join()}`, '--two-node'];
-    const { token } = JSON.parse(await machine('n1').run(...init, ...own('n1'))) as { readonly token: string };
+    const sameOnAnyHost = '--fencing-grace=0';
+    const { token } = JSON.parse(await machine('n1').run(...init, sameOnAnyHost, ...own('n1'))) as {
+      readonly token: string;
+    };
     await machine('n2').run('systole', 'cluster', 'join', token, ...own('n2'));
     for (const node of nodes) {
       await machine(node).run('systole', 'cluster', 'enable');
