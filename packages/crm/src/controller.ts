@@ -792,6 +792,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   #rejected(messageId: number, reason: string): void {
     const message = this.#messageQueue.rejected(messageId, reason !== 'tooLarge');
     if (reason === 'tooLarge') this.#requests.tooLarge(messageId);
+    else this.#requests.interrupted(messageId);
     if (message?.type === 'state' && reason === 'tooLarge') this.#agreement.stateTooLarge();
     if (message?.type === 'join') this.#localState.joinRejected();
     if (message?.type === 'perform') this.#dc.orderRejected(messageId);

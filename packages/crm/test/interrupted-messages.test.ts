@@ -68,6 +68,16 @@ describe('a change whose sender is cut off', () => {
     expect(bus.answer('gamma', 'q')).toMatchObject({ ok: false, code: 'timedOut' });
   });
 
+  test('has an unknown outcome if its second attempt conflicts, since another member may have applied the first', () => {
+    const bus = cluster();
+    bus.setOption('beta', 'q', 'batch-limit', '7');
+    bus.loseOrder();
+    bus.setOption('alpha', 'other', 'batch-limit', '9');
+    bus.run();
+    bus.view(majority);
+    expect(bus.answer('beta', 'q')).toMatchObject({ ok: false, code: 'timedOut' });
+  });
+
   test('is acknowledged, and not applied again, if the others have applied it', () => {
     const bus = cutOff(majority);
     const cib = bus.cib('alpha');

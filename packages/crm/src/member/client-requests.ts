@@ -16,6 +16,8 @@ import { outcomeIn } from './request-outcome.ts';
 interface Waiting {
   readonly requestId: string;
   readonly message: ControllerMessage;
+  /** It was sent in a view that ended before delivering it here. */
+  readonly wasInterrupted?: true;
 }
 
 /** After so long a client is told that the outcome is unknown. */
@@ -127,12 +129,25 @@ export class ClientRequests {
     const [first] = how.conflict ?? [];
     if (first !== undefined) {
       const text = `the configuration has changed since: ${first.path} is not what the change expects`;
-      this.#refuse(waiting.requestId, 'conflict', text, { conflicts: how.conflict });
+      // A member on the other side of the membership change may have applied the first attempt, and its CIB may yet prevail.
+      if (waiting.wasInterrupted === true)
+        this.#refuse(
+          waiting.requestId,
+          'timedOut',
+          `a membership change interrupted the request and ${text}; the outcome is unknown`,
+        );
+      else this.#refuse(waiting.requestId, 'conflict', text, { conflicts: how.conflict });
     } else if (waiting.message.type === 'change' && how.isTransitional) {
       this.#unconfirmed = [...this.#unconfirmed, waiting.requestId];
     } else {
       this.#succeed(waiting.requestId);
     }
+  }
+
+  /** The view ended before it delivered this message here. */
+  interrupted(messageId: number): void {
+    const waiting = this.#waiting.get(messageId);
+    if (waiting !== undefined) this.#waiting.set(messageId, { ...waiting, wasInterrupted: true });
   }
 
   /** The members of a new view have one CIB: what the end of the last one left open can be settled. */
