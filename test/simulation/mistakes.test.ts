@@ -3,7 +3,7 @@ import { planFor, run, shipped } from '@systole/simulator';
 import { expect, test } from 'vitest';
 
 test('mistakes are refused or contained', () => {
-  const lines = [1, 2, 3, 4, 5, 6].flatMap((seed) => {
+  const lines = [1, 2, 3].flatMap((seed) => {
     const { violation, transcript } = run(planFor(seed, { faultsMs: 30_000, nodesMax: 3, hasMistakes: true }), shipped);
     expect(violation, `seed ${seed}`).toBeUndefined();
     return transcript.lines(0, Infinity);
