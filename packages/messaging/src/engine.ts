@@ -319,6 +319,7 @@ class MessagingEngine implements Engine {
     }
     this.#quorum.change(this.#quorum.memory, () => {
       this.#phase = 'running';
+      this.#membership.begin();
       this.#heartbeatSender.begin();
       this.#mustFlush = true;
     });

@@ -2,6 +2,8 @@
 import { describe, expect, test } from 'vitest';
 import type { Instant } from '@systole/kernel';
 import type { EngineStatus } from '../src/context/contract.ts';
+import type { QuorumPolicy } from '../src/context/quorum-policy.ts';
+import { majorityPolicy } from '../src/quorum/majority-policy.ts';
 import { reservedViews } from '../src/quorum/saved-record.ts';
 import type { Cluster } from './harness/cluster.ts';
 import { PuppetTheatre } from './harness/puppets.ts';
@@ -48,6 +50,22 @@ describe.each([
     expect(viewAt(cluster, 3)).toBeLessThan(reservedViews);
     cluster.finish();
   });
+});
+
+test('a node that could be quorate alone joins a peer after a slow start, without a jump of the view numbers', () => {
+  const policy = (nodes: readonly number[]): QuorumPolicy => ({
+    ...majorityPolicy(nodes),
+    enough: (members, _memory, deviceGranted) => members.length + Number(deviceGranted) >= 2,
+  });
+  const cluster = settledCluster({ nodes: 3, policy });
+  cluster.crash(2);
+  cluster.machine(2).saveMs = 5000;
+  cluster.partition([1, 3], [2]);
+  cluster.start(2);
+  cluster.run(5800);
+  cluster.heal();
+  settle(cluster);
+  expect(viewAt(cluster, 1)).toBeLessThan(reservedViews);
 });
 
 describe('a node that restarts after views that never reached its disk', () => {

@@ -63,7 +63,7 @@ export class Membership {
   /** A tick is needed then, because a peer could have fallen silent. */
   #lookAt: number;
   #dirty = true;
-  readonly #joinUntil: number;
+  #joinUntil: number;
   #joinExtended = 0;
   /** A heartbeat should leave at once. */
   wantHeartbeat = true;
@@ -189,6 +189,11 @@ export class Membership {
     );
   }
 
+  /** The first record is saved, and heartbeats begin. However long that took, only now can peers answer. */
+  begin(): void {
+    this.#joinUntil = this.#context.now + this.#context.timing.joinMs;
+  }
+
   /** Something that membership depends on has changed: evaluate in this step. */
   scheduleEvaluation(): void {
     this.#dirty = true;
@@ -288,11 +293,13 @@ export class Membership {
       return;
     }
     const isAlone = !this.#peers.all.some((peer) => this.#peers.isHeard(peer) && this.#evaluation.mayMerge(peer));
-    if (!isAlone && this.#context.now < this.#joinUntil + 4 * this.#context.timing.joinMs) {
+    // A view of its own may need a jump of the view numbers, which takes the vote from a peer whose disk has failed.
+    const mustJump = this.#restartFloor.forView([this.#context.self]) > 0;
+    if ((!isAlone || mustJump) && this.#context.now < this.#joinUntil + 4 * this.#context.timing.joinMs) {
       this.#joinExtended = this.#context.now + 20;
       return;
     }
-    if (this.applyRestartFloor([this.#context.self]) > 0) return this.#initiate([this.#context.self]);
+    if (mustJump) return this.#initiate([this.#context.self]);
     this.#currentView.show([]);
     this.activate();
   }
