@@ -312,8 +312,12 @@ export class Runner {
     }
     if (ended.outcome.type === 'notStarted' && permanentLaunchErrors.has(ended.outcome.code) && !mayHaveRun) {
       state.startedWith = undefined;
-      this.#cannotInvoke(state, current, ended.outcome.message);
-      return;
+      // A missing interpreter counts as "not installed" as it is.
+      const { exitCode: code } = operationResult(located.kind, current.run.operation, ended, 0);
+      if (current.run.operation === 'stop' || code !== exitCode.installed) {
+        this.#cannotInvoke(state, current, ended.outcome.message);
+        return;
+      }
     }
     const { run } = current;
     const result = this.#withoutSecrets(

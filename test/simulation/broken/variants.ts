@@ -449,7 +449,8 @@ export const variants: readonly Variant[] = [
     file: 'pe/src/read-status/resource-history.ts',
     find: "if (onFail !== 'fence' || node.isUnclean) return onFail;",
     replace: 'if (node.name !== "") return onFail;',
-    seeds: 300,
-    took: 999,
+    seeds: 1,
+    took: 1,
+    scenario: 'S28-misconfigured-stop.json',
   },
 ];
