@@ -78,7 +78,7 @@ export {
   secretParameters,
   secretsIn,
   withoutValues,
-} from './configuration/secrets.ts';
+} from './acl/secrets.ts';
 export type { AttributeSet, DateExpression, Expression, Pair, Role, Rule } from './model/attributes.ts';
 export { valueLengthMax } from './model/attributes.ts';
 export { parseBoolean } from './model/boolean.ts';

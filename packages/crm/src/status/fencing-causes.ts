@@ -16,8 +16,15 @@ const prefix = '#fenced-';
 export function fencingCause(cib: Cib, node: string, at: number, reason = 'its state is unknown'): string {
   const state = nodeState(cib, node);
   if (state === undefined) return absenceCause(cib, node);
-  if (state.inCluster !== 'true') return notedCause(cib, node, at) ?? absenceCause(cib, node);
   const failure = newestFailure(state, (resource) => whyNotFenced(fencingFailures(cib), resource, node) === undefined);
+  if (state.inCluster !== 'true') {
+    const noted = notedCause(cib, node, at);
+    // A failure that is no longer in its history was the cause of an earlier fencing, from which it has returned.
+    const isOutdated = failure === undefined && /^the \S+ of \S+ failed: /.test(noted ?? '');
+    return noted === undefined || isOutdated
+      ? 'it was lost without shutting down, and its resources may still run'
+      : noted;
+  }
   return failure === undefined
     ? reason
     : `the ${failure.operation} of ${failure.resource} failed: ${outcomeInWords(failure.record)}`;

@@ -52,7 +52,8 @@ export function fencesOneAtMost(): Law {
       const { target, incarnation } = effect;
       const earlier = first.get(resource);
       const isRemembered = earlier?.witnesses.has(daemon) === true;
-      if (!isRemembered) first.set(resource, { target, incarnation, witnesses: new Set(witnesses.get(`${resource} ${target}`)) });
+      if (!isRemembered)
+        first.set(resource, { target, incarnation, witnesses: new Set(witnesses.get(`${resource} ${target}`)) });
       if (!isRemembered || (earlier.target === target && earlier.incarnation === incarnation)) return undefined;
       return `${target} is fenced for the misconfigured ${resource}, for which ${earlier.target} was fenced already`;
     },
