@@ -21,9 +21,7 @@ export function fencingCause(cib: Cib, node: string, at: number, reason = 'its s
     const noted = notedCause(cib, node, at);
     // A failure that is no longer in its history was the cause of an earlier fencing, from which it has returned.
     const isOutdated = failure === undefined && /^the \S+ of \S+ failed: /.test(noted ?? '');
-    return noted === undefined || isOutdated
-      ? 'it was lost without shutting down, and its resources may still run'
-      : noted;
+    return noted === undefined || isOutdated ? absenceCause(cib, node) : noted;
   }
   return failure === undefined
     ? reason

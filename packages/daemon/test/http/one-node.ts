@@ -124,7 +124,11 @@ export class OneNode {
         this.isShutDown = true;
       },
       identify: (_incoming, claimed) =>
-        Promise.resolve({ user: claimed, groups: [], isPrivileged: !this.bound.has(claimed) }),
+        Promise.resolve({
+          user: claimed === '' ? 'unknown' : claimed,
+          groups: [],
+          isPrivileged: !this.bound.has(claimed),
+        }),
       record: (level, event, text, fields) => {
         this.events.add({ at: this.#now, level, event, text, fields, subsystem: 'access' });
       },
