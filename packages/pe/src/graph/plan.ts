@@ -283,9 +283,12 @@ export class Plan {
     return true;
   }
 
-  /** A remote node is still recorded as online when the member that holds its connection is lost. */
+  /** A remote node is still recorded as online when the member that holds its connection is lost or must be fenced. */
   #isConnected(node: Node): boolean {
-    return this.isOnline(node) && (node.connection?.activeNodes ?? []).every((host) => this.isOnline(host));
+    return (
+      this.isOnline(node) &&
+      (node.connection?.activeNodes ?? []).every((host) => this.isOnline(host) && !this.isUnclean(host))
+    );
   }
 
   get #mayAnyMemberConnect(): boolean {
