@@ -154,13 +154,14 @@ function competingAtTarget(
 
 /**
  * The relations of a removed resource are inferred from its results (`removed-stops.ts`, `successors.ts`). A pending start has no
- * place in the order of starts yet, so other removed resources on its node may be its prerequisites. Without any digest, any
- * resource that starts may be the same service under a new name.
+ * place in the order of starts yet, so other removed resources on its node may be its prerequisites. Without a digest from a
+ * node where it is active, any resource that starts may be the same service under a new name.
  */
 function relatedToRemoved({ subject, node, record }: Pending, drafts: readonly Draft[]): readonly Draft[] {
   if (!subject.of.isRemoved || subject.parent !== undefined) return [];
-  const isIdentified = primitive(subject).histories.some(({ source }) =>
-    source.operations.some(({ digest }) => digest !== undefined),
+  const isIdentified = primitive(subject).histories.some(
+    ({ node: where, source }) =>
+      subject.of.activeNodes.includes(where) && source.operations.some(({ digest }) => digest !== undefined),
   );
   return drafts.filter((draft) =>
     draft.operation === 'stop'
