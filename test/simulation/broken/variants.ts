@@ -453,4 +453,13 @@ export const variants: readonly Variant[] = [
     took: 1,
     scenario: 'S28-misconfigured-stop.json',
   },
+  {
+    name: 'every action waits for every operation in flight',
+    file: 'crm/src/dc/hold-back.ts',
+    find: 'block(action, conflictOf(action));',
+    replace: 'block(action, inFlight[0]);',
+    first: 101_165,
+    seeds: 500,
+    took: 1,
+  },
 ];
