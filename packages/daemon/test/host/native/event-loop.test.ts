@@ -23,9 +23,14 @@ async function nextWord(worker: Worker): Promise<unknown> {
 }
 
 test('the wait ends by itself, or with a message of another thread', async () => {
-  const worker = inThread(
-    'parentPort.postMessage(loop.staysIdle(5)); parentPort.postMessage(loop.staysIdle(600_000));',
-  );
+  // V8 posts tasks of its own after loading modules. They end a wait too, so the event loop runs until they are done.
+  const worker = inThread(`
+    const waitWhenIdle = () => {
+      if (!loop.staysIdle(5)) return setTimeout(waitWhenIdle);
+      parentPort.postMessage(true);
+      parentPort.postMessage(loop.staysIdle(600_000));
+    };
+    waitWhenIdle();`);
   expect(await nextWord(worker)).toBe(true);
   worker.postMessage('news');
   expect(await nextWord(worker)).toBe(false);
