@@ -93,7 +93,7 @@ describe('without fencing', () => {
   });
 
   test('nothing is planned before that, and the DC says why', () => {
-    const readiness = new PlanningReadiness({ expectedNodes: [], wallClock: () => 0 as never });
+    const readiness = new PlanningReadiness({ self: 'n1', expectedNodes: [], wallClock: () => 0 as never });
     const ask = (now: number) =>
       readiness.barrier({
         cib: cib([primitive('web', '5s')], [lost('n2', 'web')]),

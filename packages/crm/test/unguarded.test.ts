@@ -69,7 +69,7 @@ test('after a cold start, a node that is known only by its mark gets dc-deadtime
   const nodes = [{ id: '1', name: 'n1', attributes: [], utilization: [] }];
   const stopped = cibWith([member], {}, { nodes, resources: [database({ 'is-managed': 'false' })] });
   const barrier = (now: number): PlanningBarrier =>
-    new PlanningReadiness({ expectedNodes: [], wallClock: () => epoch(0) }).barrier({
+    new PlanningReadiness({ self: 'n1', expectedNodes: [], wallClock: () => epoch(0) }).barrier({
       cib: { ...stopped, status: { nodes: nodesAtRest(stopped), tickets: [] } },
       view: { number: 1, members: [], isActive: true, hellos: new Map(), agreedAt: instant(1000) },
       quorum: 'held',

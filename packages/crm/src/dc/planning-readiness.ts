@@ -5,7 +5,7 @@
  * the member that runs it has not told yet. So the DC waits, but not without end: each barrier either ends with an input,
  * which leads here again, or counts no longer after a certain time.
  */
-import { type Change, type Cib, clusterOption, diff, withDefaultGrace } from '@systole/cib';
+import { type Change, type Cib, clusterOption, diff, fencingGraceMs, withDefaultGrace } from '@systole/cib';
 import { elapsed, type Instant } from '@systole/kernel';
 import type { CrmOptions } from '../context/contract.ts';
 import { clusterAuthor, type ControllerMessage } from '../context/messages.ts';
@@ -43,12 +43,12 @@ const clear: PlanningBarrier = { type: 'clear' };
 const announced: PlanningBarrier = { type: 'announced' };
 
 export class PlanningReadiness {
-  readonly #options: Pick<CrmOptions, 'wallClock' | 'initialGraceMs'>;
+  readonly #options: Pick<CrmOptions, 'self' | 'wallClock' | 'initialGraceMs'>;
   #expected: readonly string[];
   /** The view in which unknown nodes are being entered into the configuration. */
   #registeringIn: number | undefined;
 
-  constructor(options: Pick<CrmOptions, 'expectedNodes' | 'wallClock' | 'initialGraceMs'>) {
+  constructor(options: Pick<CrmOptions, 'self' | 'expectedNodes' | 'wallClock' | 'initialGraceMs'>) {
     this.#options = options;
     this.#expected = options.expectedNodes;
   }
@@ -73,7 +73,10 @@ export class PlanningReadiness {
       return { type: 'wait', delayMs: partition.backoffLeftMs, reason: 'something fails as fast as it is tried again' };
     }
     const joining = view.members.filter(({ name, incarnation }) => !isJoined(cib, name, incarnation));
-    const joinMs = joinPatienceMs - elapsed(view.agreedAt, now);
+    // Other members that join late are covered by their grace periods. The DC keeps none for itself, and would fence itself.
+    const isSelfJoining = joining.some(({ name }) => name === this.#options.self);
+    const joinTimeoutMs = Math.max(joinPatienceMs, isSelfJoining ? fencingGraceMs(cib.configuration) : 0);
+    const joinMs = joinTimeoutMs - elapsed(view.agreedAt, now);
     if (joining.length > 0 && joinMs > 0) {
       const names = joining.map(({ name }) => name).join(', ');
       return { type: 'wait', delayMs: joinMs, reason: `${names} has to tell first what runs there` };
