@@ -205,7 +205,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   of('configure delete x2'),
   asks('configure get_property stonith-enabled', /true/),
   fails('configure get_property nope', 3),
-  asks('configure describe batch-limit', /how many actions/),
+  asks('configure describe batch-limit', /concurrent actions/),
   asks('configure validate-all address'),
   of('configure default-timeouts address'),
   asks('configure show address', /monitor interval=2s timeout=20s/),
