@@ -34,7 +34,8 @@ describe.skipIf(notHere !== undefined)('a guest node', () => {
     const text = configuration
       .replaceAll('POWER', lab.power.socketPath)
       .replaceAll('FOLDER', lab.folder)
-      .replaceAll('PROGRAM', join(programs(), 'systole-remote'));
+      // The agent's PATH would find the system's Node, which may be too old.
+      .replaceAll('PROGRAM', `${process.execPath} ${join(programs(), 'systole-remote')}`);
     try {
       await lab.systole('n1', 'configure', 'load', 'update', await lab.file('guest.crm', text));
       expect(await cluster.runsOn('count')).toBe('g1');
