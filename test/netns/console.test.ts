@@ -122,7 +122,7 @@ describe.skipIf(areMissing || notHere !== undefined).for(ways)(
       }
       // Browsers log each request that was refused or cut off.
       expect(complaints.filter((text) => !text.startsWith('Failed to load resource'))).toEqual([]);
-    }, 360_000);
+    });
 
     flow('is opened by a link that is good once', async () => {
       const url = await link('n1');

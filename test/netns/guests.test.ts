@@ -9,7 +9,7 @@ import { Lab } from '../lab/cluster.ts';
 import { until } from '../lab/command.ts';
 import type { Answer } from '../lab/probe.ts';
 import { machineFolder, SystemdMachine } from '../lab/systemd-machine.ts';
-import { buildDebianPackage, buildPrograms } from '../support/build.ts';
+import { buildDebianPackage } from '../support/build.ts';
 import { root } from '../support/repository.ts';
 import { address, notHere } from './cluster.ts';
 
@@ -73,7 +73,6 @@ describe.skipIf(reason !== undefined)('two machines with systemd and our package
   }
 
   beforeAll(async () => {
-    await buildPrograms();
     debianPackage = await buildDebianPackage();
     folder = await machineFolder();
     lab = await Lab.open({
