@@ -44,7 +44,7 @@ import {
 } from './context/feature-set.ts';
 import { keepGaveWay } from './replication/gave-way.ts';
 import { PlanningReadiness } from './dc/planning-readiness.ts';
-import { escalationTimer, GracefulLeave } from './member/graceful-leave.ts';
+import { escalationTimer, firstViewTimer, GracefulLeave } from './member/graceful-leave.ts';
 import {
   checkMessage,
   clusterAuthor,
@@ -845,6 +845,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   #shutDown(reason: string): void {
     if (this.#gracefulLeave.isUnderWay) return;
     this.#gracefulLeave.begin(reason);
+    if (this.#agreement.view === undefined) this.#gracefulLeave.awaitFirstView();
     if (!this.#agreement.isReached) return; // asked as soon as the view has a DC
     this.#askToLeave();
   }
@@ -864,6 +865,8 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     }
     if (id === escalationTimer) {
       this.#gracefulLeave.escalate();
+    } else if (id === firstViewTimer) {
+      if (this.#agreement.view === undefined) this.#askToLeave();
     } else if (id.startsWith('te.')) {
       this.#dc.timerExpired(id);
     } else if (id.startsWith('crm.request.')) {

@@ -218,7 +218,7 @@ class MessagingEngine implements Engine {
         if (sameTag(input.view, this.#membership.view.tag)) this.#membership.order.persisted(input.sequence, input.ok);
         return;
       case 'leave':
-        return this.#gracefulLeave.begin(input.reason);
+        return this.#phase === 'starting' ? this.#leaveUnseen() : this.#gracefulLeave.begin(input.reason);
       case 'reconfigure':
         return this.#reconfigure(input.configuration);
       case 'linkChanged':
@@ -311,6 +311,12 @@ class MessagingEngine implements Engine {
     this.#quorum.evaluate();
   }
 
+  /** The first record is not on disk yet, so this run has sent nothing and has no view to leave. */
+  #leaveUnseen(): void {
+    this.#phase = 'left';
+    this.#context.emit({ type: 'left', isKnown: false });
+  }
+
   #start(): void {
     this.#phase = 'starting';
     if (this.#names.hasMoved) {
@@ -318,6 +324,7 @@ class MessagingEngine implements Engine {
       this.#outbox.newSession(); // the first one tells the incarnation, which a question must not (simulator, seed 907009)
     }
     this.#quorum.change(this.#quorum.memory, () => {
+      if (this.#phase === 'left') return;
       this.#phase = 'running';
       this.#membership.begin();
       this.#heartbeatSender.begin();

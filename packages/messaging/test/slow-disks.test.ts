@@ -168,3 +168,14 @@ describe('a membership change that does not finish', () => {
     expect(statusOf(theatre)).toMatchObject({ mode: 'promised', quorum: { state: 'lost' } });
   });
 });
+
+test('a node whose first save never completes can still leave', () => {
+  const cluster = settledCluster({ nodes: 3 });
+  cluster.crash(3);
+  cluster.machine(3).saveMs = Infinity;
+  cluster.start(3);
+  cluster.run(1000);
+  cluster.input(cluster.machine(3), { type: 'leave', reason: 'SIGTERM' });
+  cluster.run(10);
+  expect(cluster.machine(3).hasLeft).toBe(true);
+});

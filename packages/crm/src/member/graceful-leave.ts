@@ -14,6 +14,11 @@ import { nodeState, transientAttributes } from '../status/node-state.ts';
 
 export const escalationTimer = 'crm.escalation';
 
+export const firstViewTimer = 'crm.firstView';
+
+/** A node that has no view after this time cannot get one, because its state disk has failed since it started. */
+const firstViewTimeoutMs = 10_000;
+
 export class GracefulLeave {
   readonly #options: Pick<CrmOptions, 'self' | 'wallClock'>;
   readonly #localState: LocalNodeState;
@@ -37,6 +42,11 @@ export class GracefulLeave {
     this.#context.emit(report('info', 'node.leaving', `leaving: ${reason}`));
     const delayMs = clusterOption(this.#context.cib().configuration, 'shutdown-escalation');
     this.#context.emit({ type: 'startTimer', id: escalationTimer, delayMs });
+  }
+
+  /** Limits the wait of a node that is shut down before its first view. If nothing runs on it, it may then exit. */
+  awaitFirstView(): void {
+    this.#context.emit({ type: 'startTimer', id: firstViewTimer, delayMs: firstViewTimeoutMs });
   }
 
   /** Asks the DC to plan without this node; the attribute is the one that the policy engine reads. */
