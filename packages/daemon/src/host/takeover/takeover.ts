@@ -19,6 +19,7 @@ import {
   type TakeoverFacts,
 } from '@systole/api';
 import { bootId } from '../system/boot.ts';
+import { WatchedEntry } from './watched-entry.ts';
 
 const runFile = promisify(execFile);
 
@@ -67,12 +68,12 @@ export class Takeover {
   readonly #configuration: string;
   readonly #selfFencing: SelfFencing;
   readonly #folders: UnitFolders;
-  /** Once false, the state disk is not asked again: this is read with every configuration change, and the disk may hang. */
-  #isBeside = true;
+  readonly #directory: WatchedEntry;
 
   /** `state`: the daemon's folder. `configuration`: the node's file, whose presence keeps Pacemaker from starting. */
   constructor(state: string, configuration: string, selfFencing: SelfFencing, folders = systemFolders) {
     this.#folder = join(state, 'takeover');
+    this.#directory = new WatchedEntry(this.#folder);
     this.#configuration = configuration;
     this.#selfFencing = selfFencing;
     this.#folders = folders;
@@ -89,8 +90,8 @@ export class Takeover {
 
   /** The daemon may run beside Pacemaker: the new cluster is formed while the old one serves. */
   get isBeside(): boolean {
-    this.#isBeside &&= existsSync(join(this.#folder, 'beside'));
-    return this.#isBeside;
+    // Every configuration change asks this. Outside a takeover, the answer must not depend on a disk that may hang.
+    return this.#directory.exists() && existsSync(join(this.#folder, 'beside'));
   }
 
   /** Does what is asked, in that order, until something fails; and tells how this machine is then. */
@@ -183,7 +184,6 @@ export class Takeover {
 
   async #bootPacemaker(): Promise<void> {
     await writeFile(join(this.#folder, 'beside'), '');
-    this.#isBeside = true;
     await rm(this.#guard, { force: true });
     await this.#handBackUnits();
     await systemctl('daemon-reload');
