@@ -10,14 +10,12 @@ export function configurationTroubles({ violations = [], cibSize }: TroubleFacts
   const rest = { level: 'warning', about: {}, cures: [] } as const;
   const more = violations.length - listedMax;
   return [
-    ...violations
-      .slice(0, listedMax)
-      .map(({ text, advice }) => ({
-        ...rest,
-        code: 'configuration.invalid',
-        text: `invalid configuration: ${text}`,
-        advice,
-      })),
+    ...violations.slice(0, listedMax).map(({ text, advice }) => ({
+      ...rest,
+      code: 'configuration.invalid',
+      text: `invalid configuration: ${text}`,
+      advice,
+    })),
     ...(more > 0
       ? [
           {
