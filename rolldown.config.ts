@@ -57,7 +57,7 @@ const programs = {
  * fourfold between collections. The two limits keep a DC with 1000 resources within the 256 MB that its unit reserves.
  */
 const daemonOptions =
-  '--single-threaded --no-node-snapshot --expose-gc --max-semi-space-size=4 --heap-growing-percent=30';
+  '--single-threaded --no-node-snapshot --expose-gc --max-semi-space-size=2 --heap-growing-percent=15';
 
 /**
  * Unless it is told a size, glibc keeps twice as much freed memory as the largest block had: 3 MB after the start. The thread
