@@ -17,22 +17,32 @@ type SetDuration = (labels: Readonly<Record<string, string>>, ms: number) => voi
 /** How often the event loop's delay is sampled. The library's own 10 ms wake an idle daemon a hundred times a second. */
 const loopWatchMs = 1000;
 
+/** Configuration of a metric whose values are kept elsewhere and read at each scrape. */
+const collected = <Metric extends Gauge | Counter>(
+  registry: Registry,
+  name: string,
+  help: string,
+  labels: readonly string[],
+  read: (metric: Metric) => void,
+) => ({
+  name: `systole_${name}`,
+  help,
+  labelNames: [...labels],
+  registers: [registry],
+  collect(this: Metric): void {
+    this.reset();
+    read(this);
+  },
+});
+
 export function ownMetrics({ node, now, disk, unresolvedNames, counters }: Sources): Registry {
   const nameOf = (id: number): string => node.nodeName(id) ?? String(id);
   const registry = new Registry();
   collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: loopWatchMs });
-  const gauge = (name: string, help: string, labels: readonly string[], read: (gauge: Gauge) => void): void => {
-    const metric: Gauge = new Gauge({
-      name: `systole_${name}`,
-      help,
-      labelNames: [...labels],
-      registers: [registry],
-      collect(): void {
-        metric.reset();
-        read(metric);
-      },
-    });
-  };
+  const gauge = (name: string, help: string, labels: readonly string[], read: (gauge: Gauge) => void): void =>
+    void new Gauge(collected(registry, name, help, labels, read));
+  const counter = (name: string, help: string, labels: readonly string[], read: (counter: Counter) => void): void =>
+    void new Counter(collected(registry, name, help, labels, read));
   const simple = (name: string, help: string, read: () => number): void =>
     gauge(name, help, [], (one) => one.set(read()));
   /** Registers `NAME_seconds`, and the deprecated `NAME_milliseconds`. */
@@ -41,19 +51,6 @@ export function ownMetrics({ node, now, disk, unresolvedNames, counters }: Sourc
     gauge(`${name}_milliseconds`, `deprecated: use systole_${name}_seconds`, labels, (one) =>
       read((values, ms) => one.set(values, ms)),
     );
-  };
-  /** Registers a counter whose value is kept elsewhere. */
-  const counter = (name: string, help: string, labels: readonly string[], read: (counter: Counter) => void): void => {
-    const metric: Counter = new Counter({
-      name: `systole_${name}`,
-      help,
-      labelNames: [...labels],
-      registers: [registry],
-      collect(): void {
-        metric.reset();
-        read(metric);
-      },
-    });
   };
 
   simple('quorate', '1 if this node may act', () => Number(node.controller.state.quorum === 'held'));
