@@ -60,7 +60,7 @@ const daemonOptions =
   '--single-threaded --no-node-snapshot --expose-gc --max-semi-space-size=2 --heap-growing-percent=15';
 
 /**
- * Unless it is told a size, glibc keeps twice as much freed memory as the largest block had: 3 MB after the start. The thread
+ * Without a trim threshold, glibc retains freed memory of twice the largest block's size: 3 MB after the start. The thread
  * pool has room for every write that a hung state disk can block and for every DNS lookup (packages/daemon/DESIGN.md).
  */
 const daemonEnvironment = 'MALLOC_TRIM_THRESHOLD_=131072 UV_THREADPOOL_SIZE=32';

@@ -19,7 +19,7 @@ const reportedOff = ({ effects }: VirtualFencers): readonly string[] =>
   effects.flatMap(({ node, effect }) => (effect.type === 'poweredOff' ? [`${node}: ${effect.devices.join(' ')}`] : []));
 
 describe('the power state of a lost node', () => {
-  test('is polled until the node is off, and every member is told', () => {
+  test('is polled until the node is off, and every member is notified', () => {
     const status = { fence_a: 0 };
     const fencers = cluster(status);
     fencers.devices(device('ipmi', 'fence_a', hosts));

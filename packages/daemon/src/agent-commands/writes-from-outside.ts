@@ -25,7 +25,7 @@ export function refusalFromOutside(request: NodeRequest, writer: OutsideWriter):
   const otherwise = 'may change only its own attributes';
   if (request.type !== 'change') return otherwise;
   const applied = applyChange(writer.cib, request.change);
-  if (!applied.ok) return undefined; // the caller is told of the conflict, and tries again
+  if (!applied.ok) return undefined; // the caller receives the conflict and retries
   const isInScope = request.change.edits.every(
     ({ path: [part, section] }) => part === 'configuration' && (section === 'options' || section === 'nodes'),
   );

@@ -1,4 +1,4 @@
-/** What operators are told when the cluster withholds a fencing, or cannot decide. */
+/** What the status reports when fencing is withheld or the policy engine fails. */
 import { type Cib, emptyCib, fencingFailuresAttribute, formatFencingFailures } from '@systole/cib';
 import { epoch } from '@systole/kernel';
 import { expect, test } from 'vitest';

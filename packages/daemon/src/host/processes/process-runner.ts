@@ -31,7 +31,7 @@ const whileMs = 50;
 /** Agents expect the administrator's programs, and a locale that does not change what tools print. */
 const basicEnvironment = { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', LC_ALL: 'C' } as const;
 
-/** With so many stuck runs a program is not started again, or hung storage would let them pile up without limit. */
+/** Maximum number of stuck runs of one program. Without a limit, they would pile up on hung storage. */
 export const stuckRunsMax = 16;
 
 /** A stream that is listened to. */

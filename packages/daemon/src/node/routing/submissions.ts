@@ -46,7 +46,7 @@ interface Window {
 export const ordinaryWindow: Window = { messages: pendingEntries / 2, bytes: pendingBytes / 2 };
 const fencerWindow: Window = { messages: pendingEntries - 64, bytes: pendingBytes - 64 * 1024 };
 
-/** So many fencer messages wait at most; older ones are dropped first, since their requests have deadlines. */
+/** Maximum number of queued fencer messages. The oldest are dropped first, since their requests have deadlines. */
 export const waitingMax = 256;
 
 /**

@@ -3,7 +3,7 @@ import type { DiskHealth } from '@systole/crm';
 
 export type DiskProbe =
   | { readonly type: 'written'; readonly tookMs: number }
-  /** The write has not finished after so long. */
+  /** The test write is still in progress after the given time. */
   | { readonly type: 'waiting'; readonly forMs: number }
   | { readonly type: 'full' }
   | { readonly type: 'failed'; readonly error: string };
@@ -15,7 +15,7 @@ const slowRules = [
   { probes: 3, ms: 350 },
   { probes: 2, ms: 2000 },
 ] as const;
-/** It is healthy again after so many quick ones. */
+/** Number of fast writes after which the disk counts as healthy again. */
 const recoveryProbes = 2;
 
 export class DiskVerdict {
