@@ -11,7 +11,7 @@ const reason = notHere ?? (missing === undefined ? undefined : `${missing} is no
 
 const minutes = 60_000;
 
-/** As docs/configuration.md has it for machines that are slow, or share their processors with others: these are both. */
+/** As docs/reference/configuration.md has it for machines that are slow, or share their processors with others: these are both. */
 const timing = { profile: 'wan' };
 
 /** Tunnels need four kernels of their own, as the host's may not know them; the others need two. */

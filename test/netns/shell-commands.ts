@@ -1,6 +1,6 @@
 /**
  * Commands of the shell with the exit status that each promises on a live cluster, in an order in which each finds what
- * it needs. The tables of docs/shell.md and the help of every word are held to what this list says.
+ * it needs. The tables of docs/reference/shell.md and the help of every word are held to what this list says.
  */
 
 export interface LiveCommand {

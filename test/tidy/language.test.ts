@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { filesBelow, read } from '../support/repository.ts';
 
-/** Each with what is said now; `docs/glossary.md` explains it. A word leaves this list only with a row there. */
+/** Each with what is said now; `docs/reference/glossary.md` explains it. A word leaves this list only with a row there. */
 const retired: Readonly<Record<string, string>> = {
   asker: 'caller, or who asks by name',
   breath: 'backoff',

@@ -70,8 +70,8 @@ const limits: Readonly<Record<string, unknown>> = {
   "the beginning, and the end, of an agent's output": inUnit(outputLimitBytes),
 };
 
-test('docs/limits.md states the limits of the code', () => {
-  const rows = [...read('docs/limits.md').matchAll(/^\| ([^|]+) \| ([^|]+) \|/gmu)]
+test('docs/reference/limits.md states the limits of the code', () => {
+  const rows = [...read('docs/reference/limits.md').matchAll(/^\| ([^|]+) \| ([^|]+) \|/gmu)]
     .map(([, what = '', most = '']) => [what, most] as const)
     .filter(([what]) => what !== 'what' && what !== '---');
   expect(Object.fromEntries(rows)).toEqual(

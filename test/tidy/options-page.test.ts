@@ -1,4 +1,4 @@
-/** The tables of `docs/options.md` are generated from the option tables: `RECORD=1 npm test -- options-page` rewrites them. */
+/** The tables of `docs/reference/options.md` are generated from the option tables: `RECORD=1 npm test -- options-page` rewrites them. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
@@ -63,8 +63,8 @@ function generated(): string {
   ].join('\n');
 }
 
-test('docs/options.md describes the options of the code', () => {
-  const path = join(root, 'docs', 'options.md');
+test('docs/reference/options.md describes the options of the code', () => {
+  const path = join(root, 'docs', 'reference', 'options.md');
   const marker = '<!-- The rest of this page is generated: RECORD=1 npm test -- options-page -->\n\n';
   const [introduction = ''] = readFileSync(path, 'utf8').split(marker);
   const page = introduction + marker + generated();

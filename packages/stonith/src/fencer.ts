@@ -6,7 +6,7 @@
  * Here inputs are handed to the part they are for: requests to this node go to `fencing/requests.ts`, what other fencers ask
  * of its devices to `devices/provider.ts`.
  *
- * Semantics: Pacemaker's fencer; `docs/compatibility.md` has the differences.
+ * Semantics: Pacemaker's fencer; `docs/reference/compatibility.md` has the differences.
  */
 import type { FencingLevel } from '@systole/cib';
 import { type Instant, type Subsystem, unreachable } from '@systole/kernel';

@@ -82,7 +82,7 @@ function findingOf({ kind, name, resource }: ConnectedNode): Pick<Finding, 'text
     case 'guest':
       return {
         text: `${name}: this cluster does not connect to guest nodes. It runs ${resource} as any resource, and neither starts nor watches anything inside`,
-        advice: `let ${resource} start its services itself when it boots; or run systole-remote there, then: configure property systole-guest-nodes=true (docs/remote-nodes.md)`,
+        advice: `let ${resource} start its services itself when it boots; or run systole-remote there, then: configure property systole-guest-nodes=true (docs/how-to/remote-nodes.md)`,
       };
     case 'bundle':
       return {

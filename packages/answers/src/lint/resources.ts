@@ -12,7 +12,7 @@ export function fencing(items: readonly Item[], primitives: readonly Primitive[]
         level: 'error',
         text: 'fencing is off: a node that is lost, or whose daemon was killed, may still run its services, and they are then not started elsewhere, or run twice',
         advice:
-          'configure a fence device for every node, then: property fencing-enabled=true. Where there is none, watchdogs do it, softdog at least: docs/fencing.md',
+          'configure a fence device for every node, then: property fencing-enabled=true. Where there is none, watchdogs do it, softdog at least: docs/how-to/fencing.md',
       },
     ];
   }

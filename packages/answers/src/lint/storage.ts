@@ -25,7 +25,11 @@ export function sharedLocks(items: readonly Item[], primitives: readonly Primiti
   const found: Finding[] = [];
   if (!clusterOptionsOf(items).get('fencing-enabled') && !isYes(values(parameters, 'allow_stonith_disabled')))
     found.push(
-      warning(id, 'the lock manager does not start while fencing is off', 'set up fencing first: docs/fencing.md'),
+      warning(
+        id,
+        'the lock manager does not start while fencing is off',
+        'set up fencing first: docs/how-to/fencing.md',
+      ),
     );
   if (clusterOptionsOf(items).get('no-quorum-policy') === 'stop')
     found.push(

@@ -57,7 +57,7 @@ function guestTroubles({ name, machine = name, state }: NodeRow, { failures }: S
       text: `the guest node ${name} was not reached on ${listed([...new Set(hosts)])}, and its machine ${machine} was stopped there`,
       ...(reason === undefined ? {} : { cause: reason }),
       ...(last === 0 ? {} : { since: last * 1000 }),
-      advice: `see to it that systole-remote runs in ${machine} when that has booted (docs/remote-nodes.md)`,
+      advice: `see to it that systole-remote runs in ${machine} when that has booted (docs/how-to/remote-nodes.md)`,
       about: { node: name, resource: machine },
       cures: [cleanUp(name)],
     },

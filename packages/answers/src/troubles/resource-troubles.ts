@@ -113,7 +113,7 @@ function whereToLook({ id, agent = '' }: ResourceRow, node: string | undefined):
 
 /** For a replica of a bundle that could not be connected. */
 const executorAdvice =
-  'its container must run /usr/sbin/pacemaker-remoted, also where it has a run-command (docs/bundles.md)';
+  'its container must run /usr/sbin/pacemaker-remoted, also where it has a run-command (docs/how-to/bundles.md)';
 
 /** Rows of copies that cannot be told apart have several nodes by right. */
 const isCopy = (resource: ResourceRow, instances: readonly ResourceRow[]): boolean =>

@@ -1,4 +1,4 @@
-/** The cluster options, also called cluster properties. `docs/options.md` is generated from this table. */
+/** The cluster options, also called cluster properties. `docs/reference/options.md` is generated from this table. */
 import type { OptionTable } from './definition.ts';
 import { boolean, choice, duration, durationBetween, durationOrNegative, integer, score, text } from './value-types.ts';
 

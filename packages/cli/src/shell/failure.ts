@@ -1,4 +1,4 @@
-/** Failures and exit statuses. Scripts rely on the numbers; `docs/shell.md` lists them. */
+/** Failures and exit statuses. Scripts rely on the numbers; `docs/reference/shell.md` lists them. */
 import { type ErrorCode, SystoleError } from '@systole/kernel';
 import type { Trouble } from '@systole/api';
 import { troubleInWords } from '@systole/answers/troubles/in-words';

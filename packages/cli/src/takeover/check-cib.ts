@@ -43,7 +43,7 @@ const remoteNodes = ({ configuration }: Cib): readonly TakeoverFinding[] =>
       head: 'lost',
       about: resource,
       text: `${name} is a remote node: pacemaker-remoted does not understand this cluster, which cannot reach what runs there`,
-      cure: `move its services to members, and take ${name} out; after the takeover: systole remote add ${name} (docs/remote-nodes.md)`,
+      cure: `move its services to members, and take ${name} out; after the takeover: systole remote add ${name} (docs/how-to/remote-nodes.md)`,
     }));
 
 /** A container gets its executor when it starts. */
@@ -58,7 +58,7 @@ const bundles = (cib: Cib, now: number): readonly TakeoverFinding[] =>
       head: 'lost',
       about: id,
       text: `in the containers of ${id} pacemaker-remoted runs, which does not understand this cluster: they would be restarted`,
-      cure: `stop ${id} before the takeover, and start it afterwards; its image stays as it is (docs/bundles.md)`,
+      cure: `stop ${id} before the takeover, and start it afterwards; its image stays as it is (docs/how-to/bundles.md)`,
     }));
 
 /** Several rules may ask for the same, and instances of a clone fail alike. */
@@ -125,7 +125,7 @@ function fencing(cib: Cib): readonly TakeoverFinding[] {
     head: 'different',
     about: id,
     text: `${id} fences by disk through sbd (${agent?.type ?? ''}), whose part systoled takes itself`,
-    cure: "name the same disks in each node's file (disks:, watchdog:), and use the agent fence_disk: docs/fencing.md",
+    cure: "name the same disks in each node's file (disks:, watchdog:), and use the agent fence_disk: docs/how-to/fencing.md",
   }));
   const values = readClusterOptions(cib.configuration);
   if (disks.length > 0 || values.get('fencing-watchdog-timeout') === 0) return disks;
@@ -134,7 +134,7 @@ function fencing(cib: Cib): readonly TakeoverFinding[] {
     {
       head: 'different',
       text: `nodes are fenced by their watchdogs alone (stonith-watchdog-timeout=${timeout})`,
-      cure: "name the device in each node's file (watchdog:), and compare the countdown: docs/fencing.md",
+      cure: "name the device in each node's file (watchdog:), and compare the countdown: docs/how-to/fencing.md",
     },
   ];
 }

@@ -1,4 +1,4 @@
-/** Reads `corosync.conf`, and says the same in the words of a node's file (`docs/configuration.md`). */
+/** Reads `corosync.conf`, and says the same in the words of a node's file (`docs/reference/configuration.md`). */
 import { fail, ok, type Result } from '@systole/kernel';
 
 export const corosyncConfPath = '/etc/corosync/corosync.conf';

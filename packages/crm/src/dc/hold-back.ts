@@ -1,6 +1,6 @@
 /**
  * Removes from a transition the actions that must wait for operations in flight. The remaining actions are safe whatever the
- * results of those operations are; `docs/decisions/0021-planning-around-pending-operations.md` has the argument.
+ * results of those operations are; `docs/design/decisions/0021-planning-around-pending-operations.md` has the argument.
  */
 import type { Cib } from '@systole/cib';
 import type { Transition, TransitionAction } from '@systole/pe';

@@ -1,7 +1,7 @@
 /**
  * The node's own file: what this machine alone can know. Everything about resources is in the CIB.
  *
- * YAML, so JSON too. The schema below is the authority; `docs/configuration.md` says the same in prose. Durations are in
+ * YAML, so JSON too. The schema below is the authority; `docs/reference/configuration.md` says the same in prose. Durations are in
  * milliseconds where a number is written and may carry a unit (`10s`) where text is.
  */
 import { join } from 'node:path';

@@ -138,7 +138,7 @@ describe('a mistake in the file of a node', () => {
 });
 
 test('every setting is documented', () => {
-  const page = readFileSync(new URL('../../../../docs/configuration.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../../docs/reference/configuration.md', import.meta.url), 'utf8');
   const names = (node: unknown): readonly string[] => {
     if (typeof node !== 'object' || node === null) return [];
     const properties = 'properties' in node ? Object.keys(node.properties as object) : [];

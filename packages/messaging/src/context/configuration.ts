@@ -75,7 +75,7 @@ export const remoteNodesProtocol = 2;
 /** The same for bundles with a primitive inside, whose containers an earlier release would stop. */
 export const bundlesProtocol = 3;
 
-/** All other timers of the protocol, which follow from the operator's three; `docs/protocol.md` has them in a table. Milliseconds. */
+/** All other timers of the protocol, which follow from the operator's three; `docs/design/protocol.md` has them in a table. Milliseconds. */
 export interface DerivedTiming extends Timing {
   /** Between two evaluations of the membership when nothing asks for an earlier one. */
   readonly evaluateMs: number;

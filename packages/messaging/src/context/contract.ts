@@ -9,7 +9,7 @@
  * at once while any wait. So a host that reads its sockets first, then takes the application's inputs, and calls `tick`
  * last whenever `wakeAt() <= now`, sends as few datagrams as fit, and has read all that a peer sent before it judges its silence.
  *
- * Rules: docs/protocol.md.
+ * Rules: docs/design/protocol.md.
  */
 import type { Epoch, Instant, NodeId, QuorumMemory, Random } from '@systole/kernel';
 import type { Configuration } from './configuration.ts';

@@ -3,7 +3,7 @@
  *
  * Nothing waits for a save. Instead, each record reserves the next `reservedViews` view numbers: the node may confirm those
  * views without writing again, and after a restart it assumes that it did (`membership/restart-floor.ts`).
- * The safety argument is in docs/decisions/0022-quorum-without-a-disk.md.
+ * The safety argument is in docs/design/decisions/0022-quorum-without-a-disk.md.
  */
 import type { QuorumMemory } from '@systole/kernel';
 import type { EngineContext } from '../context/engine-context.ts';

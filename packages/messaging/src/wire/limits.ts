@@ -1,4 +1,4 @@
-/** Every bound of the protocol, with its reason. What happens at each is said beside it, and in docs/protocol.md. */
+/** Every bound of the protocol, with its reason. What happens at each is said beside it, and in docs/design/protocol.md. */
 
 /** Entries a view may hold that not all members have: the sequencer then waits. */
 export const windowEntries = 2048;

@@ -5,7 +5,7 @@
  *
  * A change that the disks of all who had it have lost need not be kept. Nor, with a quorum device, any once an operator has
  * said `quorum proceed`: that lets a node go on without the newest. Nor once a machine goes on with a device's vote whose copy has
- * been quorate in its place, and only in views of which the device has not heard (`docs/decisions/0015-acknowledged-alone.md`).
+ * been quorate in its place, and only in views of which the device has not heard (`docs/design/decisions/0015-acknowledged-alone.md`).
  */
 import type { Cib } from '@systole/cib';
 import { type ClusterSettings, hasDevice } from '../plan/settings.ts';

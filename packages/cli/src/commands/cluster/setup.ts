@@ -247,7 +247,7 @@ async function setUp(context: Context, token: Token, values: InitValues, isJoini
     token.graceMs === undefined
       ? ''
       : `# Copied to the cluster property fencing-grace when the cluster first forms, and not used afterwards.\ninitial_fencing_grace: ${formatDuration(token.graceMs)}\n`;
-  const text = `# One node of a Systole cluster. docs/configuration.md explains every field.
+  const text = `# One node of a Systole cluster. docs/reference/configuration.md explains every field.
 cluster: ${scalar(token.cluster)}
 ${token.wireName === undefined ? '' : `wire_name: ${scalar(token.wireName)}\n`}node: ${scalar(node)}
 ${nodes.length === 0 ? '' : `nodes: ${list(nodes)}\n`}key: ${scalar(resolve(folder, 'key'))}

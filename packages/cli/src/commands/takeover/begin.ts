@@ -40,7 +40,7 @@ export async function begin(context: Context, [text]: readonly string[]): Promis
   const hasEnvironment = Object.keys(environment.variables).length > 0;
   const environmentFile = join(FOLDER, 'environment');
   const paths = { key: join(FOLDER, 'key'), ...(hasEnvironment ? { environment_file: environmentFile } : {}) };
-  const content = `# One node of a Systole cluster, made from ${corosyncConf}. docs/configuration.md explains every field.\n${stringify({ ...settings, ...paths })}`;
+  const content = `# One node of a Systole cluster, made from ${corosyncConf}. docs/reference/configuration.md explains every field.\n${stringify({ ...settings, ...paths })}`;
   for (const note of notes) context.remark(`note: ${note}`);
   for (const line of environment.skipped)
     context.remark(

@@ -124,7 +124,7 @@ function units({ configuration }: Cib): readonly TakeoverFinding[] {
           head: 'known',
           about: 'corosync-qdevice',
           text: "a third site has a vote through corosync-qdevice, which does not speak Systole's language",
-          cure: 'run systole-arbiter beside corosync-qnetd on that site, and name it in quorum.device: docs/configuration.md',
+          cure: 'run systole-arbiter beside corosync-qnetd on that site, and name it in quorum.device: docs/reference/configuration.md',
         },
       ]
     : [];

@@ -1,6 +1,6 @@
 /**
  * Self-fencing: the machine's watchdog, and the shared disks through which others can fence this node. Feeds the one for as long as
- * the node may live, and watches the others. `docs/fencing.md` says what an operator has to set up.
+ * the node may live, and watches the others. `docs/how-to/fencing.md` says what an operator has to set up.
  */
 import process from 'node:process';
 import type { SelfFencingReport } from '@systole/api';

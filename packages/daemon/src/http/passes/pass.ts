@@ -1,7 +1,7 @@
 /**
  * A pass says who somebody is who asks over the network. The daemon makes it, the browser keeps it, any member can check it, and
  * nobody stores it: `p1.KEY.PAYLOAD.MAC`, with a key that all nodes derive from the cluster key of that id. So it holds at every
- * node, without quorum, and ends when the cluster key is changed. Why no certificates of clients: `docs/decisions/0018-passes.md`.
+ * node, without quorum, and ends when the cluster key is changed. Why no certificates of clients: `docs/design/decisions/0018-passes.md`.
  */
 import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto';
 import { fail, ok, type Result } from '@systole/kernel';

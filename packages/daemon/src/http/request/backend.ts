@@ -17,7 +17,7 @@ import type { EventSource } from '../../status/beginnings.ts';
 import type { SharedStatus } from '../../status/shared-status.ts';
 import type { StatusSources } from '../../status/status-sources.ts';
 
-/** Who asks, as the kernel says (`docs/decisions/0006-who-is-asking.md`). */
+/** Who asks, as the kernel says (`docs/design/decisions/0006-who-is-asking.md`). */
 export interface Caller {
   readonly user: string;
   readonly groups: readonly string[];

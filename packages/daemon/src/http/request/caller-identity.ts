@@ -1,6 +1,6 @@
 /**
  * Who is at the other end of the Unix socket: the user id that the kernel tells (SO_PEERCRED), turned into names by the system's own
- * `id`, which knows every source of users that the machine has. Why so: `docs/decisions/0006-who-is-asking.md`.
+ * `id`, which knows every source of users that the machine has. Why so: `docs/design/decisions/0006-who-is-asking.md`.
  */
 import { execFile } from 'node:child_process';
 import type { Socket } from 'node:net';

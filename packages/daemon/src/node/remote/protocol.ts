@@ -1,6 +1,6 @@
 /**
  * What a member and the executor of a remote node say to each other over their link, as JSON. Times are durations: the two
- * have no clock in common. `docs/protocol.md` has the same as a table.
+ * have no clock in common. `docs/design/protocol.md` has the same as a table.
  */
 import type { ResourceHistory } from '@systole/cib';
 import { checkMessage, type Relayed, type RemoteOrder } from '@systole/crm';
