@@ -31,7 +31,7 @@ const fails = (line: string, status: number, says?: RegExp): LiveCommand =>
 export const commands = (folder: string): readonly LiveCommand[] => [
   // --- top level
   of('help', { says: /resource.*start, stop, move/ }),
-  of('help resource move', { says: /leaves nothing behind/ }),
+  of('help resource move', { says: /temporary location constraint/ }),
   of('ls', { says: /configure\// }),
   asks('status', /Everything is as it should be/),
   of('status full'),

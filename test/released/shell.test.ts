@@ -25,8 +25,19 @@ const present = (fields: Readonly<Record<string, Json>>): Json =>
   Object.fromEntries(Object.entries(fields).filter(([, value]) => Object.keys(value as object).length > 0));
 
 /** Arguments by their places, for what help calls them is for people; words to choose from are not. */
-const describeCommand = ({ aliases = [], arguments: given, summary, details = '' }: Command): Json => ({
-  ...(present({ 'aliases?': each(aliases), 'options?': optionsIn(`${summary} ${details}`) }) as object),
+const describeCommand = ({
+  aliases = [],
+  arguments: given,
+  summary,
+  details = '',
+  usage = [],
+  options = [],
+  examples = [],
+}: Command): Json => ({
+  ...(present({
+    'aliases?': each(aliases),
+    'options?': optionsIn([summary, details, ...usage, ...options.flat(), ...examples].join(' ')),
+  }) as object),
   ...Object.fromEntries(
     given.map(({ kind, isOptional, isRepeated }, at) => [
       `${at + 1}${isOptional === true ? '?' : ''}`,

@@ -14,9 +14,9 @@ import { terminal } from './shell/terminal.ts';
 import { root } from './tree/root.ts';
 
 async function main(args: readonly string[]): Promise<number> {
-  // It has options of its own, some with the same names.
+  // `simulate` parses its own options, some of which have the same names as global ones.
   if (args[0] === 'simulate') {
-    const { options } = readOptions([]);
+    const { options } = readOptions(args.filter((arg) => arg === '--help' || arg === '-h'));
     return await runWords(new Context(options, terminal, await findSocket(options)), topOf(root), args);
   }
   const { format, wait } = readSettings();

@@ -27,33 +27,6 @@ import { clusterTimeZone } from '../shell/time-zone.ts';
 /** Exit status: 0 done, 1 the input is wrong, 2 wrong use. */
 type ExitStatus = 0 | 1 | 2;
 
-const simulateHelp = `systole simulate (--xml FILE | --live | --transition WHICH | --batch) [options]
-  what the cluster would do, and how it would be then
-
-  --xml FILE              a CIB: Pacemaker's XML, or ours (JSON); or what a transition was decided from, as
-                          history transition save writes it; - is standard input
-  --live                  ask the running cluster
-  --transition WHICH      what a transition was decided from: its number, its id, last; the one
-                          before the last is --transition=-1
-  --batch                 one JSON line {"name","xml","at"} in, one JSON line out
-  --at TIME               when it is to be (ISO 8601); else the file's own time, else now
-  --format text|json
-  --scores                why each resource goes where it goes, as numbers
-  --utilization           what is left of each node's capacities
-
-  what if
-  --node-up NODE  --node-down NODE  --node-fail NODE
-  --op-inject RESOURCE_OPERATION_INTERVAL@NODE=EXITCODE    a result that comes before
-  --op-fail RESOURCE_OPERATION_INTERVAL@NODE=EXITCODE      an action of the transition that fails
-  --quorum yes|no  --watchdog yes|no
-  --ticket-grant ID  --ticket-revoke ID  --ticket-standby ID  --ticket-activate ID
-  --set-utilization NAME:ATTRIBUTE=AMOUNT                  of a node or a primitive
-
-  --save-graph FILE       the transition; as a picture for Graphviz if FILE ends in .dot
-  --save-input FILE       the CIB with the changes, as XML
-  --save-output FILE      the CIB afterwards, as XML
-`;
-
 const options = {
   xml: { type: 'string' },
   live: { type: 'boolean' },
@@ -63,7 +36,6 @@ const options = {
   format: { type: 'string' },
   scores: { type: 'boolean' },
   utilization: { type: 'boolean' },
-  help: { type: 'boolean', short: 'h' },
   'node-up': { type: 'string', multiple: true },
   'node-down': { type: 'string', multiple: true },
   'node-fail': { type: 'string', multiple: true },
@@ -95,8 +67,7 @@ class Wrong extends Error {
 export async function simulate(context: Context, args: readonly string[]): Promise<ExitStatus> {
   try {
     const values = readArguments(args);
-    if (values.help === true) context.terminal.out(simulateHelp);
-    else if (values.batch === true) await runBatch(context);
+    if (values.batch === true) await runBatch(context);
     else await runOnce(context, values);
     return 0;
   } catch (error) {
@@ -159,7 +130,7 @@ async function readInput(context: Context, values: Values): Promise<StoredDecisi
     return await decidedFrom(context, values.transition);
   }
   if (values.xml === undefined)
-    throw new Wrong(`give --xml FILE, --live, --transition or --batch\n\n${simulateHelp}`, 2);
+    throw new Wrong('specify --xml FILE, --live, --transition or --batch; see systole simulate --help', 2);
   const text = readText(values.xml);
   // JSON is checked against the schemas, which are yet to be loaded.
   if (text.length > LARGE_CHARACTERS && text.startsWith('<')) optimizeLate();

@@ -33,13 +33,21 @@ export interface Argument {
   readonly isRepeated?: true;
 }
 
+/** An option's syntax, such as `--port N`, and its description. */
+export type OptionHelp = readonly [syntax: string, description: string];
+
 export interface Command {
   readonly word: string;
   readonly aliases?: readonly string[];
   /** One line, without a full stop. */
   readonly summary: string;
-  /** More, if there is more to say. */
+  /** Argument synopses, one per form of the command. Defaults to a synopsis generated from `arguments`. */
+  readonly usage?: readonly string[];
+  /** Full sentences. Paragraphs are separated by a blank line; indented lines are preformatted. */
   readonly details?: string;
+  /** The command's own options, for help and completion. Global options are in `shell/options.ts`. */
+  readonly options?: readonly OptionHelp[];
+  readonly examples?: readonly string[];
   readonly arguments: readonly Argument[];
   /** A statement of the configuration language, which knows its own words. */
   readonly isStatement?: true;
@@ -47,6 +55,8 @@ export interface Command {
   readonly isHidden?: true;
   /** Reads its arguments itself, options included. */
   readonly isRaw?: true;
+  /** The command runs even if `--help` is given. `complete` needs this: the line that it completes may contain `--help`. */
+  readonly ignoresHelpOption?: true;
   /** Acts on the cluster or the machine by other ways than the daemon's client: refused while a copy is worked on. */
   readonly needsCluster?: true;
   /** Its status 1 is the answer to a question: a script goes on. */
@@ -60,6 +70,8 @@ export interface Level {
   readonly aliases?: readonly string[];
   readonly summary: string;
   readonly isHidden?: true;
+  /** Options of `alone`. */
+  readonly options?: readonly OptionHelp[];
   readonly children: readonly (Command | Level)[];
   /** What the level's word alone does in a one-shot command; without it, help is shown. */
   readonly alone?: Command['run'];
@@ -117,11 +129,17 @@ export function findEntry(level: Level, word: string): Command | Level | 'ambigu
   return starting.length > 1 ? 'ambiguous' : starting[0];
 }
 
-/** How a command is written: `node fence NODE [reboot|off|on]`. */
-export function usageOf(path: readonly string[], command: Command): string {
+/** The usage lines of a command, such as `node fence NODE [reboot|off|on]`. */
+export function usageOf(path: readonly string[], command: Command): readonly string[] {
   const args = command.arguments.map(({ name, isOptional, isRepeated }) => {
     const repeated = isRepeated === true ? `${name} …` : name;
     return isOptional === true ? `[${repeated}]` : repeated;
   });
-  return [...path, command.word, ...args].join(' ');
+  return (command.usage ?? [args.join(' ')]).map((synopsis) => [...path, command.word, synopsis].join(' ').trimEnd());
 }
+
+/** The usage lines as they appear in help and below an error message. */
+export const usageText = (path: readonly string[], command: Command): string =>
+  usageOf(path, command)
+    .map((line, index) => `  ${index === 0 ? 'usage:' : '   or:'} systole ${line}`)
+    .join('\n');

@@ -64,9 +64,9 @@ async function candidatesFor(
 
 const globalOptions: readonly string[] = optionHelp.flatMap(([text]) => text.match(/--[a-z-]+=?/g) ?? []);
 
-/** Options that a command names in its usage line, and those that every command takes. */
-const optionsOf = ({ details = '' }: Command): readonly string[] => [
-  ...(/^usage:.*$/m.exec(details)?.[0].match(/--[a-z-]+/g) ?? []),
+/** The command's own options, followed by the global ones. */
+const optionsOf = ({ options = [] }: Command): readonly string[] => [
+  ...options.flatMap(([syntax]) => syntax.match(/--[a-z-]+/g) ?? []),
   ...globalOptions,
 ];
 

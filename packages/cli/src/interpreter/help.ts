@@ -1,36 +1,60 @@
-/** Explains levels and commands, from the tree. */
+/** Generates help text from the command tree. */
 import process from 'node:process';
 import { wrap } from '../render/wrap.ts';
-import { isLevel, isOffered, type Level, topOf, usageOf, wordsOf } from './command-tree.ts';
+import { type Command, isLevel, isOffered, type Level, type OptionHelp, topOf, usageText } from './command-tree.ts';
 import type { Context } from '../shell/context.ts';
 import { optionHelp } from '../shell/options.ts';
 import { find } from './find.ts';
 
-const column = (rows: readonly (readonly [string, string])[], columns: number | undefined): string => {
-  const width = Math.min(28, Math.max(0, ...rows.map(([left]) => left.length)));
-  return rows.map(([left, right]) => wrap(`  ${left.padEnd(width)}  ${right}`, columns, width + 4)).join('\n');
-};
+/** Help is wrapped at this width in pipes and on wide terminals. */
+const COLUMNS_MAX = 120;
 
 export function help(context: Context, root: Level, words: readonly string[]): void {
-  context.out(helpText(root, words, context.terminal.isTerminal ? process.stdout.columns : undefined));
+  const screen = context.terminal.isTerminal ? process.stdout.columns : undefined;
+  context.out(helpText(root, words, Math.min(screen || COLUMNS_MAX, COLUMNS_MAX)));
 }
 
-/** @param columns - How wide the screen is; without it lines are as long as they are. */
+/** @param columns - Width to wrap at; lines are not wrapped if it is undefined. */
 export function helpText(root: Level, words: readonly string[], columns?: number): string {
   const { entry, path } = find(topOf(root), words);
-  if (!isLevel(entry)) {
-    const aliases = (entry.aliases ?? []).length === 0 ? '' : `\n  also: ${(entry.aliases ?? []).join(', ')}`;
-    const details = entry.details === undefined ? '' : `\n\n${entry.details}`;
-    const usage = entry.details?.startsWith('usage:') === true ? '' : `\n  usage: systole ${usageOf(path, entry)}`;
-    return wrap(`${[...path, entry.word].join(' ')}: ${entry.summary}${usage}${aliases}${details}\n`, columns);
-  }
-  const rows = entry.children
-    .filter(isOffered)
-    .map((child): readonly [string, string] => [wordsOf(child)[0] ?? '', child.summary]);
-  const title = entry === root ? 'systole [OPTIONS] COMMAND …' : `${path.join(' ')}: ${entry.summary}`;
-  const tail =
-    entry === root
-      ? `\n\noptions\n${column(optionHelp, columns)}\n\n${wrap('Without a command the interactive shell begins. systole help LEVEL [COMMAND] explains more.', columns)}\n`
-      : '\n';
-  return `${wrap(title, columns)}\n\n${column(rows, columns)}${tail}`;
+  const sections = isLevel(entry) ? levelSections(entry, path, columns) : commandSections(entry, path, columns);
+  return `${sections.filter((section) => section !== '').join('\n\n')}\n`;
+}
+
+function commandSections(command: Command, path: readonly string[], columns: number | undefined): readonly string[] {
+  const { word, summary, aliases = [], details = '', options = [], examples = [] } = command;
+  const heading = [
+    wrap(`${[...path, word].join(' ')}: ${summary}`, columns),
+    wrap(usageText(path, command), columns, '  usage: systole '.length),
+    ...(aliases.length === 0 ? [] : [wrap(`  aliases: ${aliases.join(', ')}`, columns)]),
+  ];
+  return [
+    heading.join('\n'),
+    wrap(details, columns),
+    definitionList('Options:', options, columns),
+    examples.length === 0 ? '' : wrap(['Examples:', ...examples].join('\n  '), columns),
+  ];
+}
+
+function levelSections(level: Level, path: readonly string[], columns: number | undefined): readonly string[] {
+  const isRoot = path.length === 0;
+  const commands = level.children.filter(isOffered).map(({ word, summary }) => [word, summary] as const);
+  const footer = isRoot
+    ? 'Run systole without a command to start the interactive shell. Run "systole help COMMAND" for details.'
+    : `Run "systole help ${path.join(' ')} COMMAND" for details.`;
+  return [
+    wrap(isRoot ? 'usage: systole [OPTIONS] COMMAND …' : `${path.join(' ')}: ${level.summary}`, columns),
+    definitionList('Commands:', commands, columns),
+    definitionList('Options:', isRoot ? optionHelp : (level.options ?? []), columns),
+    wrap(footer, columns),
+  ];
+}
+
+/** A titled two-column list, or an empty string if there are no rows. */
+function definitionList(title: string, rows: readonly OptionHelp[], columns: number | undefined): string {
+  if (rows.length === 0) return '';
+  const width = Math.min(28, Math.max(...rows.map(([term]) => term.length)));
+  return [title, ...rows.map(([term, text]) => wrap(`  ${term.padEnd(width)}  ${text}`, columns, width + 4))].join(
+    '\n',
+  );
 }

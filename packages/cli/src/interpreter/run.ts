@@ -3,7 +3,7 @@ import { SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/answers/language/suggest';
 import type { Context } from '../shell/context.ts';
 import { exitStatus, UsageError } from '../shell/failure.ts';
-import { type Command, isLevel, type Level, type Position, usageOf } from './command-tree.ts';
+import { type Command, isLevel, type Level, type Position, usageText } from './command-tree.ts';
 import { find, helpAsked } from './find.ts';
 
 /** Runs a command line. @returns the exit status. */
@@ -16,7 +16,7 @@ export async function runWords(context: Context, from: Position, words: readonly
     if (context.options.wantsHelp || entry.alone === undefined) return await explain(context, root, path);
     return (await entry.alone(context, rest, root)) ?? exitStatus.done;
   }
-  if (context.options.wantsHelp && (entry.isRaw !== true || entry.isStatement === true))
+  if (context.options.wantsHelp && entry.ignoresHelpOption !== true)
     return await explain(context, root, [...path, entry.word]);
   checkArguments(entry, path, rest);
   if (entry.needsCluster === true && context.copy !== undefined)
@@ -53,7 +53,7 @@ function checkArguments(command: Command, path: readonly string[], args: readonl
   if (command.isRaw === true) return;
   const needed = command.arguments.filter((argument) => argument.isOptional !== true);
   const last = command.arguments.at(-1);
-  const usage = `  usage: systole ${usageOf(path, command)}`;
+  const usage = usageText(path, command);
   if (args.length < needed.length) {
     throw new UsageError(`${command.word} lacks ${needed[args.length]?.name ?? 'an argument'}`, usage);
   }

@@ -26,16 +26,16 @@ export interface GlobalOptions {
 const WAIT_MS = 3_600_000;
 
 export const optionHelp: readonly (readonly [string, string])[] = [
-  ['--socket PATH', "the daemon's socket, if it is not the usual one"],
-  ['--config FILE', "the node's file, which names the socket"],
-  ['--format text|json', 'how to answer; --json is short for json'],
-  ['--wait[=SECONDS], -w', 'return when the cluster is idle again, and say what it did not do'],
-  ['--dry-run, -n', 'show what would change and what the cluster would do; change nothing'],
-  ['--force, -F', 'do not ask'],
-  ['--file FILE, -f', 'run the commands of a file (- for standard input)'],
-  ['--cib NAME, -c', 'work on a shadow copy (see cib)'],
-  ['--display plain|color, -D', 'without or with colours'],
-  ['--help, -h', 'explain a command'],
+  ['--socket PATH', 'path of the daemon socket (default: /run/systole/systole.sock)'],
+  ['--config FILE', 'configuration file to read the socket path from (default: /etc/systole/systole.yaml)'],
+  ['--format text|json', 'output format; --json is short for --format json'],
+  ['--wait[=SECONDS], -w', 'wait until the cluster is idle, and fail if the requested state was not reached'],
+  ['--dry-run, -n', 'show what would change and how the cluster would react, without changing anything'],
+  ['--force, -F', 'do not prompt for confirmation'],
+  ['--file FILE, -f', 'run the commands in FILE (- for standard input)'],
+  ['--cib NAME, -c', 'operate on a shadow copy (see systole help cib)'],
+  ['--display plain|color, -D', 'disable or enable coloured output'],
+  ['--help, -h', 'show help for a command'],
   ['--version', 'print the version'],
 ];
 

@@ -1,4 +1,4 @@
-/** The `ra` level, and `maintenance`, where agents are run by hand. */
+/** The `ra` level, and the `maintenance` level. */
 import { any, type Level, one, optional } from '../interpreter/command-tree.ts';
 
 const agentCommands = () => import('../commands/agents/ra.ts');
@@ -6,42 +6,43 @@ const maintenanceCommands = () => import('../commands/cluster/maintenance.ts');
 
 export const ra: Level = {
   word: 'ra',
-  summary: 'resource agents: what there is, and what they take',
+  summary: 'list, inspect and test resource agents',
   children: [
     {
       word: 'classes',
-      summary: 'classes of agents on this machine',
+      summary: 'list the agent classes available on this node',
       arguments: [],
       run: async (context) => (await agentCommands()).classes(context),
     },
     {
       word: 'list',
-      summary: 'agents of a class, or all',
+      summary: 'list installed agents, optionally of one class and provider',
       arguments: [optional('CLASS', ['ocf', 'lsb', 'systemd', 'stonith']), optional('PROVIDER', 'text')],
       run: async (context, args) => (await agentCommands()).list(context, args),
     },
     {
       word: 'providers',
-      summary: 'providers of an agent',
+      summary: 'list the providers of an agent',
       arguments: [one('TYPE', 'text'), optional('CLASS', ['ocf'])],
       run: async (context, args) => (await agentCommands()).providers(context, args),
     },
     {
       word: 'info',
       aliases: ['meta'],
-      summary: 'what an agent does, its parameters and actions',
+      summary: "show an agent's description, parameters and actions",
       arguments: [one('AGENT', 'agent')],
       run: async (context, args) => (await agentCommands()).info(context, args),
     },
     {
       word: 'validate',
-      summary: 'let an agent check parameters',
+      summary: "validate parameters with an agent's validate-all action",
       arguments: [one('AGENT', 'agent'), any('NAME=VALUE', 'parameter')],
       run: async (context, args) => (await agentCommands()).validate(context, args),
     },
     {
       word: 'test',
-      summary: 'put an agent through its contract (starts and stops what it runs)',
+      summary: 'test an agent for OCF compliance',
+      details: "The test starts and stops the agent's service on this node. Do not run it on a service that is in use.",
       arguments: [one('AGENT', 'agent'), any('NAME=VALUE', 'parameter')],
       run: async (context, args) => (await import('../commands/agents/ra-test.ts')).test(context, args),
     },
@@ -50,24 +51,24 @@ export const ra: Level = {
 
 export const maintenance: Level = {
   word: 'maintenance',
-  summary: 'maintenance of the whole cluster, and agents by hand',
+  summary: 'manage cluster-wide maintenance mode and run agent actions manually',
   children: [
     {
       word: 'on',
-      summary: 'leave all resources alone (maintenance-mode)',
+      summary: 'enable maintenance mode: resources keep running but are not managed or monitored',
       arguments: [],
       run: async (context) => (await maintenanceCommands()).clusterMaintenance(context, true),
     },
     {
       word: 'off',
-      summary: 'end maintenance',
+      summary: 'disable maintenance mode',
       arguments: [],
       run: async (context) => (await maintenanceCommands()).clusterMaintenance(context, false),
     },
     {
       word: 'action',
       needsCluster: true,
-      summary: 'run one action of a resource here by hand; it must be unmanaged',
+      summary: 'run an agent action on this node; the resource must be unmanaged',
       arguments: [
         one('PRIMITIVE', 'primitive'),
         one('ACTION', ['start', 'stop', 'monitor', 'promote', 'demote', 'validate-all']),

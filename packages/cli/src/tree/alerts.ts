@@ -3,12 +3,12 @@ import { type Level, optional } from '../interpreter/command-tree.ts';
 
 export const alert: Level = {
   word: 'alert',
-  summary: 'who is told when something happens (configure alert says whom)',
+  summary: 'test alert delivery (define alerts with configure alert)',
   children: [
     {
       word: 'test',
       answers: true,
-      summary: 'tell the recipients of all alerts, or of one, that this is a test; from this node',
+      summary: 'send a test notification from this node to the recipients of one alert or all alerts',
       arguments: [optional('ALERT', 'id')],
       run: async (context, args) => await (await import('../commands/cluster/alerts.ts')).testAlerts(context, args),
     },

@@ -1,64 +1,75 @@
-/** The `cib` level: XML in and out, and shadow copies. */
+/** The `cib` level: XML import and export, and shadow copies. */
 import { any, type Level, one, optional } from '../interpreter/command-tree.ts';
 
 const cibCommands = () => import('../commands/configure/cib.ts');
 
 export const cib: Level = {
   word: 'cib',
-  summary: 'the whole CIB: export, import, shadow copies',
+  summary: 'export and import the CIB, and manage shadow copies',
   children: [
     {
       word: 'export',
-      summary: "the live CIB as Pacemaker's XML",
+      summary: 'export the live CIB as Pacemaker XML',
       arguments: [optional('FILE', 'file')],
       run: async (context, args) => (await cibCommands()).exportXml(context, args),
     },
     {
       word: 'import',
-      summary: "replace the configuration by that of a CIB in Pacemaker's XML, or make a shadow copy of it",
+      summary: 'import a CIB in Pacemaker XML into the live configuration or a shadow copy',
+      usage: ['[FILE]', '--adopt FILE', 'FILE NAME', 'TRANSITION [NAME]'],
       details:
-        'import [FILE]: the live configuration becomes that of the CIB.\n' +
-        'import --adopt FILE: the same for services that another cluster manager has left running. The cluster goes into\n' +
-        '  maintenance, gets promotion scores, fail counts, other attributes and tickets as well, and says what it finds.\n' +
-        'import FILE NAME: a shadow copy; nothing else changes.\n' +
-        'import TRANSITION|FILE [NAME]: a shadow copy of what a transition was decided from (7, -1, last, its id, or a file).',
+        'With only FILE, replaces the live configuration. With NAME, creates a shadow copy and leaves the cluster ' +
+        'unchanged.\n\n' +
+        'With TRANSITION (a number, -1, last, a transition ID or a saved input file), creates a shadow copy of ' +
+        'the scheduler input of that transition.',
+      options: [
+        [
+          '--adopt',
+          'take over services that another cluster manager left running: enable maintenance mode, also import ' +
+            'promotion scores, fail counts, other node attributes and tickets, and report which resources are found ' +
+            'running',
+        ],
+      ],
       arguments: [optional('[--adopt] FILE|TRANSITION', 'file'), optional('NAME', 'text')],
       run: async (context, args) => (await import('../commands/configure/cib-import.ts')).importCopy(context, args),
     },
     {
       word: 'new',
-      summary: 'make a shadow copy, of the live configuration or empty, and work on it',
+      summary: 'create a shadow copy and switch to it',
+      details:
+        'The copy starts from the live configuration unless you specify "empty". Specify "force" to overwrite an ' +
+        'existing copy.',
       arguments: [one('NAME', 'text'), any('empty|force', ['empty', 'force'])],
       run: async (context, args) => (await cibCommands()).create(context, args),
     },
     {
       word: 'use',
-      summary: 'work on a shadow copy; without a name, on the live configuration',
+      summary: 'switch to a shadow copy, or to the live configuration if NAME is omitted',
       arguments: [optional('NAME', 'shadow')],
       run: async (context, args) => (await cibCommands()).use(context, args),
     },
     {
       word: 'list',
-      summary: 'shadow copies',
+      summary: 'list shadow copies',
       arguments: [],
       run: async (context) => (await cibCommands()).list(context),
     },
     {
       word: 'diff',
       answers: true,
-      summary: 'what differs between a shadow copy and the live configuration, or between two files',
+      summary: 'compare a shadow copy with the live configuration, or compare two files',
       arguments: [any('NAME|FILE', 'shadow')],
       run: async (context, args) => (await cibCommands()).compare(context, args),
     },
     {
       word: 'commit',
-      summary: 'put a shadow copy into force',
+      summary: 'apply a shadow copy to the cluster',
       arguments: [optional('NAME', 'shadow')],
       run: async (context, args) => (await cibCommands()).commitShadow(context, args),
     },
     {
       word: 'reset',
-      summary: 'copy the live configuration into a shadow copy again',
+      summary: 'reset a shadow copy to the live configuration',
       arguments: [one('NAME', 'shadow')],
       run: async (context, args) => (await cibCommands()).reset(context, args),
     },

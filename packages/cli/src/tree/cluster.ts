@@ -1,5 +1,5 @@
-/** The `cluster` level, and what is below it: votes, links, the key. */
-import { any, type Level, many, one, optional } from '../interpreter/command-tree.ts';
+/** The `cluster`, `quorum`, `net` and `key` levels. */
+import { any, type Level, many, one, optional, type OptionHelp } from '../interpreter/command-tree.ts';
 
 const nodeCommands = () => import('../commands/cluster/node.ts');
 const setupCommands = () => import('../commands/cluster/setup.ts');
@@ -9,31 +9,69 @@ const clusterCommands = () => import('../commands/cluster/cluster.ts');
 const quorumCommands = () => import('../commands/cluster/quorum.ts');
 const nameCommands = () => import('../commands/cluster/rename-and-compare.ts');
 
+const directoryOption: OptionHelp = [
+  '--dir DIRECTORY',
+  'directory of the configuration file and key (default: /etc/systole)',
+];
+
+/** Options shared by `cluster init` and `cluster join`. */
+const nodeOptions: readonly OptionHelp[] = [
+  ['--address ADDRESS', 'IP address of this machine to use for cluster traffic'],
+  ['--interface NAME', 'network interface to use instead of a fixed IP address'],
+  ['--node NAME', 'name of this node (default: the short host name)'],
+  directoryOption,
+];
+
 export const cluster: Level = {
   word: 'cluster',
-  summary: 'the cluster and the daemon here: init, join, start, stop, health',
+  summary: 'set up the cluster, control the local daemon and check cluster health',
   alone: async (context) => (await clusterCommands()).status(context),
   children: [
     {
       word: 'init',
-      summary: 'make the first node of a cluster: key and configuration, with a token for the others',
+      summary: 'create a new cluster with this machine as its first node',
+      usage: ['--name CLUSTER {--address ADDRESS | --interface NAME | --corosync} [OPTION …]'],
       details:
-        'usage: cluster init --name CLUSTER --address ADDRESS [--node NAME] [--nodes A,B,…] [--two-node] [--fencing-grace DURATION] [--multicast GROUP | --peers A,B] [--port N] [--dir FOLDER]; with --corosync in place of an address where the nodes are to speak through Corosync',
+        'Writes the configuration file and a new cluster key, and prints the join token for the other nodes. ' +
+        'Afterwards, start the daemon with "systole cluster start".',
+      options: [
+        ['--name CLUSTER', 'name of the cluster (required)'],
+        ...nodeOptions,
+        ['--nodes A,B,…', 'names of all nodes, so that their votes count toward quorum from the first start'],
+        ['--two-node', 'allow one of two nodes to keep quorum; requires --nodes with two names, and fencing'],
+        ['--multicast GROUP', 'multicast group for cluster traffic (default: 239.255.77.1)'],
+        ['--peers A,B,…', 'use unicast instead of multicast; list the IP addresses of all nodes'],
+        ['--port N', 'UDP port for cluster traffic (default: 5405)'],
+        ['--corosync', 'send cluster traffic through Corosync, using the addresses in corosync.conf'],
+        [
+          '--fencing-grace DURATION',
+          'how long a lost node has to return before it is fenced (default: chosen for the platform on virtual ' +
+            'machines, otherwise none)',
+        ],
+      ],
+      examples: ['systole cluster init --name shop --address 10.0.0.1 --nodes n1,n2,n3'],
       arguments: [any('OPTION', 'text')],
       isRaw: true,
       run: async (context, args) => (await setupCommands()).init(context, args),
     },
     {
       word: 'join',
-      summary: 'make this machine a node of an existing cluster, by its token',
-      details: 'usage: cluster join TOKEN --address ADDRESS [--node NAME] [--dir FOLDER]',
+      summary: 'add this machine to an existing cluster',
+      usage: ['TOKEN [--address ADDRESS | --interface NAME] [OPTION …]'],
+      details:
+        'Writes the configuration file and the cluster key. To get TOKEN, run "systole cluster token" on an ' +
+        'existing node. --address or --interface is required unless the cluster uses Corosync.',
+      options: [...nodeOptions],
       arguments: [any('TOKEN', 'text')],
       isRaw: true,
       run: async (context, args) => (await setupCommands()).join(context, args),
     },
     {
       word: 'token',
-      summary: 'print the token by which machines join',
+      summary: 'print the join token for adding nodes',
+      usage: ['[--dir DIRECTORY]'],
+      details: 'The token contains the cluster key. Keep it secret.',
+      options: [directoryOption],
       arguments: [any('OPTION', 'text')],
       isRaw: true,
       run: async (context, args) => (await setupCommands()).token(context, args),
@@ -41,20 +79,22 @@ export const cluster: Level = {
     {
       word: 'start',
       needsCluster: true,
-      summary: 'start the daemon here',
+      summary: 'start the daemon on this node',
+      details: 'With --wait, returns when the cluster has quorum and a designated controller (DC).',
       arguments: [],
       run: async (context) => (await clusterCommands()).service(context, 'start'),
     },
     {
       word: 'stop',
-      summary: 'leave the cluster in order and end the daemon here',
+      summary: 'shut down this node gracefully: move its resources away and stop the daemon',
+      details: 'With --wait, returns when the daemon has exited.',
       arguments: [],
       run: async (context) => (await clusterCommands()).stop(context),
     },
     {
       word: 'restart',
       needsCluster: true,
-      summary: 'stop and start the daemon here',
+      summary: 'restart the daemon on this node',
       arguments: [],
       run: async (context) => (await clusterCommands()).service(context, 'restart'),
     },
@@ -74,20 +114,22 @@ export const cluster: Level = {
     },
     {
       word: 'status',
-      summary: 'this daemon, its members and its quorum',
+      summary: 'show the daemon state, membership and quorum',
       arguments: [],
       run: async (context) => (await clusterCommands()).status(context),
     },
     {
       word: 'health',
-      summary: 'check what usually goes wrong',
+      summary: 'check the cluster, its configuration and this machine for common problems',
+      details: 'Exits with status 1 if an error is found.',
       arguments: [],
       run: async (context) => (await clusterCommands()).health(context),
     },
     {
       word: 'wait_for_startup',
       aliases: ['wait-for-startup'],
-      summary: 'wait until the daemon here has a controller and quorum',
+      summary: 'wait until the cluster has quorum and a designated controller (DC)',
+      details: 'The default timeout is 60 seconds.',
       arguments: [optional('SECONDS', 'text')],
       run: async (context, args) => (await clusterCommands()).waitForStartup(context, args),
     },
@@ -95,10 +137,13 @@ export const cluster: Level = {
       word: 'crash_test',
       needsCluster: true,
       aliases: ['crash-test', 'test'],
-      summary: 'break something on purpose, and see how the cluster takes it',
+      summary: 'inject a failure to test how the cluster recovers',
+      usage: ['kill-daemon', 'fence-node NODE', 'split-brain [SECONDS]'],
       details:
-        'kill-daemon kills the daemon here; fence-node fences another; split-brain [SECONDS] cuts this node off for a time.\n' +
-        'Each says what it will disturb and asks; refused where no device can fence the victim.',
+        'kill-daemon kills the daemon on this node. fence-node fences another node. split-brain temporarily ' +
+        'isolates this node from the others.\n\n' +
+        'Each test lists the affected resources and asks for confirmation. The test is refused if no device can ' +
+        'fence the affected node.',
       arguments: [
         one('kill-daemon|fence-node|split-brain', ['kill-daemon', 'fence-node', 'split-brain']),
         optional('NODE|SECONDS', 'node'),
@@ -108,24 +153,27 @@ export const cluster: Level = {
     {
       word: 'diff',
       answers: true,
-      summary: 'versions, settings and agents in which the nodes differ',
+      summary: 'compare versions, settings and agents across nodes',
       details:
-        'diff all shows also what is the same. Of an agent, eight digits of its program are compared. Status 1 if nodes differ.',
+        'Specify "all" to also list identical items. Agents are compared by an eight-digit checksum of the ' +
+        'executable. Exits with status 1 if the nodes differ.',
       arguments: [optional('all', ['all'])],
       run: async (context, args) => (await nameCommands()).compare(context, args),
     },
     {
       word: 'rename',
-      summary: 'call the cluster something else, on all nodes while it runs',
+      summary: 'rename the cluster without downtime',
       details:
-        'What people see is renamed. Datagrams, arbiters and witness disks keep the first name, so that no node is lost;\n' +
-        "every node's file remembers it as wire_name. All configured nodes must be there.",
+        'All configured nodes must be online. Only the display name changes: cluster traffic, arbiters and ' +
+        "witness disks keep using the original name, which is saved as wire_name in each node's configuration " +
+        'file.',
       arguments: [one('NAME', 'text')],
       run: async (context, args) => (await nameCommands()).rename(context, args),
     },
     {
       word: 'remove',
-      summary: 'take a node out of the cluster for good',
+      summary: 'permanently remove a node from the cluster',
+      details: 'Stop the daemon on that node first.',
       arguments: [one('NODE', 'node')],
       run: async (context, args) => (await nodeCommands()).remove(context, args),
     },
@@ -134,18 +182,19 @@ export const cluster: Level = {
 
 export const quorum: Level = {
   word: 'quorum',
-  summary: 'votes: who is missing, and forcing when they are gone for good',
+  summary: 'show or override quorum',
   alone: async (context) => (await quorumCommands()).status(context),
   children: [
     {
       word: 'status',
-      summary: 'votes and members',
+      summary: 'show votes and missing nodes',
       arguments: [],
       run: async (context) => (await quorumCommands()).status(context),
     },
     {
       word: 'proceed',
-      summary: 'do not wait for all nodes at the first start',
+      summary: 'stop waiting for all nodes when the cluster first starts',
+      details: 'Nodes that do not join within dc-deadtime are considered lost and are fenced.',
       arguments: [],
       needsCluster: true,
       run: async (context) => (await quorumCommands()).proceed(context),
@@ -153,7 +202,10 @@ export const quorum: Level = {
     {
       word: 'force',
       aliases: ['unblock'],
-      summary: 'act without a majority: the absent nodes are off and stay off',
+      summary: 'force quorum without a majority',
+      details:
+        'Use this only if the missing nodes are powered off and will stay off. If one of them is still running, ' +
+        'the result is a split brain: resources run twice and data may be corrupted.',
       arguments: [],
       needsCluster: true,
       run: async (context) => (await quorumCommands()).force(context),
@@ -164,26 +216,27 @@ export const quorum: Level = {
 export const net: Level = {
   word: 'net',
   aliases: ['messaging', 'corosync'],
-  summary: 'links and members as the messaging layer sees them',
+  summary: 'show and configure cluster network links and heartbeat timing',
   alone: async (context) => (await netCommands()).showNetwork(context),
   children: [
     {
       word: 'status',
       aliases: ['show'],
-      summary: 'links, peers, membership',
+      summary: 'show links, peers and membership',
       arguments: [],
       run: async (context) => (await netCommands()).showNetwork(context),
     },
     {
       word: 'get',
-      summary:
-        'a value of the messaging layer, or all: link_mode, timing.heartbeat, timing.suspect, timing.suspect_max',
+      summary: 'show one messaging setting, or all of them',
+      details: 'The settings are link_mode, timing.heartbeat, timing.suspect and timing.suspect_max.',
       arguments: [optional('NAME', ['link_mode', 'timing.heartbeat', 'timing.suspect', 'timing.suspect_max'])],
       run: async (context, args) => (await netCommands()).getValue(context, args),
     },
     {
       word: 'set',
-      summary: 'change such a value on all nodes',
+      summary: 'change a messaging setting on all nodes',
+      details: 'The settings are link_mode, timing.profile, timing.heartbeat, timing.suspect and timing.suspect_max.',
       arguments: [
         one('NAME', ['link_mode', 'timing.profile', 'timing.heartbeat', 'timing.suspect', 'timing.suspect_max']),
         one('VALUE', 'text'),
@@ -192,27 +245,30 @@ export const net: Level = {
     },
     {
       word: 'record',
-      summary: 'write down what messaging did in the last minute, for "systoled --replay"',
+      summary: 'save the last minute of messaging activity for "systoled --replay"',
       arguments: [optional('FILE', 'file')],
       run: async (context, args) => (await netCommands()).record(context, args),
     },
     {
       word: 'link',
-      summary: 'the links, each with the peers on it',
+      summary: 'show, add, change and remove network links',
       children: [
         {
           word: 'show',
           aliases: ['list', 'status'],
-          summary: 'every link with its peers: state, round trip, loss',
+          summary: 'show the state, round-trip time and packet loss of each link and peer',
           arguments: [optional('LINK', 'text')],
           run: async (context, args) => (await netCommands()).showLinks(context, args),
         },
         {
           word: 'add',
-          summary: 'another link, on all nodes at once',
+          summary: 'add a link on all nodes',
+          usage: [
+            'NODE=ADDRESS … [multicast=GROUP] [port=N] [priority=N] [mtu=N] [mode=auto|multicast|unicast] [ttl=N]',
+          ],
           details:
-            'net link add NODE=ADDRESS… [multicast=GROUP] [port=N] [priority=N] [mtu=N] [mode=auto|multicast|unicast] [ttl=N]\n' +
-            'Each node checks its address first; the link stays only if all members answer over it.',
+            'Each node validates its address first. The change is rolled back unless all members respond on the new ' +
+            'link.',
           arguments: [many('NODE=ADDRESS', 'text')],
           isRaw: true,
           run: async (context, args) => (await netCommands()).addLink(context, args),
@@ -220,7 +276,9 @@ export const net: Level = {
         {
           word: 'update',
           aliases: ['set'],
-          summary: 'other addresses or options of a link; the others carry the cluster meanwhile',
+          summary: 'change the addresses or options of a link',
+          details:
+            'Accepts the same options as "net link add". The other links carry cluster traffic during the change.',
           arguments: [one('LINK', 'text'), many('NODE=ADDRESS|OPTION=VALUE', 'text')],
           isRaw: true,
           run: async (context, args) => (await netCommands()).updateLink(context, args),
@@ -228,7 +286,7 @@ export const net: Level = {
         {
           word: 'remove',
           aliases: ['delete'],
-          summary: 'take a link away, unless it is the only one to a node',
+          summary: 'remove a link, unless it is the only link to a node',
           arguments: [one('LINK', 'text')],
           run: async (context, args) => (await netCommands()).removeLink(context, args),
         },
@@ -240,28 +298,30 @@ export const net: Level = {
 
 export const key: Level = {
   word: 'key',
-  summary: 'the secret that all nodes share',
+  summary: 'manage the shared cluster key',
   alone: async (context) => (await keyCommands()).keyStatus(context),
   children: [
     {
       word: 'generate',
-      summary: 'write a new key; the same file goes to all nodes',
+      summary: 'generate a key file to copy to all nodes',
       arguments: [one('FILE', 'file')],
       run: async (context, args) => (await setupCommands()).generateKey(context, args),
     },
     {
       word: 'rotate',
-      summary: 'change the cluster key while the cluster runs',
+      summary: 'rotate the cluster key without downtime',
+      usage: ['[--without NODE,…]'],
       details:
-        'key rotate [--without NODE,NODE]: every member accepts the new key, then all use it, then the old one is forgotten.\n' +
-        'Nodes that are away hold it up, unless they are left out with --without: copy the key file there by hand then.',
+        'All members first accept the new key, then switch to it, and then discard the old key. An offline node ' +
+        'blocks the rotation unless you exclude it.',
+      options: [['--without NODE,…', 'exclude offline nodes; copy the key file to them manually before starting them']],
       arguments: [any('--without NODE', 'node')],
       isRaw: true,
       run: async (context, args) => (await keyCommands()).rotateKey(context, args),
     },
     {
       word: 'status',
-      summary: 'which keys are in use, and how far a change of the key is',
+      summary: 'show the keys in use and the progress of a rotation',
       arguments: [],
       run: async (context) => (await keyCommands()).keyStatus(context),
     },

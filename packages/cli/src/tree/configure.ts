@@ -1,6 +1,6 @@
-/** The `configure` level: statements of the language, and work on what was edited. */
+/** The `configure` level: configuration statements, and commands that act on pending edits. */
 import { any, type Command, type Level, many, one, optional } from '../interpreter/command-tree.ts';
-import { exampleText } from './examples.ts';
+import { examples } from './examples.ts';
 
 const configureCommands = () => import('../commands/configure/edit.ts');
 const commitCommands = () => import('../editing/commit.ts');
@@ -10,11 +10,12 @@ const graphCommands = () => import('../commands/configure/graph.ts');
 const agentCommands = () => import('../commands/agents/ra.ts');
 const configurationCommands = () => import('../commands/history/configurations.ts');
 
-/** A statement of the configuration language; the language checks its words. */
-const statement = (word: string, summary: string, usage: string): Command => ({
+/** A statement of the configuration language; the parser validates its arguments. */
+const statement = (word: string, summary: string, usage: string | readonly string[]): Command => ({
   word,
   summary,
-  details: `usage: ${usage}${exampleText(word)}`,
+  usage: [usage].flat(),
+  examples: examples.get(word) ?? [],
   arguments: [any('…', 'text')],
   isRaw: true,
   isStatement: true,
@@ -24,211 +25,227 @@ const statement = (word: string, summary: string, usage: string): Command => ({
 export const configure: Level = {
   word: 'configure',
   aliases: ['config'],
-  summary: 'the configuration: define, change, show, load, commit, undo',
+  summary: 'show and change the cluster configuration',
+  options: [
+    ['--file FILE', 'run the configuration statements in FILE'],
+    ['--to-xml', 'print the resulting CIB as XML instead of changing the cluster; needs no daemon'],
+    ['--base FILE', 'with --to-xml, start from the CIB in FILE'],
+  ],
   alone: async (context, args, root) => (await configureCommands()).configure(context, args, root),
   children: [
     {
       word: 'show',
-      summary: 'the configuration as text, or parts of it',
+      summary: 'show all or part of the configuration',
+      usage: ['[xml|json] [ID|type:KIND|tag:NAME|related:ID|changed …] [obscure:PATTERN] [--from-xml FILE]'],
       details:
-        'show [xml|json] [ID … type:KIND tag:NAME related:ID obscure:PATTERN changed]. Values named passw* are hidden on a terminal.\n' +
-        'show --from-xml FILE prints a CIB file.',
+        'On a terminal, the values of parameters that look like secrets (such as passw*) or match obscure:PATTERN ' +
+        'are masked.',
+      options: [['--from-xml FILE', 'show the configuration in a CIB file instead of the live configuration']],
       arguments: [any('ID', 'selection')],
       isRaw: true,
       run: async (context, args) => (await showCommands()).show(context, args),
     },
     statement(
       'node',
-      'a node with attributes and capacities',
-      'node [ID:] NAME[:remote] [attributes NAME=VALUE …] [utilization NAME=VALUE …]',
+      'define a node with its attributes and capacity',
+      '[ID:] NAME[:remote] [attributes NAME=VALUE …] [utilization NAME=VALUE …]',
     ),
     statement(
       'primitive',
-      'a resource',
-      'primitive ID {[CLASS:[PROVIDER:]]TYPE | @TEMPLATE} [params NAME=VALUE …] [meta NAME=VALUE …]\n' +
-        '         [utilization NAME=VALUE …] [op NAME [SETTING=VALUE …] …]',
+      'define a resource',
+      'ID {[CLASS:[PROVIDER:]]TYPE | @TEMPLATE} [params NAME=VALUE …] [meta NAME=VALUE …] ' +
+        '[utilization NAME=VALUE …] [op NAME [SETTING=VALUE …] …]',
     ),
-    statement('group', 'primitives that start in order on one node', 'group ID PRIMITIVE … [params …] [meta …]'),
+    statement(
+      'group',
+      'define a group of primitives that run on the same node and start in sequence',
+      'ID PRIMITIVE … [params …] [meta …]',
+    ),
     statement(
       'clone',
-      'copies of a primitive or group on several nodes',
-      'clone ID RESOURCE [params …] [meta clone-max=N promotable=true …]',
+      'run a primitive or group on several nodes',
+      'ID RESOURCE [params …] [meta clone-max=N promotable=true …]',
     ),
     statement(
       'bundle',
-      'containers with an address each',
-      'bundle ID docker|podman image=NAME [replicas=N …] [network …] [storage …] [primitive ID]',
+      'run replicas in containers, each with its own IP address',
+      'ID docker|podman image=NAME [replicas=N …] [network …] [storage …] [primitive ID]',
     ),
     statement(
       'rsc_template',
-      'a template to make primitives from',
-      'rsc_template ID [CLASS:[PROVIDER:]]TYPE [params …] [meta …] [op …]',
+      'define a template for primitives',
+      'ID [CLASS:[PROVIDER:]]TYPE [params …] [meta …] [op …]',
     ),
     statement(
       'location',
-      'where a resource prefers or avoids to be',
-      'location ID RESOURCE|/PATTERN/|{ RESOURCES } [role=R] {SCORE: NODE | rule …}',
+      'make a resource prefer or avoid nodes',
+      'ID RESOURCE|/PATTERN/|{ RESOURCES } [role=R] {SCORE: NODE | rule …}',
     ),
     statement(
       'colocation',
-      'together, or apart',
-      'colocation ID SCORE: RESOURCE[:ROLE] RESOURCE[:ROLE] … [node-attribute=NAME]',
+      'keep resources on the same node or on different nodes',
+      'ID SCORE: RESOURCE[:ROLE] RESOURCE[:ROLE] … [node-attribute=NAME]',
     ),
     statement(
       'order',
-      'one after the other',
-      'order ID [Mandatory:|Optional:|Serialize:] RESOURCE[:ACTION] RESOURCE[:ACTION] … [symmetrical=false]',
+      'define the order in which resources start and stop',
+      'ID [Mandatory:|Optional:|Serialize:] RESOURCE[:ACTION] RESOURCE[:ACTION] … [symmetrical=false]',
     ),
     statement(
       'rsc_ticket',
-      'runs only while the site holds a ticket',
-      'rsc_ticket ID TICKET: RESOURCE[:ROLE] … [loss-policy=stop|demote|fence|freeze]',
+      'allow resources to run only while this site holds a ticket',
+      'ID TICKET: RESOURCE[:ROLE] … [loss-policy=stop|demote|fence|freeze]',
     ),
-    statement('property', 'cluster options', 'property [SET:] [rule …] NAME=VALUE …'),
-    statement('rsc_defaults', 'defaults for all resources', 'rsc_defaults [SET:] [rule …] NAME=VALUE …'),
-    statement('op_defaults', 'defaults for all operations', 'op_defaults [SET:] [rule …] NAME=VALUE …'),
+    statement('property', 'set cluster properties', '[SET:] [rule …] NAME=VALUE …'),
+    statement('rsc_defaults', 'set default meta attributes for all resources', '[SET:] [rule …] NAME=VALUE …'),
+    statement('op_defaults', 'set defaults for all operations', '[SET:] [rule …] NAME=VALUE …'),
     statement(
       'fencing_topology',
-      'which devices fence a node, in which order',
-      'fencing_topology [NODE:|pattern:REGEX|attr:NAME=VALUE] DEVICE[,DEVICE …] …',
+      'define fencing levels: which devices fence a node, and in what order',
+      '[NODE:|pattern:REGEX|attr:NAME=VALUE] DEVICE[,DEVICE …] …',
     ),
-    statement('tag', 'a name for several things', 'tag NAME ID …'),
+    statement('tag', 'define a name for a set of resources or other elements', 'NAME ID …'),
     statement(
       'alert',
-      'a program that is told what happens',
-      'alert ID PATH [attributes …] [meta …] [select nodes|fencing|resources …] [to RECIPIENT …]',
+      'define an alert agent that is notified of cluster events',
+      'ID PATH [attributes …] [meta …] [select nodes|fencing|resources …] [to RECIPIENT …]',
     ),
     statement(
       'role',
-      'what a role may read and change',
-      'role ID read|write|deny cib|status|property:NAME|meta:RESOURCE:NAME|ref:ID|xpath:PATH …',
+      'define an ACL role and its permissions',
+      'ID read|write|deny cib|status|property:NAME|meta:RESOURCE:NAME|ref:ID|xpath:PATH …',
     ),
-    statement('acl_target', 'roles of a user', 'acl_target USER ROLE …'),
-    statement('acl_group', 'roles of a group of users', 'acl_group GROUP ROLE …'),
-    // Old words, which the language still reads.
+    statement('acl_target', 'assign ACL roles to a user', 'USER ROLE …'),
+    statement('acl_group', 'assign ACL roles to a group of users', 'GROUP ROLE …'),
+    // Deprecated keywords that the parser still accepts.
     ...(['ms', 'master', 'collocation', 'user'] as const).map((word): Command => ({
-      ...statement(word, 'as it was called once', `${word} …`),
+      ...statement(word, 'deprecated keyword, accepted for compatibility', '…'),
       isHidden: true,
     })),
-    statement('monitor', 'add a monitor operation', 'monitor RESOURCE[:ROLE] INTERVAL[:TIMEOUT]'),
-    statement('xml', 'an element as XML', "xml '<ELEMENT …/>'"),
-    statement('set', 'change one value', 'set ID.NAME VALUE | set ID.OPERATION[.INTERVAL].NAME VALUE'),
+    statement('monitor', 'add a monitor operation', 'RESOURCE[:ROLE] INTERVAL[:TIMEOUT]'),
+    statement('xml', 'add an element written in XML', "'<ELEMENT …/>'"),
+    statement('set', 'change one parameter, attribute or operation setting', [
+      'ID.NAME VALUE',
+      'ID.OPERATION[.INTERVAL].NAME VALUE',
+    ]),
     {
-      ...statement('delete', 'delete, with what hangs on it', 'delete ID …'),
+      ...statement('delete', 'delete elements and the references to them', 'ID …'),
       aliases: ['rm'],
     },
-    statement('rename', 'give another id; what names it follows', 'rename ID NEW-ID'),
-    statement(
-      'modgroup',
-      'members of a group',
-      'modgroup GROUP add PRIMITIVE [before|after PRIMITIVE] | modgroup GROUP remove PRIMITIVE',
-    ),
-    statement('load', 'read a file', 'load [xml] replace|update|push FILE'),
-    statement('filter', 'change the text by a program', "filter 'PROGRAM' [ID …]"),
-    statement('erase', 'delete everything but the nodes', 'erase [nodes]'),
+    statement('rename', 'rename an element and update all references to it', 'ID NEW-ID'),
+    statement('modgroup', 'add or remove a group member', [
+      'GROUP add PRIMITIVE [before|after PRIMITIVE]',
+      'GROUP remove PRIMITIVE',
+    ]),
+    statement('load', 'load configuration from a file', '[xml] replace|update|push FILE'),
+    statement('filter', 'edit the configuration by piping it through a program', "'PROGRAM' [ID …]"),
+    statement('erase', 'delete the entire configuration except the nodes', '[nodes]'),
     {
       word: 'edit',
-      summary: 'change the text in an editor',
+      summary: 'edit the configuration in a text editor',
       arguments: [any('ID', 'selection')],
       run: async (context, args) => (await showCommands()).edit(context, args),
     },
     {
       word: 'save',
-      summary: 'write the configuration to a file',
+      summary: 'save the configuration to a file',
       arguments: [any('[xml] [ID …] FILE', 'file')],
       run: async (context, args) => (await showCommands()).save(context, args),
     },
     {
       word: 'graph',
-      summary: 'resources and constraints as a picture, for Graphviz or Mermaid',
+      summary: 'export resources and constraints as a Graphviz or Mermaid diagram',
+      usage: ['[dot|mermaid] [FILE]', 'FILE [dot|mermaid]'],
       details:
-        'graph [dot|mermaid] [FILE], or graph FILE [dot|mermaid]. Without a file it is printed; dot -Tsvg makes a picture.\n' +
-        'Solid arrows are orders, dashed ones colocations (to what is placed first), dotted ones preferences for nodes.',
+        'Without FILE, prints to standard output. Render Graphviz output with "dot -Tsvg".\n\n' +
+        'Solid arrows are order constraints, dashed arrows are colocations (pointing to the resource that is ' +
+        'placed first), and dotted arrows are location constraints.',
       arguments: [optional('dot|mermaid|FILE', 'file'), optional('FILE|dot|mermaid', 'file')],
       run: async (context, args) => (await graphCommands()).graph(context, args),
     },
     {
       word: 'commit',
-      summary: 'put what was edited into force, as one change',
+      summary: 'apply all pending edits as one atomic change',
       arguments: [optional('force', ['force'])],
       run: async (context, args) => (await commitCommands()).commitEdits(context, args),
     },
     {
       word: 'diff',
-      summary: 'what was edited and is not committed',
+      summary: 'show uncommitted edits',
       arguments: [],
       run: async (context) => (await commitCommands()).diffEdits(context),
     },
     {
       word: 'refresh',
       aliases: ['cancel'],
-      summary: 'drop what was edited',
+      summary: 'discard uncommitted edits',
       arguments: [],
       run: async (context) => (await commitCommands()).refresh(context),
     },
     {
       word: 'simulate',
       aliases: ['ptest'],
-      summary: 'what the cluster would do if this were committed',
+      summary: 'show what the cluster would do if the pending edits were committed',
       arguments: [any('scores|actions|utilization', ['scores', 'actions', 'utilization', 'nograph'])],
       run: async (context, args) => (await commitCommands()).simulateEdits(context, args),
     },
     {
       word: 'verify',
       answers: true,
-      summary: 'look for mistakes and traps',
+      summary: 'check the configuration for errors and common pitfalls',
       arguments: [],
       run: async (context) => (await commitCommands()).verifyEdits(context),
     },
     {
       word: 'undo',
       needsCluster: true,
-      summary: 'take back the last change of the configuration',
+      summary: 'undo the last configuration change',
       arguments: [],
       run: async (context) => (await configurationCommands()).undo(context),
     },
     {
       word: 'get-property',
       aliases: ['get_property'],
-      summary: 'value of a cluster option, or its default',
+      summary: 'print the value of a cluster property, or its default',
+      options: [['--true, -t', 'print the value as true or false']],
       arguments: [any('NAME', 'option')],
       run: async (context, args) => (await showCommands()).getProperty(context, args),
     },
     {
       word: 'describe',
-      summary: 'what cluster options mean, with their defaults and present values',
+      summary: 'describe cluster properties, with their default and current values',
       arguments: [any('NAME', 'option')],
       run: async (context, args) => (await showCommands()).describeOptions(context, args),
     },
     {
       word: 'schema',
-      summary: 'the schema in which the configuration is written for others, and whether it has old names',
+      summary: 'show the schema version used for XML export, and any deprecated names in use',
       arguments: [optional('SCHEMA', 'text')],
       run: async (context, args) => (await schemaCommands()).schema(context, args),
     },
     {
       word: 'upgrade',
-      summary: 'replace old names (stonith-enabled, master-max) by those of today',
+      summary: 'replace deprecated names (such as stonith-enabled and master-max) with current ones',
       arguments: [optional('force', ['force'])],
       run: async (context) => (await schemaCommands()).upgrade(context),
     },
     {
       word: 'validate-all',
       aliases: ['validate_all'],
-      summary: 'let the agent check the parameters of a primitive',
+      summary: 'validate the parameters of a primitive with its agent',
       arguments: [one('PRIMITIVE', 'primitive')],
       run: async (context, args) => (await agentCommands()).validateResource(context, args),
     },
     {
       word: 'default-timeouts',
       aliases: ['default_timeouts'],
-      summary: 'timeouts of operations as the agents advise them',
+      summary: 'set operation timeouts to the values that the agent recommends',
       arguments: [many('PRIMITIVE', 'primitive')],
       run: async (context, args) => (await configureCommands()).defaultTimeouts(context, args),
     },
     {
       word: 'apply',
-      summary: 'make the configuration what a file says; changes nothing if it is so already',
+      summary: 'make the configuration match a file (idempotent)',
       arguments: [one('FILE', 'file')],
       run: async (context, args) => (await configureCommands()).statement(context, ['load', 'push', ...args]),
     },

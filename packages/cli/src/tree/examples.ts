@@ -1,4 +1,4 @@
-/** One or two statements of each kind for `help`. In this order, they build one configuration (a test holds them to it). */
+/** Example statements for `help`. A test checks that, applied in this order, they form a valid configuration. */
 export const examples: ReadonlyMap<string, readonly string[]> = new Map([
   ['node', ['node n1 attributes rack=a']],
   [
@@ -20,7 +20,7 @@ export const examples: ReadonlyMap<string, readonly string[]> = new Map([
   ['bundle', ['bundle cache podman image=redis:7 replicas=2 network ip-range-start=10.0.0.110 port-mapping port=6379']],
   [
     'location',
-    ['location web-likes-n1 web 50: n1', 'location web-needs-network web rule -inf: not_defined pingd or pingd lt 1'],
+    ['location web-prefers-n1 web 50: n1', 'location web-needs-network web rule -inf: not_defined pingd or pingd lt 1'],
   ],
   ['colocation', ['colocation web-with-db inf: web db-clone:Promoted']],
   ['order', ['order db-then-web Mandatory: db-clone:promote web:start']],
@@ -38,11 +38,5 @@ export const examples: ReadonlyMap<string, readonly string[]> = new Map([
   ['set', ['set vip.ip 10.0.0.101', 'set www.monitor.20s.timeout 40s']],
   ['modgroup', ['modgroup web add mail after vip']],
   ['rename', ['rename www shop']],
-  ['delete', ['delete web-likes-n1']],
+  ['delete', ['delete web-prefers-n1']],
 ]);
-
-/** As the last lines of an explanation; empty where there is none. */
-export function exampleText(word: string): string {
-  const lines = examples.get(word);
-  return lines === undefined ? '' : `\nfor example:\n${lines.map((line) => `  ${line}`).join('\n')}`;
-}

@@ -7,50 +7,50 @@ const fencingCommands = () => import('../commands/cluster/fencing.ts');
 export const fence: Level = {
   word: 'stonith',
   aliases: ['fencing'],
-  summary: 'fencing devices and what they did',
+  summary: 'manage fence devices and fencing history',
   alone: async (context) => (await fencingCommands()).showFencing(context),
   children: [
     {
       word: 'list',
       aliases: ['show'],
-      summary: 'all devices: where they are started, whom they can fence',
+      summary: 'list fence devices, where they run and which nodes they can fence',
       arguments: [],
       run: async (context) => (await fencingCommands()).listDevices(context),
     },
     {
       word: 'level',
-      summary: 'in which order devices are tried (configure fencing_topology changes it)',
+      summary: 'show fencing levels (change them with configure fencing_topology)',
       arguments: [],
       run: async (context) => (await fencingCommands()).showLevels(context),
     },
     {
       word: 'verify',
       answers: true,
-      summary: 'ask every device whether it works, and whether every node can be fenced',
+      summary: 'check that every fence device works and every node can be fenced',
       arguments: [],
       run: async (context) => await (await fencingCommands()).verifyDevices(context),
     },
     {
       word: 'history',
-      summary: 'who was fenced, by whom, and how it ended',
+      summary: 'show the fencing history',
       arguments: [],
       run: async (context) => (await fencingCommands()).showFencing(context),
     },
     {
       word: 'cleanup',
-      summary: 'forget the history of a node, or all',
+      summary: 'clear the fencing history of one node or all nodes',
       arguments: [optional('NODE', 'node')],
       run: async (context, args) => (await fencingCommands()).cleanFencing(context, args),
     },
     {
       word: 'devices',
-      summary: 'devices that can fence a node',
+      summary: 'list the devices that can fence a node',
       arguments: [one('NODE', 'node')],
       run: async (context, args) => (await fencingCommands()).fencingDevices(context, args),
     },
     {
       word: 'test',
-      summary: 'ask a device whether it works',
+      summary: 'test a fence device without fencing anything',
       arguments: [
         one('DEVICE', 'primitive'),
         optional('monitor|list|status', ['monitor', 'list', 'status']),
@@ -60,14 +60,17 @@ export const fence: Level = {
     },
     {
       word: 'fence',
-      summary: 'fence a node now',
+      summary: 'fence a node immediately',
       arguments: [one('NODE', 'node'), optional('reboot|off|on', ['reboot', 'off', 'on'])],
       needsCluster: true,
       run: async (context, args) => (await nodeCommands()).fence(context, args),
     },
     {
       word: 'confirm',
-      summary: 'declare that a node is down',
+      summary: 'confirm manually that a node is down',
+      details:
+        'Make sure that the node is powered off. If it is still running resources, they will run twice and may ' +
+        'corrupt data.',
       arguments: [one('NODE', 'node')],
       needsCluster: true,
       run: async (context, args) => (await nodeCommands()).clearState(context, args),

@@ -9,54 +9,61 @@ const configurationCommands = () => import('../commands/history/configurations.t
 
 export const history: Level = {
   word: 'history',
-  summary: 'what happened, when, and because of what',
+  summary: 'inspect past events, transitions and configurations',
   alone: async (context) => (await timelineCommands()).events(context, []),
   children: [
     {
       word: 'events',
       aliases: ['log'],
-      summary: 'the timeline',
-      details:
-        'events [SINCE] [WORD …]: SINCE is a duration (2h, 30min) or a date; only lines with all WORDs are shown.',
+      summary: 'show the event timeline of all nodes',
+      usage: ['[SINCE] [WORD …]'],
+      details: 'SINCE is a duration (2h, 30min) or a date. Only events that contain every WORD are shown.',
       arguments: [any('SINCE|WORD', 'text')],
       run: async (context, args) => (await timelineCommands()).events(context, args),
     },
     {
       word: 'resource',
-      summary: 'events of a resource',
+      summary: 'show the events of a resource',
       arguments: [many('RESOURCE', 'resource')],
       run: async (context, args) => (await timelineCommands()).events(context, args),
     },
     {
       word: 'node',
-      summary: 'events of a node',
+      summary: 'show the events of a node',
       arguments: [many('NODE', 'node')],
       run: async (context, args) => (await timelineCommands()).events(context, args),
     },
     {
       word: 'latest',
-      summary: 'the last transition',
+      summary: 'show the most recent transition',
       arguments: [],
       run: async (context) => (await transitionCommands()).latest(context),
     },
     {
       word: 'transitions',
-      summary: 'all transitions: who led them, what they did, and why',
+      summary: 'list transitions with their DC, actions and cause',
       arguments: [],
       run: async (context) => (await timelineCommands()).transitions(context),
     },
     {
       word: 'transition',
-      summary: 'one transition: what was decided and why, what happened, the same once more',
+      summary: 'inspect one transition',
+      usage: [
+        '[show] [TRANSITION] [scores] [utilization]',
+        'log|tags [TRANSITION]',
+        'graph [TRANSITION] [FILE]',
+        'save [TRANSITION] [NAME|FILE]',
+        'diff [TRANSITION] [OTHER|live] [status]',
+      ],
       details:
-        'transition [show|log|graph|save|diff|tags] [NUMBER|ID|-N|last|FILE] …: 0 or last is the last, -1 the one before it; FILE\n' +
-        'is what a decision was made from (saved here, in a report, or by Pacemaker).\n' +
-        'show   [scores] [utilization]  what was decided, in which steps, because of what, and what went wrong\n' +
-        'log                            all that the nodes told meanwhile\n' +
-        'graph  [FILE]                  its actions and what waits for what, for Graphviz\n' +
-        'save   [NAME|FILE]             what it was decided from, as a shadow copy or a file (.json.gz, .xml)\n' +
-        'diff   [OTHER|live] [status]   what was another then; without OTHER, since the one before it\n' +
-        'tags                           names of the resources, nodes and operations that it had to do with',
+        'TRANSITION is a number, a transition ID, 0 or last for the latest, -N for the Nth before the latest, or ' +
+        'a scheduler input file (saved by this command, included in a report, or written by Pacemaker).\n\n' +
+        '  show   show the cause, the planned actions and any failures\n' +
+        '  log    show the events that all nodes logged during the transition\n' +
+        '  graph  export the actions and their dependencies for Graphviz\n' +
+        '  save   save the scheduler input as a shadow copy or a file (.json.gz, .xml)\n' +
+        '  diff   compare the scheduler input with OTHER (default: the previous transition)\n' +
+        '  tags   list the resources, nodes and operations involved',
       arguments: [
         any('[show|log|graph|save|diff|tags] NUMBER|FILE', ['show', 'log', 'graph', 'save', 'diff', 'tags', 'last']),
       ],
@@ -64,78 +71,82 @@ export const history: Level = {
     },
     {
       word: 'graph',
-      summary: 'the actions of a transition and what waits for what, for Graphviz',
+      summary: 'export the actions of a transition and their dependencies for Graphviz',
       arguments: [optional('NUMBER|ID|-N|last|FILE', 'text'), optional('FILE', 'file')],
       run: async (context, args) => (await transitionCommands()).graph(context, args),
     },
     {
       word: 'peinputs',
-      summary: 'what transitions were decided from, as far as a node keeps it',
+      summary: 'list the stored scheduler inputs',
+      usage: ['[SINCE] [NUMBER|FROM:TO …] [v]'],
       details:
-        'peinputs [SINCE] [NUMBER|FROM:TO …] [v]: SINCE is a duration (2h, 30min) or a date. v adds how each ended, and its cause.',
+        'SINCE is a duration (2h, 30min) or a date. Specify "v" to include the outcome and cause of each ' +
+        'transition.',
       arguments: [any('SINCE|NUMBER|FROM:TO|v', 'text')],
       run: async (context, args) => (await inputCommands()).peinputs(context, args),
     },
     {
       word: 'limit',
-      summary: 'the period that later commands of the history look at',
+      summary: 'restrict subsequent history commands to a time range',
       details:
-        'limit [FROM [TO]]: a duration before now (2h, 30min) or a date. Without FROM the whole time is looked at again.\n' +
-        'It holds until the shell or the script ends.',
+        'FROM and TO are dates or durations before now (2h, 30min). Omit both to remove the restriction. The ' +
+        'setting lasts until the interactive shell or script exits.',
       arguments: [optional('FROM', 'text'), optional('TO', 'text')],
       run: async (context, args) => (await filterCommands()).limit(context, args),
     },
     {
       word: 'setnodes',
-      summary: 'the nodes whose word later commands of the history look at; without a name, all',
-      details: 'It holds until the shell or the script ends.',
+      summary: 'restrict subsequent history commands to events from the given nodes',
+      details: 'Omit NODE to include all nodes again. The setting lasts until the interactive shell or script exits.',
       arguments: [any('NODE', 'node')],
       run: async (context, args) => (await filterCommands()).setNodes(context, args),
     },
     {
       word: 'exclude',
-      summary: 'leave out lines that fit a regular expression',
-      details: 'exclude [REGEX|clear]: without a word it is shown. It holds until the shell or the script ends.',
+      summary: 'hide events that match a regular expression',
+      details:
+        'Without an argument, shows the current expression. The setting lasts until the interactive shell or ' +
+        'script exits.',
       arguments: [optional('REGEX|clear', 'text')],
       run: async (context, args) => (await filterCommands()).exclude(context, args),
     },
     {
       word: 'configurations',
       aliases: ['changes'],
-      summary: 'earlier configurations, who changed them and by which command',
+      summary: 'list previous configurations, with the user and command that changed each',
       arguments: [],
       run: async (context) => (await configurationCommands()).configurations(context),
     },
     {
       word: 'info',
-      summary: 'the period that is remembered, and how much happened in it',
+      summary: 'show the time range and size of the stored history',
       arguments: [],
       run: async (context) => (await timelineCommands()).info(context),
     },
     {
       word: 'show',
-      summary: 'an earlier configuration, by its number',
-      details: 'Or that of a decision: by the id of its transition, or a file that has what it was made from.',
+      summary: 'show a previous configuration',
+      details: 'Specify a number from "history configurations", a transition ID or a scheduler input file.',
       arguments: [optional('NUMBER', 'configuration')],
       run: async (context, args) => (await configurationCommands()).showConfiguration(context, args),
     },
     {
       word: 'diff',
-      summary: 'what changed between two configurations, or from one until now',
-      details: 'Each is a number, the id of a transition, a file, or live.',
+      summary: 'compare two configurations, or one with the live configuration',
+      details: 'Each argument is a number from "history configurations", a transition ID, a file, or "live".',
       arguments: [one('NUMBER', 'configuration'), optional('NUMBER', 'configuration')],
       run: async (context, args) => (await configurationCommands()).compare(context, args),
     },
     {
       word: 'restore',
       needsCluster: true,
-      summary: 'return to an earlier configuration',
+      summary: 'roll back to a previous configuration',
       arguments: [one('NUMBER', 'configuration')],
       run: async (context, args) => (await configurationCommands()).restore(context, args),
     },
     {
       word: 'fencing',
-      summary: 'who was fenced, by whom, and how it ended',
+      summary: 'show the fencing history',
       arguments: [],
       run: async (context) => (await import('../commands/cluster/fencing.ts')).showFencing(context),
     },

@@ -1,26 +1,30 @@
-/** What this node shows to the network: the levels `console` and `metrics`. */
+/** The `console` and `metrics` levels, which control this node's HTTPS endpoints. */
 import { any, type Level } from '../interpreter/command-tree.ts';
 
 const metricsCommands = () => import('../commands/cluster/metrics.ts');
 
 export const metrics: Level = {
   word: 'metrics',
-  summary: 'let Prometheus, uptime monitors and load balancers ask this node',
+  summary: 'expose metrics and health checks to Prometheus, uptime monitors and load balancers',
   children: [
     {
       word: 'enable',
-      summary: 'open a port for them, and say all that they have to be told',
+      summary: 'enable the metrics endpoint on this node and print the Prometheus configuration',
+      usage: ['[--listen [ADDRESS:]PORT] [--open here,health]'],
       details:
-        'usage: metrics enable [--listen PORT|ADDRESS:PORT] [--open here,health]\n' +
-        'Without an address, on all of them; port 5418 unless you say otherwise. --open: what is answered without the token.\n' +
-        'To be done on each node; the token is the same on all. Once more prints it again.',
+        'Run this on each node. All nodes use the same bearer token. Run it again to print the token and ' +
+        'configuration again.',
+      options: [
+        ['--listen [ADDRESS:]PORT', 'address and port to listen on (default: port 5418 on all addresses)'],
+        ['--open here,health', 'endpoints to serve without the token: /here/RESOURCE, /health or both'],
+      ],
       arguments: [any('OPTION', 'text')],
       isRaw: true,
       run: async (context, args) => (await metricsCommands()).enableMetrics(context, args),
     },
     {
       word: 'disable',
-      summary: 'close the port',
+      summary: 'disable the metrics endpoint on this node',
       arguments: [],
       run: async (context) => (await metricsCommands()).disableMetrics(context),
     },
@@ -31,40 +35,47 @@ const consoleCommands = () => import('../commands/cluster/console.ts');
 
 export const webConsole: Level = {
   word: 'console',
-  summary: 'see the cluster from a browser',
+  summary: 'manage the web console',
   children: [
     {
       word: 'enable',
-      summary: 'open a port for browsers, and sign in',
-      details:
-        'usage: console enable [--listen PORT|ADDRESS:PORT] [--may look|operate|configure]\n' +
-        'Without an address, on all of them; port 5417 unless you say otherwise. --may: what anybody may do there at most.',
+      summary: 'enable the web console on this node and print a sign-in link',
+      usage: ['[--listen [ADDRESS:]PORT] [--may look|operate|configure]'],
+      options: [
+        ['--listen [ADDRESS:]PORT', 'address and port to listen on (default: port 5417 on all addresses)'],
+        ['--may LEVEL', 'maximum permission for any console user: look (read-only), operate or configure'],
+      ],
       arguments: [any('OPTION', 'text')],
       isRaw: true,
       run: async (context, args) => (await consoleCommands()).enableConsole(context, args),
     },
     {
       word: 'disable',
-      summary: 'close the port',
+      summary: 'disable the web console on this node',
       arguments: [],
       run: async (context) => (await consoleCommands()).disableConsole(context),
     },
     {
       word: 'link',
-      summary: 'a link that signs you in, once',
-      details:
-        'usage: console link [--look] [--for DURATION]\n' +
-        '--look: only to look, as for a screen on the wall. --for: so long, up to 400d; 30d unless you say otherwise.',
+      summary: 'print a single-use sign-in link',
+      usage: ['[--look] [--for DURATION]'],
+      details: 'The link expires after ten minutes.',
+      options: [
+        ['--look', 'make the session read-only, for example for a wall display'],
+        ['--for DURATION', 'session lifetime (default: 30d, maximum: 400d)'],
+      ],
       arguments: [any('OPTION', 'text')],
       isRaw: true,
       run: async (context, args) => (await consoleCommands()).link(context, args),
     },
     {
       word: 'end',
-      summary: 'sign yourself, a user or everybody out, in all browsers',
+      summary: 'sign a user out of the web console in all browsers',
+      usage: ['[USER | --all]'],
       details:
-        'usage: console end [USER | --all]\n' +
-        'Holds on all nodes, and for links that were not used yet. Whoever may sign in can do so again.',
+        'Revokes session tokens and unused sign-in links on all nodes. USER defaults to you. Authorized users can ' +
+        'sign in again with a new link.',
+      options: [['--all', 'sign out all users']],
       arguments: [any('USER', 'text')],
       isRaw: true,
       run: async (context, args) => (await consoleCommands()).endPasses(context, args),

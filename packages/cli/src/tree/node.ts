@@ -6,45 +6,46 @@ const valueCommands = () => import('../commands/resource/values.ts');
 
 export const node: Level = {
   word: 'node',
-  summary: 'nodes: standby, maintenance, attributes, fencing',
+  summary: 'manage nodes: standby, maintenance, attributes, fencing',
   alone: async (context) => (await nodeCommands()).show(context, []),
   children: [
     {
       word: 'show',
       aliases: ['list', 'print', 'status'],
-      summary: 'nodes with their state and attributes',
+      summary: 'show nodes with their state and attributes',
       arguments: [optional('NODE', 'node')],
       run: async (context, args) => (await nodeCommands()).show(context, args),
     },
     {
       word: 'standby',
-      summary: 'move everything away from a node and start nothing there',
+      summary: 'put nodes in standby: move all resources away and start none there',
       details:
-        'With --wait it returns when the last resource has moved. "reboot" as last word: until the node leaves the cluster.',
+        'NODE defaults to this node. With "reboot", standby ends when the node leaves the cluster. With --wait, ' +
+        'returns when the last resource has moved.',
       arguments: [any('NODE … [reboot|forever]', 'node')],
       run: async (context, args) => (await nodeCommands()).standby(context, args),
     },
     {
       word: 'online',
-      summary: 'end standby',
+      summary: 'take nodes out of standby',
       arguments: [any('NODE', 'node')],
       run: async (context, args) => (await nodeCommands()).online(context, args),
     },
     {
       word: 'maintenance',
-      summary: 'leave what runs on a node alone: no monitors, no recovery',
+      summary: 'put nodes in maintenance mode: resources keep running but are not monitored or recovered',
       arguments: [any('NODE', 'node')],
       run: async (context, args) => (await nodeCommands()).maintenance(context, args),
     },
     {
       word: 'ready',
-      summary: 'end maintenance',
+      summary: 'take nodes out of maintenance mode',
       arguments: [any('NODE', 'node')],
       run: async (context, args) => (await nodeCommands()).ready(context, args),
     },
     {
       word: 'fence',
-      summary: 'fence a node now',
+      summary: 'fence a node immediately',
       arguments: [one('NODE', 'node'), optional('reboot|off|on', ['reboot', 'off', 'on'])],
       needsCluster: true,
       run: async (context, args) => (await nodeCommands()).fence(context, args),
@@ -52,39 +53,48 @@ export const node: Level = {
     {
       word: 'clearstate',
       aliases: ['confirm-down'],
-      summary: 'declare that a node is down, when fencing cannot prove it',
-      details: 'If the node still runs something, that will run twice and destroy data. Look at the machine first.',
+      summary: 'confirm manually that a node is down when fencing has failed',
+      details:
+        'Make sure that the node is powered off. If it is still running resources, they will run twice and may ' +
+        'corrupt data.',
       arguments: [one('NODE', 'node')],
       needsCluster: true,
       run: async (context, args) => (await nodeCommands()).clearState(context, args),
     },
     {
       word: 'readmit',
-      summary: 'let a node in at once that is kept out, or another machine of its name',
+      summary: 'allow a quarantined or replaced node to rejoin immediately',
       details:
-        'A node that is lost again and again is kept out for a while. A machine that calls itself by the name of another waits until that one is known to be down.',
+        'A node that repeatedly loses its connection is quarantined for a while. A new machine that uses the name ' +
+        'of an existing node cannot join until the old machine is known to be down.',
       arguments: [one('NODE', 'node')],
       run: async (context, args) => (await nodeCommands()).readmit(context, args),
     },
     {
       word: 'delete',
       aliases: ['remove'],
-      summary: 'take a node out of the configuration; its daemon must be stopped',
+      summary: 'remove a node from the cluster; stop its daemon first',
       arguments: [one('NODE', 'node')],
       run: async (context, args) => (await nodeCommands()).remove(context, args),
     },
-    valueCommand('attribute', 'permanent attribute of a node', one('NODE', 'node'), async (context, args) =>
-      (await valueCommands()).nodeAttribute(context, args),
+    valueCommand(
+      'attribute',
+      'set, show or delete a permanent node attribute',
+      one('NODE', 'node'),
+      async (context, args) => (await valueCommands()).nodeAttribute(context, args),
     ),
     valueCommand(
       'status-attr',
-      'attribute that lasts until the node leaves',
+      'set, show or delete a transient node attribute (cleared when the node leaves the cluster)',
       one('NODE', 'node'),
       async (context, args) => (await valueCommands()).transientAttribute(context, args),
       { aliases: ['status_attr'] },
     ),
-    valueCommand('utilization', 'capacity of a node', one('NODE', 'node'), async (context, args) =>
-      (await valueCommands()).nodeUtilization(context, args),
+    valueCommand(
+      'utilization',
+      'set, show or delete the capacity of a node',
+      one('NODE', 'node'),
+      async (context, args) => (await valueCommands()).nodeUtilization(context, args),
     ),
   ],
 };

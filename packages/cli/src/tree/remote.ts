@@ -1,33 +1,38 @@
-/** The `remote` level: machines that run services and have no vote. */
+/** The `remote` level: nodes that run resources but do not vote. */
 import { type Level, one, optional } from '../interpreter/command-tree.ts';
 
 const remoteCommands = () => import('../commands/cluster/remote.ts');
 
 export const remote: Level = {
   word: 'remote',
-  summary: 'machines that run services of the cluster and have no vote',
+  summary: 'manage remote nodes, which run resources but do not vote',
   alone: async (context) => (await remoteCommands()).checkRemotes(context, []),
   children: [
     {
       word: 'key',
-      summary: 'print the key of a remote node, for its own file',
+      summary: 'print the key for a remote node',
       details:
-        'remote key r1 >remote-key; copy it to r1 as /etc/systole/remote-key, mode 0600. It opens nothing but r1.',
+        'Copy the key to /etc/systole/remote-key on the remote node, with mode 0600. It is valid only for that ' +
+        'node.',
+      examples: ['systole remote key r1 >remote-key'],
       arguments: [one('NODE', 'text')],
       run: async (context, args) => (await remoteCommands()).remoteKey(context, args),
     },
     {
       word: 'add',
-      summary: 'configure a remote node, once it answers',
+      summary: 'add a remote node after checking that it is reachable',
+      usage: ['NODE ADDRESS[:PORT]'],
       details:
-        'remote add r1 192.0.2.9[:PORT]: systole-remote must run there with its key; --force configures it all the same',
+        'systole-remote must be running on the node with its key. Use --force to add the node even if it is ' +
+        'unreachable.',
+      examples: ['systole remote add r1 192.0.2.9'],
       arguments: [one('NODE', 'text'), one('ADDRESS', 'text')],
       run: async (context, args) => (await remoteCommands()).addRemote(context, args),
     },
     {
       word: 'check',
       answers: true,
-      summary: 'whether each member reaches each remote node, or one',
+      summary: 'check that every cluster member can reach one or all remote nodes',
       arguments: [optional('NODE', 'node'), optional('ADDRESS', 'text')],
       run: async (context, args) => (await remoteCommands()).checkRemotes(context, args),
     },

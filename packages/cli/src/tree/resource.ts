@@ -7,109 +7,110 @@ const valueCommands = () => import('../commands/resource/values.ts');
 
 export const resource: Level = {
   word: 'resource',
-  summary: 'resources: start, stop, move, clean up, values',
+  summary: 'manage resources: start, stop, move, clean up',
   alone: async (context) => (await resourceCommands()).status(context, []),
   children: [
     {
       word: 'status',
       aliases: ['show', 'list'],
-      summary: 'state of resources',
+      summary: 'show the state of resources',
       arguments: [any('RESOURCE', 'resource')],
       run: async (context, args) => (await resourceCommands()).status(context, args),
     },
     {
       word: 'start',
-      summary: 'let resources run (target-role Started)',
+      summary: 'start resources (sets target-role=Started)',
       arguments: [many('RESOURCE', 'resource')],
       run: async (context, args) => (await resourceCommands()).start(context, args),
     },
     {
       word: 'stop',
-      summary: 'stop resources (target-role Stopped)',
-      details: 'Says first what else would stop; --dry-run shows the whole plan.',
+      summary: 'stop resources (sets target-role=Stopped)',
+      details: 'Lists any dependent resources that would also stop. Use --dry-run to see the full plan.',
       arguments: [many('RESOURCE', 'resource')],
       run: async (context, args) => (await resourceCommands()).stop(context, args),
     },
     {
       word: 'restart',
       needsCluster: true,
-      summary: 'stop resources, wait, and start them again',
+      summary: 'stop resources, wait until they have stopped, and start them again',
       arguments: [many('RESOURCE', 'resource')],
       run: async (context, args) => (await resourceCommands()).restart(context, args),
     },
     {
       word: 'promote',
-      summary: 'let a promotable clone be promoted (target-role Promoted)',
+      summary: 'allow a promotable clone to be promoted (sets target-role=Promoted)',
       arguments: [one('RESOURCE', 'resource')],
       run: async (context, args) => (await resourceCommands()).promote(context, args),
     },
     {
       word: 'demote',
-      summary: 'keep a promotable clone unpromoted (target-role Unpromoted)',
+      summary: 'keep a promotable clone unpromoted (sets target-role=Unpromoted)',
       arguments: [one('RESOURCE', 'resource')],
       run: async (context, args) => (await resourceCommands()).demote(context, args),
     },
     {
       word: 'move',
       aliases: ['migrate'],
-      summary: 'move a resource to a node, or away from where it is; leaves nothing behind',
+      summary: 'move a resource to a node, or away from its current node',
       details:
-        'A preference is set, and taken back as soon as the resource is there and would stay. With a duration (PT1H, 30min) it stays in\n' +
-        'force so long; with "keep" until resource clear.',
+        'Adds a temporary location constraint and removes it as soon as the resource has moved and would stay ' +
+        'there without it. With DURATION (PT1H, 30min), the constraint lasts that long. With "keep", it lasts ' +
+        'until you run "resource clear".',
       arguments: [one('RESOURCE', 'resource'), optional('NODE', 'node'), optional('DURATION|keep', ['keep'])],
       run: async (context, args) => (await moveCommands()).move(context, args),
     },
     {
       word: 'relocate',
       needsCluster: true,
-      summary: 'everything to its preferred node: what would move, or do it',
-      details: 'Stickiness is ignored until everything is where it prefers to be, and counts again afterwards.',
+      summary: 'move all resources to their preferred nodes (run), or preview the moves (show)',
+      details: 'Resource stickiness is ignored until the moves are complete, and applies again afterwards.',
       arguments: [optional('show|run', ['show', 'run'])],
       run: async (context, args) => (await moveCommands()).relocate(context, args),
     },
     {
       word: 'safe-stop',
       aliases: ['safe-disable'],
-      summary: 'stop resources only if nothing else stops or moves',
+      summary: 'stop resources only if no other resource would stop or move',
       arguments: [many('RESOURCE', 'resource')],
       run: async (context, args) => (await resourceCommands()).safeStop(context, args),
     },
     {
       word: 'ban',
-      summary: 'keep a resource off a node, for a time or until resource clear',
+      summary: 'prevent a resource from running on a node, for DURATION or until resource clear',
       arguments: [one('RESOURCE', 'resource'), optional('NODE', 'node'), optional('DURATION', 'text')],
       run: async (context, args) => (await moveCommands()).ban(context, args),
     },
     {
       word: 'clear',
       aliases: ['unmove', 'unmigrate', 'unban'],
-      summary: 'end of move and ban',
+      summary: 'remove the constraints created by move and ban',
       arguments: [one('RESOURCE', 'resource'), optional('NODE', 'node')],
       run: async (context, args) => (await moveCommands()).clear(context, args),
     },
     {
       word: 'cleanup',
-      summary: 'forget failures, so that a resource may run there again',
+      summary: 'clear failures and fail counts so that a resource can run again',
       arguments: [optional('RESOURCE', 'resource'), optional('NODE', 'node')],
       run: async (context, args) => (await resourceCommands()).cleanUp(context, args),
     },
     {
       word: 'refresh',
       aliases: ['reprobe'],
-      summary: 'forget all history and look anew what runs where',
+      summary: 'clear the operation history and probe the current state again',
       arguments: [optional('RESOURCE', 'resource'), optional('NODE', 'node')],
       run: async (context, args) => (await resourceCommands()).refresh(context, args),
     },
     {
       word: 'locate',
       answers: true,
-      summary: 'where a resource runs',
+      summary: 'show where a resource is running',
       arguments: [one('RESOURCE', 'resource')],
       run: async (context, args) => (await resourceCommands()).locate(context, args),
     },
     {
       word: 'failcount',
-      summary: 'failures of a resource on a node',
+      summary: 'show, clear or set the fail count of a resource on a node',
       arguments: [
         one('RESOURCE', 'resource'),
         one('show|delete|set', ['show', 'delete', 'set']),
@@ -120,64 +121,73 @@ export const resource: Level = {
     },
     {
       word: 'manage',
-      summary: 'let the cluster manage resources again (is-managed=true)',
+      summary: 'resume managing resources (sets is-managed=true)',
       arguments: [many('RESOURCE', 'resource')],
       run: async (context, args) => (await resourceCommands()).manage(context, args),
     },
     {
       word: 'unmanage',
-      summary: 'leave resources alone; they are still monitored (is-managed=false)',
+      summary: 'stop managing resources but keep monitoring them (sets is-managed=false)',
       arguments: [many('RESOURCE', 'resource')],
       run: async (context, args) => (await resourceCommands()).unmanage(context, args),
     },
     {
       word: 'maintenance',
-      summary: 'leave a resource alone entirely, without monitors: on or off',
+      summary: 'turn maintenance mode on or off for a resource: not managed, not monitored',
       arguments: [one('RESOURCE', 'resource'), optional('on|off', ['on', 'off'])],
       run: async (context, args) => (await resourceCommands()).maintenance(context, args),
     },
     {
       word: 'constraints',
-      summary: 'constraints that touch a resource',
+      summary: 'show the constraints that refer to a resource',
       arguments: [one('RESOURCE', 'resource')],
       run: async (context, args) => (await resourceCommands()).constraints(context, args),
     },
     {
       word: 'operations',
-      summary: 'what was done with a resource, where, and how it ended',
+      summary: 'show the operation history with results',
       arguments: [optional('RESOURCE', 'resource'), optional('NODE', 'node')],
       run: async (context, args) => (await resourceCommands()).operations(context, args),
     },
     {
       word: 'scores',
-      summary: 'the numbers by which the scheduler chose nodes',
+      summary: 'show the placement scores calculated by the scheduler',
       arguments: [optional('RESOURCE', 'resource')],
       run: async (context, args) => (await import('../commands/resource/scores.ts')).scores(context, args),
     },
     valueCommand(
       'param',
-      'parameter of a resource',
+      'set, show or delete a resource parameter',
       one('RESOURCE', 'resource'),
       async (context, args) => (await valueCommands()).resourceParameter(context, args),
       { names: 'parameter' },
     ),
     valueCommand(
       'meta',
-      'meta attribute of a resource',
+      'set, show or delete a meta attribute',
       one('RESOURCE', 'resource'),
       async (context, args) => (await valueCommands()).resourceMeta(context, args),
       { names: 'meta' },
     ),
-    valueCommand('utilization', 'what a resource needs of a node', one('RESOURCE', 'resource'), async (context, args) =>
-      (await valueCommands()).resourceUtilization(context, args),
+    valueCommand(
+      'utilization',
+      'set, show or delete the capacity that a resource requires',
+      one('RESOURCE', 'resource'),
+      async (context, args) => (await valueCommands()).resourceUtilization(context, args),
     ),
     {
       word: 'secret',
       needsCluster: true,
-      summary: 'value of a parameter that is kept out of the configuration, in a file of each node',
+      summary: 'store a parameter value in a file on each node instead of in the configuration',
       details:
-        'set writes the file here (without VALUE it is read from standard input); stash moves the value from the configuration\n' +
-        'into the file, unstash moves it back. Every node needs its file: run set on each. The configuration then says lrm://.',
+        'The configuration contains lrm:// in place of the value. Every node needs its own copy of the file, so ' +
+        'run "set" on each node.\n\n' +
+        '  set      write the file on this node; without VALUE, read the value from standard input\n' +
+        '  stash    move the value from the configuration to the file\n' +
+        '  unstash  move the value from the file back to the configuration\n' +
+        '  delete   delete the parameter and the file\n' +
+        '  check    verify the file on this node\n' +
+        '  show     print the stored value',
       arguments: [
         one('RESOURCE', 'primitive'),
         one('set|stash|unstash|delete|check|show', ['set', 'stash', 'unstash', 'delete', 'check', 'show']),
@@ -188,7 +198,7 @@ export const resource: Level = {
     },
     {
       word: 'trace',
-      summary: 'let the agent of a resource write a trace of an operation, or of all',
+      summary: 'enable agent tracing for one or all operations of a resource',
       arguments: [
         one('RESOURCE', 'primitive'),
         optional('OPERATION', ['start', 'stop', 'monitor', 'promote', 'demote']),
@@ -198,7 +208,7 @@ export const resource: Level = {
     },
     {
       word: 'untrace',
-      summary: 'end of trace',
+      summary: 'disable agent tracing',
       arguments: [
         one('RESOURCE', 'primitive'),
         optional('OPERATION', ['start', 'stop', 'monitor', 'promote', 'demote']),

@@ -1,6 +1,6 @@
 /**
- * All commands of the shell, with a file of `tree/` for each level. `main.ts` gives this tree to the interpreter: one-shot
- * commands, scripts, the interactive shell, help and completion all read it. What a command does is loaded when it is called.
+ * The root of the command tree; each level has its own file in `tree/`. One-shot commands, scripts, the interactive shell,
+ * help and completion all use this tree. A command's implementation is imported only when the command runs.
  */
 import { maintenance, ra } from './agents.ts';
 import { alert } from './alerts.ts';
@@ -20,24 +20,34 @@ import { site } from './site.ts';
 import { optionsLevel, scripts } from './settings.ts';
 import { takeover } from './takeover.ts';
 
-/** Words that change the level. Scripts and the interactive shell handle them in `interpreter/script.ts`; here they are for help. */
-const moving: Readonly<Record<'cd' | 'up' | 'pwd' | 'quit', Omit<Command, 'word' | 'run'>>> = {
-  cd: { summary: 'change into a level; cd .. leaves it', arguments: [optional('LEVEL', 'text')] },
-  up: { aliases: ['back', 'end'], summary: 'leave a level', arguments: [] },
-  pwd: { summary: 'the level one is in', arguments: [] },
-  quit: { aliases: ['bye', 'exit'], summary: 'leave the shell; what is not committed is asked for', arguments: [] },
+/** Navigation commands. `interpreter/script.ts` implements them; they are listed here for help. */
+const navigation: Readonly<Record<'cd' | 'up' | 'pwd' | 'quit', Omit<Command, 'word' | 'run'>>> = {
+  cd: { summary: 'enter a level; cd .. leaves it', arguments: [optional('LEVEL', 'text')] },
+  up: { aliases: ['back', 'end'], summary: 'leave the current level', arguments: [] },
+  pwd: { summary: 'print the current level', arguments: [] },
+  quit: { aliases: ['bye', 'exit'], summary: 'exit the shell; prompts if there are uncommitted edits', arguments: [] },
 };
 
 export const root: Level = {
   word: 'systole',
-  summary: 'a high-availability cluster',
+  summary: 'manage a high-availability cluster',
   children: [
     {
       word: 'status',
-      summary: 'what is wrong, what to do about it; nodes and resources',
+      summary: 'show cluster health, problems with suggested fixes, nodes and resources',
+      usage: ['[VIEW …] [--watch]', 'wait [SECONDS]', 'query RESOURCE {is-state STATE | is-type KIND | get-nodes}'],
       details:
-        'status [full|brief|bynode|inactive|ops|failcounts|simple|xml] [--watch]\n' +
-        'status wait [SECONDS] returns when nothing is left to do; status query RESOURCE is-state STATE | get-nodes answers scripts.',
+        '"status wait" returns when the cluster is idle. "status query" is for scripts: it exits with status 0 ' +
+        'for yes and 1 for no. The views are:\n\n' +
+        '  full        include inactive resources, fail counts and the operation history\n' +
+        '  brief       show a short summary\n' +
+        '  bynode      group resources by node\n' +
+        '  inactive    include inactive resources\n' +
+        '  ops         include the operation history\n' +
+        '  failcounts  include fail counts\n' +
+        '  simple      print one line for monitoring plugins; exit status 0 (OK), 1 (warning) or 2 (critical)\n' +
+        '  xml, html   print XML or HTML',
+      options: [['--watch', 'refresh the output continuously until interrupted']],
       arguments: [
         any('VIEW', ['full', 'brief', 'bynode', 'inactive', 'ops', 'failcounts', 'simple', 'xml', 'wait', 'query']),
       ],
@@ -68,59 +78,105 @@ export const root: Level = {
     {
       word: 'verify',
       answers: true,
-      summary: 'look for mistakes and traps in the live configuration, or in a file',
+      summary: 'check the live configuration or a file for errors and common pitfalls',
       arguments: [optional('FILE', 'file')],
       run: async (context, args) => (await import('../commands/verify.ts')).verify(context, args),
     },
     {
       word: 'simulate',
-      summary: 'what the cluster would do',
+      summary: 'show what the cluster would do, without changing anything',
+      usage: ['{--xml FILE | --live | --transition TRANSITION | --batch} [OPTION …]'],
+      details: 'RESULT has the form RESOURCE_OPERATION_INTERVAL@NODE=EXITCODE.',
+      options: [
+        [
+          '--xml FILE',
+          'read a CIB (Pacemaker XML or Systole JSON) or an input saved by "history transition save"; - is standard ' +
+            'input',
+        ],
+        ['--live', 'use the current state of the cluster'],
+        [
+          '--transition TRANSITION',
+          'use the input of a past transition: a number, an ID, last, or --transition=-1 for the one before',
+        ],
+        ['--batch', 'read one JSON object {"name","xml","at"} per line and print one JSON result per line'],
+        ['--at TIME', 'simulate at this time (ISO 8601; default: the time in the file, or now)'],
+        ['--format text|json', 'output format'],
+        ['--scores', 'show placement scores'],
+        ['--utilization', 'show the remaining capacity of each node'],
+        ['--node-up NODE', 'bring a node online'],
+        ['--node-down NODE', 'shut a node down gracefully'],
+        ['--node-fail NODE', 'make a node fail'],
+        ['--op-inject RESULT', 'record an operation result before scheduling'],
+        ['--op-fail RESULT', 'make an action of the transition fail'],
+        ['--quorum yes|no', 'set whether the cluster has quorum'],
+        ['--watchdog yes|no', 'set whether the nodes have a watchdog'],
+        ['--ticket-grant ID', 'grant a ticket'],
+        ['--ticket-revoke ID', 'revoke a ticket'],
+        ['--ticket-standby ID', 'put a ticket in standby'],
+        ['--ticket-activate ID', 'take a ticket out of standby'],
+        ['--set-utilization SETTING', 'set the utilization of a node or primitive, as NAME:ATTRIBUTE=AMOUNT'],
+        ['--save-graph FILE', 'save the transition as JSON, or for Graphviz if FILE ends in .dot'],
+        ['--save-input FILE', 'save the CIB with the injected changes as XML'],
+        ['--save-output FILE', 'save the resulting CIB as XML'],
+      ],
+      examples: ['systole simulate --live --node-fail n1'],
       arguments: [any('OPTION', 'text')],
       isRaw: true,
       run: async (context, args) => (await import('../commands/simulate.ts')).simulate(context, args),
     },
     {
       word: 'explain',
-      summary: 'why here, why not there, what blocks it',
-      details:
-        'usage: explain RESOURCE|NODE [--node NODE] [--xml FILE | --transition WHICH] [--at TIME]: instead of the running cluster, FILE\n' +
-        'is a CIB or what a transition was decided from; WHICH is a transition: its number, its id, or last',
+      summary: 'explain why a resource runs where it does, or what is blocking it',
+      usage: ['RESOURCE|NODE [--node NODE] [--xml FILE | --transition TRANSITION] [--at TIME]'],
+      options: [
+        ['--node NODE', "explain the resource's placement on this node only"],
+        ['--xml FILE', 'use a CIB file or a saved scheduler input instead of the live cluster'],
+        ['--transition TRANSITION', 'use the input of a past transition: a number, an ID or last'],
+        ['--at TIME', 'evaluate time-based rules at this time (ISO 8601)'],
+      ],
       arguments: [one('RESOURCE|NODE', 'resource|node'), optional('NODE', 'node')],
       isRaw: true,
       run: async (context, args) => (await import('../commands/history/explain.ts')).explain(context, args),
     },
     {
       word: 'rule',
-      summary: 'which rules hold now, or at a time, on each node',
-      details: 'usage: rule check [ID] [--at TIME]; ID is that of the rule, or of what has it',
+      summary: 'evaluate rules on each node',
+      usage: ['check [ID] [--at TIME]'],
+      details: 'ID is the ID of a rule or of the element that contains it.',
+      options: [['--at TIME', 'evaluate at this time instead of now (ISO 8601)']],
       arguments: [any('check ID', 'id')],
       isRaw: true,
       run: async (context, args) => (await import('../commands/rules.ts')).checkRules(context, args),
     },
     {
       word: 'availability',
-      summary: 'time up, outages, mean time to repair',
-      details: 'usage: availability [RESOURCE] [--since DURATION | --month 2026-11] [--target 99.99]',
+      summary: 'report uptime, outages and mean time to repair',
+      usage: ['[RESOURCE] [--since DURATION | --month YYYY-MM] [--target PERCENT]'],
+      options: [
+        ['--since DURATION', 'report on the last DURATION, for example 30d'],
+        ['--month YYYY-MM', 'report on one calendar month'],
+        ['--target PERCENT', 'exit with status 1 if a resource is below this availability, for example 99.99'],
+      ],
       arguments: [any('RESOURCE', 'resource')],
       isRaw: true,
       run: async (context, args) => (await import('../commands/history/availability.ts')).availability(context, args),
     },
     {
       word: 'report',
-      summary: 'one archive with configuration, status, events and transitions; secrets removed',
+      summary: 'create a support archive of configuration, status, events and transitions, with secrets redacted',
       arguments: [optional('FILE', 'file')],
       run: async (context, args) =>
         (await import('../commands/history/report.ts')).report(context.withoutShadow(), args),
     },
     {
       word: 'ls',
-      summary: 'commands and levels here',
+      summary: 'list the commands at the current level',
       arguments: [],
       run: (context, _args, tree) => context.out(tree.children.filter(isOffered).map(nameOf).join('\n')),
     },
     ...(['cd', 'up', 'pwd', 'quit'] as const).map((word): Command => ({
       word,
-      ...moving[word],
+      ...navigation[word],
       run: () => {
         throw new UsageError(`${word} works only in the interactive shell`);
       },
@@ -128,21 +184,22 @@ export const root: Level = {
     {
       word: 'help',
       aliases: ['?'],
-      summary: 'explain a level or a command',
+      summary: 'show help for a level or command',
       arguments: [any('WORD', 'text')],
       run: async (context, args, tree) => (await import('../interpreter/help.ts')).help(context, tree, args),
     },
     {
       word: 'complete',
+      ignoresHelpOption: true,
       isHidden: true,
-      summary: 'what may stand next; for completion in other shells',
+      summary: 'print completion candidates; used by the completion scripts',
       arguments: [any('WORD', 'text')],
       isRaw: true,
       run: async (context, args, tree) => (await import('../interpreter/complete.ts')).answer(context, tree, args),
     },
     {
       word: 'completion',
-      summary: 'a script for bash, zsh or fish that completes these commands',
+      summary: 'print the completion script for bash, zsh or fish',
       arguments: [one('SHELL', ['bash', 'zsh', 'fish'])],
       run: async (context, args) => (await import('../commands/completion-scripts.ts')).script(context, args),
     },

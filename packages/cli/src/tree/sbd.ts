@@ -1,4 +1,4 @@
-/** The `sbd` level: the watchdog, and fencing by shared disks. */
+/** The `sbd` level: watchdog and storage-based fencing. */
 import { any, type Level, many, one } from '../interpreter/command-tree.ts';
 
 const sbdCommands = () => import('../commands/cluster/sbd.ts');
@@ -6,41 +6,44 @@ const sbdCommands = () => import('../commands/cluster/sbd.ts');
 export const sbd: Level = {
   word: 'sbd',
   aliases: ['disks'],
-  summary: 'the watchdog here, and the shared disks through which nodes are fenced',
+  summary: 'configure the watchdog and storage-based fencing (SBD)',
   alone: async (context) => (await sbdCommands()).status(context),
   children: [
     {
       word: 'status',
-      summary: 'watchdog, disks, their slots and messages',
+      summary: 'show the watchdog, SBD disks, slots and messages',
       arguments: [],
       run: async (context) => (await sbdCommands()).status(context),
     },
     {
       word: 'configure',
       needsCluster: true,
-      summary: 'watchdog and behaviour in the node’s file; without arguments shows them',
+      summary: 'show or change the watchdog and SBD settings of this node',
       details:
-        'NAME=VALUE: watchdog-device, watchdog-timeout, start (always, clean), timeout-action (reboot, off, crashdump). An empty value removes a setting. Times of disks are given when they are added.',
+        'The settings are watchdog-device, watchdog-timeout, start (always or clean) and timeout-action (reboot, ' +
+        'off or crashdump). They are saved in the configuration file. An empty value removes a setting. Disk ' +
+        'timeouts are set by "sbd device add".',
       arguments: [any('NAME=VALUE', 'text')],
       run: async (context, args) => (await sbdCommands()).configure(context, args),
     },
     {
       word: 'device',
-      summary: 'disks',
+      summary: 'add and remove SBD disks',
       children: [
         {
           word: 'add',
           needsCluster: true,
-          summary: 'make slots on disks that have none, and enter them into the node’s file',
+          summary: 'initialize SBD disks and add them to the configuration file',
           details:
-            'NAME=VALUE: watchdog-timeout (5), msgwait-timeout (10), allocate-timeout (2), loop-timeout (1), in seconds. A disk that has slots keeps them.',
+            'The settings, with their defaults in seconds, are watchdog-timeout (5), msgwait-timeout (10), ' +
+            'allocate-timeout (2) and loop-timeout (1). A disk that is already initialized keeps its slots.',
           arguments: [many('DEVICE|NAME=VALUE', 'text')],
           run: async (context, args) => (await sbdCommands()).addDevices(context, args),
         },
         {
           word: 'remove',
           needsCluster: true,
-          summary: 'take disks out of the node’s file; what is on them stays',
+          summary: 'remove SBD disks from the configuration file without erasing them',
           arguments: [many('DEVICE', 'text')],
           run: async (context, args) => (await sbdCommands()).removeDevices(context, args),
         },
@@ -49,15 +52,17 @@ export const sbd: Level = {
     {
       word: 'message',
       needsCluster: true,
-      summary: 'write a message to a node’s slot on the disks',
-      details: 'That proves nothing by itself: systole node fence NODE waits for the proof.',
+      summary: "write a message to a node's slot on the SBD disks",
+      details:
+        'This does not confirm that the node is down. Use "systole node fence NODE" to fence a node and wait for ' +
+        'confirmation.',
       arguments: [one('NODE', 'node'), one('MESSAGE', ['clear', 'test', 'reset', 'off', 'exit', 'crashdump'])],
       run: async (context, args) => (await sbdCommands()).message(context, args),
     },
     {
       word: 'purge',
       needsCluster: true,
-      summary: 'no watchdog and no disks any more, for this node',
+      summary: 'remove all watchdog and SBD settings from this node',
       arguments: [],
       run: async (context) => (await sbdCommands()).purge(context),
     },

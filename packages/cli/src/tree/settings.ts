@@ -1,4 +1,4 @@
-/** The `options` level, and recipes. */
+/** The `options` and `script` levels. */
 import { valuesOf } from '../shell/settings.ts';
 import { any, type Argument, type Command, type Level, one, optional } from '../interpreter/command-tree.ts';
 
@@ -6,20 +6,20 @@ const settingsCommands = () => import('../commands/settings.ts');
 const scriptCommands = () => import('../commands/configure/recipes.ts');
 
 const meanings = {
-  editor: 'the editor of configure edit; without one, $VISUAL or $EDITOR',
-  pager: 'what shows long answers on a terminal; without one, $PAGER or less; cat for none',
-  output: 'colours: auto, color, plain',
-  wait: 'wait after each change until the cluster is idle: yes, no',
-  format: 'how to answer: text, json',
+  editor: 'the editor for configure edit (default: $VISUAL or $EDITOR)',
+  pager: 'the pager for long output (default: $PAGER or less; cat disables paging)',
+  output: 'the use of colour (auto, color or plain)',
+  wait: 'whether to wait for the cluster to become idle after each change (yes or no)',
+  format: 'the output format (text or json)',
 } as const;
 
 export const optionsLevel: Level = {
   word: 'options',
-  summary: 'settings of this shell',
+  summary: 'show and change shell settings',
   children: [
     {
       word: 'show',
-      summary: 'settings and their values',
+      summary: 'show the current settings',
       arguments: [optional('NAME', 'text')],
       run: async (context, args) => (await settingsCommands()).showSettings(context, args),
     },
@@ -31,7 +31,7 @@ export const optionsLevel: Level = {
     },
     ...(['editor', 'pager', 'output', 'wait', 'format'] as const).map((word): Command => ({
       word,
-      summary: `show or set: ${meanings[word]}`,
+      summary: `show or set ${meanings[word]}`,
       arguments: [optional('VALUE', valuesOf(word) ?? 'text')],
       run: async (context, args) => {
         const { changeSetting, showSettings } = await settingsCommands();
@@ -41,13 +41,13 @@ export const optionsLevel: Level = {
     })),
     {
       word: 'save',
-      summary: 'keep the settings',
+      summary: 'save the settings for future sessions',
       arguments: [],
       run: async (context) => (await settingsCommands()).saveSettings(context),
     },
     {
       word: 'reset',
-      summary: 'back to the defaults',
+      summary: 'reset the settings to their defaults',
       arguments: [],
       run: async (context) => (await settingsCommands()).resetSettings(context),
     },
@@ -60,32 +60,32 @@ const recipeNames = ['vip', 'web-server', 'database', 'lvs', 'fence-ipmi'];
 export const scripts: Level = {
   word: 'script',
   aliases: ['template'],
-  summary: 'recipes: an address, a web server, a database, load balancers, fencing',
+  summary: 'generate configuration from recipes: IP address, web server, database, load balancer, fencing',
   alone: async (context) => (await scriptCommands()).list(context),
   children: [
     {
       word: 'list',
-      summary: 'all recipes',
+      summary: 'list the recipes',
       arguments: [],
       run: async (context) => (await scriptCommands()).list(context),
     },
     {
       word: 'show',
       aliases: ['json'],
-      summary: 'what a recipe makes, and its parameters',
+      summary: 'show a recipe and its parameters',
       arguments: [recipe(recipeNames)],
       run: async (context, args) => (await scriptCommands()).show(context, args),
     },
     {
       word: 'verify',
-      summary: 'whether a recipe fits into the configuration',
+      summary: 'check that a recipe can be applied to the current configuration',
       arguments: [recipe(recipeNames), any('NAME=VALUE', 'text')],
       run: async (context, args) => (await scriptCommands()).verify(context, args),
     },
     {
       word: 'run',
       aliases: ['apply'],
-      summary: 'the text of a recipe, to review; --force applies it, --dry-run shows what would happen',
+      summary: 'print the configuration that a recipe generates; apply it with --force or preview it with --dry-run',
       arguments: [recipe(recipeNames), any('NAME=VALUE', 'text')],
       run: async (context, args) => (await scriptCommands()).run(context, args),
     },

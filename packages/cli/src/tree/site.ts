@@ -1,4 +1,4 @@
-/** The `site` level: tickets, by which one of several clusters may run something. */
+/** The `site` level: tickets, which decide at which site a resource may run. */
 import type { TicketAction } from '../commands/cluster/ticket.ts';
 import { UsageError } from '../shell/failure.ts';
 import { type Command, type Level, one, optional } from '../interpreter/command-tree.ts';
@@ -15,51 +15,53 @@ const action = (word: TicketAction, summary: string): Command => ({
 
 export const site: Level = {
   word: 'site',
-  summary: 'tickets of this site, where several clusters share services',
+  summary: 'manage tickets in a multi-site cluster',
   children: [
     {
       word: 'key',
-      summary: 'make a new key for all sites and their arbiters, in a file',
-      details: 'It is of use for tickets only: who has it can neither speak to nodes nor read what they say.',
+      summary: 'generate the key shared by all sites and their arbiters',
+      details: 'The site key is used only for tickets. It does not give access to cluster traffic.',
       arguments: [one('FILE', 'file')],
       run: async (context, args) =>
         (await setupCommands()).generateKey(context, args, 'every node of every site, and to the arbiters'),
     },
     {
       word: 'ticket',
-      summary: 'which tickets this site holds',
+      summary: 'show and manage the tickets of this site',
       alone: async (context) => (await ticketCommands()).showTickets(context, []),
       children: [
         {
           word: 'show',
           aliases: ['list', 'time'],
-          summary: 'tickets, since when they are granted, and what asks for them',
+          summary: 'show tickets, when they were granted and which resources depend on them',
           arguments: [optional('TICKET', 'ticket')],
           run: async (context, args) => (await ticketCommands()).showTickets(context, args),
         },
-        action('grant', 'this site may run what needs the ticket; no other site may hold it'),
+        action('grant', 'grant a ticket to this site; it must not be granted at any other site'),
         {
           word: 'move',
-          summary: 'to another site: what needs it stops here first',
+          summary: 'move a ticket to another site',
           details:
-            "For sites that lend tickets among themselves (site in the node's file). What needs the ticket is stopped in order,\n" +
-            'then the ticket is given to the other site, which starts it. Nobody has to wait for the end of a lease.',
+            'Requires a "site" section in the configuration file. The dependent resources are stopped gracefully at ' +
+            'this site. The ticket is then granted to the other site, which starts them without waiting for the lease ' +
+            'to expire.',
           arguments: [one('TICKET', 'ticket'), one('SITE', 'text')],
           run: async (context, [id = '', to = '']) =>
             await (await ticketCommands()).changeTicket(context, `move ${to}`, id),
         },
-        action('revoke', 'this site may not any more; its loss-policy says what becomes of what runs'),
-        action('standby', 'as revoke, but in order: nothing is fenced'),
-        action('activate', 'end standby'),
-        action('seize', 'take a ticket that a failed site has pinned; its resources must be stopped there'),
-        action('delete', 'forget that it was ever granted'),
+        action('revoke', 'revoke a ticket; loss-policy determines what happens to the dependent resources'),
+        action('standby', 'put a ticket in standby: stop the dependent resources gracefully, without fencing'),
+        action('activate', 'take a ticket out of standby'),
+        action('seize', 'take over a ticket pinned by a failed site; its resources must already be stopped there'),
+        action('delete', 'delete the stored state of a ticket'),
         {
           word: 'guard',
-          summary: 'whether a ticket of booth counts as lost when its time is over',
+          summary: 'set whether a booth ticket is treated as lost when its lease expires',
           details:
-            'booth lends a ticket for a time and renews it. If boothd dies where the ticket is, another site takes it after that\n' +
-            'time, and what needs it is stopped here. This needs clocks that agree to some seconds on all nodes of the site. "off"\n' +
-            'leaves it to you.',
+            'booth grants a ticket for a limited time and renews the lease. If boothd dies at the site that holds the ' +
+            'ticket, another site acquires the ticket when the lease expires. With the guard on, this site then ' +
+            'stops the dependent resources. This requires the clocks of all nodes at the site to be synchronized ' +
+            'within a few seconds. With the guard off, you must stop the resources yourself.',
           arguments: [one('TICKET', 'ticket'), one('on|off', ['on', 'off'])],
           run: async (context, [id = '', which]) => {
             if (which !== 'on' && which !== 'off') throw new UsageError('site ticket guard TICKET on|off');

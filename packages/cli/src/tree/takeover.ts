@@ -5,26 +5,28 @@ const switchCommands = () => import('../commands/takeover/switch.ts');
 
 export const takeover: Level = {
   word: 'takeover',
-  summary: 'make a running cluster of Pacemaker one of Systole, without stopping its services',
+  summary: 'migrate a running Pacemaker cluster to Systole without stopping its services',
   children: [
     {
       word: 'check',
       answers: true,
-      summary: 'what would be lost, and what would be different; changes nothing',
+      summary: 'report unsupported features and differences in behaviour; changes nothing',
       details:
-        'check asks Pacemaker on this machine; check FILE reads the CIB that cibadmin printed, on any machine.\n' +
-        'Where crm_simulate is installed, both policy engines are asked what they would do now, and when a node is lost or in standby.\n' +
-        'Exit status 1: something would be lost.',
+        'Without FILE, queries Pacemaker on this machine. With FILE, reads a CIB exported by cibadmin and can run ' +
+        'on any machine.\n\n' +
+        'If crm_simulate is installed, compares the decisions of both schedulers for the current state, for node ' +
+        'failures and for standby.\n\n' +
+        'Exits with status 1 if any functionality would be lost.',
       arguments: [optional('FILE', 'file')],
       run: async (context, args) => (await import('../commands/takeover/check.ts')).check(context, args),
     },
     {
       word: 'begin',
       needsCluster: true,
-      summary: 'form the new cluster beside the old one, which goes on as before',
+      summary: 'form the Systole cluster alongside Pacemaker, which keeps managing the services',
       details:
-        'begin, on the first machine, reads corosync.conf, starts a daemon, and prints what to type on the others: begin TOKEN.\n' +
-        '--dry-run shows the file that it would write.',
+        'On the first node, reads corosync.conf, starts the daemon and prints the "takeover begin TOKEN" command ' +
+        'to run on the other nodes. Use --dry-run to preview the configuration file.',
       arguments: [optional('TOKEN', 'text')],
       run: async (context, args) => (await import('../commands/takeover/begin.ts')).begin(context, args),
     },
@@ -32,39 +34,39 @@ export const takeover: Level = {
       word: 'watch',
       needsCluster: true,
       answers: true,
-      summary: 'ask both policy engines again at each change, and tell what is new; changes nothing',
-      details: 'watch [DURATION]: for so long (1h), or until Ctrl-C.',
+      summary: 'compare both schedulers after every change and report new differences; changes nothing',
+      details: 'Runs for DURATION (for example 1h), or until you press Ctrl-C.',
       arguments: [optional('DURATION', 'text')],
       run: async (context, args) => (await import('../commands/takeover/watch.ts')).watch(context, args),
     },
     {
       word: 'switch',
       needsCluster: true,
-      summary: 'stop Pacemaker on all nodes and take over what runs; ends in maintenance',
+      summary: 'stop Pacemaker on all nodes and adopt the running services in maintenance mode',
       details:
-        'What was interrupted goes on when it is said again. --dry-run shows each act on each node as a command.\n' +
-        'If something fails, Pacemaker is started again.',
+        'If the switch is interrupted, run it again to resume. If a step fails, Pacemaker is restarted. Use ' +
+        '--dry-run to list the commands that would run on each node.',
       arguments: [],
       run: async (context) => (await switchCommands()).switchManagers(context),
     },
     {
       word: 'finish',
       needsCluster: true,
-      summary: 'end maintenance; asks first if anything but monitors would begin',
+      summary: 'leave maintenance mode; asks for confirmation if any action other than a monitor would run',
       arguments: [],
       run: async (context) => (await switchCommands()).finish(context),
     },
     {
       word: 'back',
       needsCluster: true,
-      summary: 'give the services back to Pacemaker, at any time before forget',
+      summary: 'roll back to Pacemaker; possible until you run takeover forget',
       arguments: [],
       run: async (context) => (await switchCommands()).back(context),
     },
     {
       word: 'forget',
       needsCluster: true,
-      summary: 'delete what was kept for the way back, and say which packages may go',
+      summary: 'delete the rollback data and list the packages that can be uninstalled',
       arguments: [],
       run: async (context) => (await switchCommands()).forget(context),
     },

@@ -63,9 +63,31 @@ describe('commands', () => {
       let said = '';
       const terminal = { out: (text: string) => void (said += text), isTerminal: false } as unknown as Terminal;
       await runWords(new Context(readOptions([]).options, terminal, '/nowhere'), top, line.split(' '));
-      expect(said).toContain('configure property: cluster options');
+      expect(said).toContain('configure property: set cluster properties');
     },
   );
+
+  test('print their help for --help without contacting a daemon', async () => {
+    const visit = async (entry: Command | Level, path: readonly string[]): Promise<void> => {
+      let printed = '';
+      const terminal = { out: (text: string) => void (printed += text), isTerminal: false } as unknown as Terminal;
+      expect(await runWords(new Context(readOptions(['--help']).options, terminal, '/nowhere'), top, path)).toBe(0);
+      expect(printed.replaceAll(/\s+/g, ' ')).toContain(`${path.join(' ')}: ${entry.summary}`);
+      if (isLevel(entry)) for (const child of entry.children) await visit(child, [...path, child.word]);
+    };
+    for (const entry of root.children.filter(({ word }) => word !== 'complete')) await visit(entry, [entry.word]);
+  });
+
+  test('describe every option that their usage lines mention', () => {
+    const visit = (entry: Command | Level): void => {
+      if (isLevel(entry)) return entry.children.forEach(visit);
+      const described = (entry.options ?? []).flatMap(([syntax]) => syntax.match(/--[a-z-]+/g) ?? []);
+      expect(described, entry.word).toEqual(
+        expect.arrayContaining([...((entry.usage ?? []).join(' ').match(/--[a-z-]+/g) ?? [])]),
+      );
+    };
+    visit(root);
+  });
 
   test('are those of the tree that is given, and of no other', async () => {
     const hello: Command = { word: 'hello', summary: 'greet', arguments: [], run: () => 4 };
@@ -105,7 +127,7 @@ describe('commands', () => {
     );
     expect(() => configured([...examples.values()].flat().join('\n'), base)).not.toThrow();
     for (const [word, [first = '']] of examples)
-      expect(helpText(root, ['configure', word])).toContain(`for example:\n  ${first}`);
+      expect(helpText(root, ['configure', word])).toContain(`Examples:\n  ${first}`);
   });
 
   test('are explained within a narrow screen without a word cut in two', () => {
