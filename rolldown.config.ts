@@ -76,6 +76,7 @@ const copied = [
   'packages/stonith/agents',
   'packages/daemon/container',
   'packages/daemon/package.json',
+  'packages/linux/package.json',
   'packages/cli/package.json',
   'packaging',
   'LICENSE',

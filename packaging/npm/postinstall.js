@@ -12,7 +12,7 @@ const read = (path) => JSON.parse(readFileSync(join(root, path), 'utf8'));
 // In a checkout `npm install` has brought them.
 if (!existsSync(join(root, 'packages'))) {
   const { node } = read('package.json').devDependencies;
-  const { koffi } = read('dist/packages/daemon/package.json').optionalDependencies;
+  const { koffi } = read('dist/packages/linux/package.json').optionalDependencies;
   const isOld = Number.parseInt(process.versions.node, 10) < 24;
   const wanted = [`koffi@${koffi}`, ...(isOld ? [`node@${node}`] : [])];
   execFileSync('npm', ['install', '--no-save', '--no-package-lock', '--no-audit', '--no-fund', ...wanted], {

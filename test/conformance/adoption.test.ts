@@ -4,9 +4,9 @@ import { timeFor } from '@systole/pe';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { adoptionOf, asFound } from '../../packages/cli/src/takeover/adoption.ts';
-import { actionText } from '../../packages/cli/src/takeover/planned-actions.ts';
-import { planOf } from '../../packages/cli/src/takeover/questions.ts';
+import { adoptionOf, asFound } from '../../packages/takeover/src/adoption.ts';
+import { actionText } from '../../packages/takeover/src/planned-actions.ts';
+import { planOf } from '../../packages/takeover/src/questions.ts';
 import { shared, sharedMissing } from '../support/repository.ts';
 
 const suite = join(shared, 'scheduler-suite');

@@ -11,8 +11,8 @@ import type { StatusReport } from '@systole/api';
 import { emptyCib } from '@systole/cib';
 import { readClusterState } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
-import type { CommandContext } from '../../packages/daemon/src/agent-commands/call/command-context.ts';
-import { runAgentCommand } from '../../packages/daemon/src/agent-commands/run.ts';
+import type { CommandContext } from '../../packages/compat/src/call/command-context.ts';
+import { runAgentCommand } from '../../packages/compat/src/run.ts';
 import { missingPacemaker } from '../lab/pacemaker.ts';
 import { shared, sharedMissing } from '../support/repository.ts';
 

@@ -18,13 +18,13 @@ import {
   takeSlot,
 } from '@systole/stonith';
 import { afterAll, describe, expect, test, vi } from 'vitest';
-import { resetMachine, type ResetMode } from '../../packages/daemon/src/host/system/machine-reset.ts';
+import { resetMachine, type ResetMode } from '../../packages/linux/src/system/machine-reset.ts';
 import { Sectors } from '../../packages/daemon/src/host/disk/sectors.ts';
 import { WatchdogNotes } from '../../packages/daemon/src/host/disk/watchdog-notes.ts';
 import { noteStore } from '../support/note-store.ts';
 import { DiskWatch } from '../../packages/daemon/src/host/disk/watch.ts';
 import { monotonicMs } from '../../packages/daemon/src/host/disk/watch-protocol.ts';
-import { WatchdogFeeder, feedEveryMs } from '../../packages/daemon/src/node/quorum/watchdog-feeder.ts';
+import { WatchdogFeeder, feedEveryMs } from '../../packages/node/src/quorum/watchdog-feeder.ts';
 import { diskFolder, newDiskFile } from '../support/disk-folder.ts';
 import { shared, sharedMissing } from '../support/repository.ts';
 

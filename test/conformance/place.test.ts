@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { importCib } from '@systole/cib';
 import { expect, test } from 'vitest';
-import { resourceIds } from '../../packages/daemon/src/status/configured-resources.ts';
-import { withoutEmptyProbes } from '../../packages/daemon/src/status/empty-probes.ts';
-import { onlyWith } from '../../packages/daemon/src/status/one-resource.ts';
-import { placeOf, readWantedRole } from '../../packages/daemon/src/status/place.ts';
-import { readCib } from '../../packages/daemon/src/status/status-report.ts';
+import { resourceIds } from '../../packages/status/src/configured-resources.ts';
+import { withoutEmptyProbes } from '../../packages/status/src/empty-probes.ts';
+import { onlyWith } from '../../packages/status/src/one-resource.ts';
+import { placeOf, readWantedRole } from '../../packages/status/src/place.ts';
+import { readCib } from '../../packages/status/src/status-report.ts';
 import { shared, sharedMissing } from '../support/repository.ts';
 
 const suite = join(shared, 'scheduler-suite');

@@ -10,9 +10,9 @@ import type { ControllerMessage } from '../../packages/crm/src/context/messages.
 import { action, Bus, transition } from '../../packages/crm/test/bus.ts';
 import { changed } from '../../packages/daemon/src/configuration/node-file.ts';
 import { preparedLinks } from '../../packages/daemon/src/host/messaging/links.ts';
-import { FileChanges, type FileMessage, readFileMessage } from '../../packages/daemon/src/node/network/file-change.ts';
-import { ClusterQueries } from '../../packages/daemon/src/node/routing/cluster-query.ts';
-import { readEnvelope } from '../../packages/daemon/src/node/routing/submissions.ts';
+import { FileChanges, type FileMessage, readFileMessage } from '../../packages/node/src/network/file-change.ts';
+import { ClusterQueries } from '../../packages/node/src/routing/cluster-query.ts';
+import { readEnvelope } from '../../packages/node/src/routing/submissions.ts';
 import { device, level, VirtualFencers, works } from '../../packages/stonith/test/virtual-fencers.ts';
 import { Script, some, type Target } from './script.ts';
 

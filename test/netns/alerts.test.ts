@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { StatusReport } from '@systole/api';
-import type { AlertMessage } from '@systole/daemon/node';
+import type { AlertMessage } from '@systole/alerts/message-text';
 import { describe, expect, test } from 'vitest';
 import type { Lab } from '../lab/cluster.ts';
 import { sleep } from '../lab/command.ts';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ProcessEnded } from '@systole/kernel';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { ProcessRunner, stuckRunsMax } from '../../packages/daemon/src/host/processes/process-runner.ts';
+import { ProcessRunner, stuckRunsMax } from '../../packages/linux/src/processes/process-runner.ts';
 import { perform } from '../../packages/ra/agents/ipvs/checker/checks.ts';
 import { parseRules } from '../../packages/ra/agents/ipvs/checker/rules.ts';
 import { describeLocated } from '../../packages/ra/src/installed.ts';

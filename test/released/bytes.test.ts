@@ -12,7 +12,7 @@ import { encodeHeader as witnessHeader, encodeSlot as witnessSlot } from '../../
 import { writeKeyRing } from '../../packages/daemon/src/configuration/key-file.ts';
 import { MemberNote } from '../../packages/daemon/src/host/storage/member-note.ts';
 import { RecordStore } from '../../packages/daemon/src/host/storage/record-store.ts';
-import { encodeRecord, encodeSlot } from '../../packages/daemon/src/node/index.ts';
+import { encodeRecord, encodeSlot } from '../../packages/node/src/index.ts';
 import { expect, test } from 'vitest';
 import { expectKept } from './compare.ts';
 

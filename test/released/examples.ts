@@ -15,9 +15,9 @@ import type { TransitionAction } from '@systole/pe';
 import type { ArbiterReport, ArbiterVerdict, GrantRecord } from '@systole/quorum';
 import type { FencerMessage, FencingEvent } from '@systole/stonith';
 import type { WatchdogNote } from '../../packages/daemon/src/host/disk/watchdog-notes.ts';
-import type { CibRecord, ClusterQuery } from '../../packages/daemon/src/node/index.ts';
-import type { FileMessage } from '../../packages/daemon/src/node/network/file-change.ts';
-import type { Envelope } from '../../packages/daemon/src/node/routing/submissions.ts';
+import type { CibRecord, ClusterQuery } from '../../packages/node/src/index.ts';
+import type { FileMessage } from '../../packages/node/src/network/file-change.ts';
+import type { Envelope } from '../../packages/node/src/routing/submissions.ts';
 import type { KeyMessage } from '../../packages/messaging/src/keys/key-messages.ts';
 
 /** With all fields, at every depth. The CIB has a schema of its own (`configuration.test.ts`). */

@@ -3,7 +3,7 @@ import { routes } from '@systole/api';
 import { instant } from '@systole/kernel';
 import { ownMetrics } from '../../packages/daemon/src/http/metrics.ts';
 import { OneNode } from '../../packages/daemon/test/http/one-node.ts';
-import { VirtualNodes } from '../../packages/daemon/test/node/virtual-nodes.ts';
+import { VirtualNodes } from '../../packages/node/test/virtual-nodes.ts';
 import { test } from 'vitest';
 import { expectKept, type Json } from './compare.ts';
 import { shownFields } from './fields.ts';

@@ -5,8 +5,8 @@
 import { checkMessage as checkControllerMessage } from '@systole/crm';
 import { decodeReport, decodeVerdict } from '@systole/quorum';
 import { readKeyMessage } from '../../packages/messaging/src/keys/key-messages.ts';
-import { ClusterQueries, readClusterQuery } from '../../packages/daemon/src/node/routing/cluster-query.ts';
-import { readEnvelope } from '../../packages/daemon/src/node/routing/submissions.ts';
+import { ClusterQueries, readClusterQuery } from '../../packages/node/src/routing/cluster-query.ts';
+import { readEnvelope } from '../../packages/node/src/routing/submissions.ts';
 import { checkMessage as checkFencerMessage } from '../../packages/stonith/src/context/check-message.ts';
 import { expect, test } from 'vitest';
 import { expectKept, recorded } from './compare.ts';

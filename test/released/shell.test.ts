@@ -9,8 +9,8 @@ import { optionHelp } from '../../packages/cli/src/shell/options.ts';
 import { describeFailure, UsageError } from '../../packages/cli/src/shell/failure.ts';
 import { isLevel, type Command, type Level } from '../../packages/cli/src/interpreter/command-tree.ts';
 import { root } from '../../packages/cli/src/tree/root.ts';
-import { runAgentCommand } from '../../packages/daemon/src/agent-commands/run.ts';
-import { type CommandContext, exitCodes } from '../../packages/daemon/src/agent-commands/call/command-context.ts';
+import { runAgentCommand } from '../../packages/compat/src/run.ts';
+import { type CommandContext, exitCodes } from '../../packages/compat/src/call/command-context.ts';
 import { test } from 'vitest';
 import { filesBelow, read, root as repository } from '../support/repository.ts';
 import { expectKept, type Json } from './compare.ts';
@@ -100,7 +100,7 @@ async function describeOption(program: string, option: string): Promise<'flag' |
 }
 
 test('the helper programs keep their names and options', async () => {
-  const sources = filesBelow('packages/daemon/src/agent-commands', ['.ts']).map(read).join('\n');
+  const sources = filesBelow('packages/compat/src', ['.ts']).map(read).join('\n');
   const options = [...new Set([...sources.matchAll(/'(--?[a-zA-Z$][\w-]*)'/g)].map(([, option = '']) => option))];
   const programs = readdirSync(join(repository, 'packages/ra/helpers')).toSorted();
   const now: Record<string, Json> = {};
@@ -123,7 +123,7 @@ test('events of the log keep their names', () => {
 });
 
 test('what is wrong keeps its codes', () => {
-  const sources = filesBelow('packages/answers/src/troubles', ['.ts']);
+  const sources = filesBelow('packages/diagnostics/src/troubles', ['.ts']);
   const codes = sources.flatMap((path) =>
     [...read(path).matchAll(/code: '([a-zA-Z.]+)'/g)].map(([, code = '']) => code),
   );

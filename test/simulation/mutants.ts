@@ -2,10 +2,9 @@
  * Nodes that are broken on purpose, each in one way that a hurried change could introduce. They are made around the real
  * node, at its rim: what it asks for is done wrongly, what it is told is a lie, what it may rely on is taken away.
  */
-import type { NodeEffect, NodeInput, NodeStart } from '@systole/daemon/node';
-import { createNode, nodeIdOf } from '@systole/daemon/node';
+import { createNode, type NodeEffect, type NodeInput, type NodeStart } from '@systole/node';
+import { later, nodeIdOf } from '@systole/kernel';
 import type { RemoteOrder } from '@systole/crm';
-import { later } from '@systole/kernel';
 import type { QuorumPolicy } from '@systole/messaging';
 import { quorumOptions, quorumPolicy } from '@systole/quorum';
 import { type MakeNode, type MakeRemote, shipped, shippedRemote, type SimNode, type Subject } from '@systole/simulator';

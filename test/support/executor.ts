@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { epoch, type Instant, instant } from '@systole/kernel';
 import { LocalResourceManager, type LrmEffect, type LrmInput } from '@systole/lrm';
 import { type AgentPlaces, standardPlaces } from '@systole/ra';
-import { ProcessRunner } from '../../packages/daemon/src/host/processes/process-runner.ts';
+import { ProcessRunner } from '../../packages/linux/src/processes/process-runner.ts';
 import { root } from './repository.ts';
 
 export const ownPlaces = (): AgentPlaces =>

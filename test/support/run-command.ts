@@ -1,7 +1,7 @@
 /** Runs one command on the daemon's own process runner and waits for its end. */
 import type { ProcessEnded } from '@systole/kernel';
 import type { AgentCommand } from '@systole/ra';
-import { ProcessRunner } from '../../packages/daemon/src/host/processes/process-runner.ts';
+import { ProcessRunner } from '../../packages/linux/src/processes/process-runner.ts';
 
 let count = 0;
 

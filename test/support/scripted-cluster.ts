@@ -2,7 +2,7 @@
  * A cluster of whole nodes in virtual time, configured in the shell's language and driven step by step by a test. Agents and
  * fence agents are functions, and every call of one is recorded.
  */
-import { Session } from '@systole/answers/language/session';
+import { Session } from '@systole/language/session';
 import { type Cib, diff } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import { epoch, instant, seededRandom, type StartProcess } from '@systole/kernel';
@@ -16,7 +16,7 @@ import {
   type NodeEffect,
   type NodeInput,
   type NodeRequest,
-} from '../../packages/daemon/src/node/index.ts';
+} from '../../packages/node/src/index.ts';
 
 export interface Call {
   readonly kind: 'agent' | 'fence' | 'alert';

@@ -110,9 +110,7 @@ describe('the source', () => {
   });
 
   test('imports files, not its own index', () => {
-    const wrong = imports.filter(
-      ({ target }) => /^\.{1,2}\/(?:.*\/)?index\.ts$/u.test(target) && !target.includes('/node/'),
-    );
+    const wrong = imports.filter(({ target }) => /^\.{1,2}\/(?:.*\/)?index\.ts$/u.test(target));
     expect(wrong).toEqual([]);
   });
 

@@ -1,3 +1,5 @@
+const core = ['kernel', 'cib', 'messaging', 'quorum', 'ra', 'pe', 'te', 'lrm', 'stonith', 'crm'];
+
 /** Who may import whom among the packages. `docs/architecture.md` shows it as a picture; `imports.test.ts` holds the source to it. */
 export const layers: Readonly<Record<string, readonly string[]>> = {
   kernel: [],
@@ -11,11 +13,20 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   stonith: ['kernel', 'cib', 'ra'], // fence plugins describe themselves as agents do
   crm: ['kernel', 'cib', 'quorum', 'pe', 'te'],
   api: ['kernel', 'cib'],
-  answers: ['kernel', 'cib', 'ra', 'pe', 'api'], // the same words for the shell and for pages
-  cli: ['kernel', 'cib', 'pe', 'te', 'ra', 'api', 'answers'], // pe and te for "what if"
-  console: ['api'], // strangers talk to it: it knows nothing of clusters
-  daemon: ['kernel', 'cib', 'messaging', 'quorum', 'ra', 'pe', 'te', 'lrm', 'stonith', 'crm', 'api', 'answers'],
-  simulator: ['kernel', 'cib', 'messaging', 'quorum', 'ra', 'pe', 'te', 'lrm', 'stonith', 'crm', 'daemon'], // daemon/node
+  dlm: ['kernel'],
+  alerts: ['kernel', 'cib', 'ra', 'stonith', 'crm', 'api'],
+  remote: ['kernel', 'cib', 'lrm', 'crm'],
+  language: ['kernel', 'cib', 'pe', 'api'],
+  diagnostics: ['kernel', 'cib', 'ra', 'pe', 'api', 'language'], // shared by the shell and the console
+  takeover: ['kernel', 'cib', 'ra', 'pe', 'api', 'diagnostics'],
+  node: [...core, 'api', 'dlm', 'alerts', 'remote', 'diagnostics'],
+  status: ['kernel', 'cib', 'messaging', 'quorum', 'pe', 'crm', 'api', 'alerts', 'diagnostics', 'node'],
+  compat: ['kernel', 'cib', 'pe', 'crm', 'api', 'language', 'diagnostics', 'node', 'status'],
+  linux: ['kernel', 'messaging', 'lrm'], // implements their cipher and process interfaces
+  cli: ['kernel', 'cib', 'pe', 'te', 'ra', 'api', 'language', 'diagnostics', 'takeover'], // pe and te for "what if"
+  console: ['api'], // exposed to the network, so it has no cluster logic
+  daemon: [...core, 'api', 'dlm', 'alerts', 'remote', 'language', 'diagnostics', 'node', 'status', 'compat', 'linux'],
+  simulator: [...core, 'dlm', 'alerts', 'remote', 'node'],
 };
 
 /**
@@ -23,44 +34,35 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
  * line do not know each other. `.` is `src` itself; a package that is not here has no other folder.
  */
 export const folders: Readonly<Record<string, readonly string[]>> = {
-  answers: ['questions', 'admission decision history troubles', 'drafts lint', 'language', 'text'],
   cib: ['acl schema', 'xml', 'changes', 'configuration', 'options', 'rules', 'model'],
   cli: [
     '.',
     'prompt tree',
     'commands/takeover',
     'commands commands/agents commands/configure',
-    'commands/history commands/resource interpreter recipes takeover',
+    'commands/history commands/resource interpreter recipes',
     'commands/cluster',
     'editing',
     'shell',
     'render',
   ],
+  compat: ['.', 'monitor', 'call'],
   crm: ['.', 'dc', 'replication', 'member', 'status', 'context'],
   daemon: [
     '.',
     'host host/alert-sender host/cluster-query host/console host/self-fencing http',
     'host/messaging host/remote http/routes',
     'host/sites',
-    'agent-commands host/corosync host/quorum-device http/request',
+    'host/corosync host/quorum-device http/request',
     'http/passes',
-    'agent-commands/monitor',
-    'agent-commands/call',
-    'host/answers host/disk host/locks host/names status',
-    'node',
-    'node/remote-node',
-    'node/routing',
-    'node/alerts',
-    'node/messaging node/names node/network node/quorum node/remote node/sites',
-    'host/announcer host/resources',
-    'host/native host/takeover',
-    'host/processes',
+    'host/answers host/disk host/locks host/names',
+    'host/announcer host/resources host/takeover',
     'configuration',
     'host/policy host/replica host/storage',
-    'host/system node/storage',
-    'node/context',
-    'node/locks',
   ],
+  diagnostics: ['questions', 'admission decision history troubles', 'lint', 'text'],
+  language: ['edits', '.'],
+  linux: ['native', 'processes', 'system'],
   messaging: [
     '. corosync keys',
     'heartbeat',
@@ -72,6 +74,7 @@ export const folders: Readonly<Record<string, readonly string[]>> = {
     'wire',
     'view',
   ],
+  node: ['.', 'routing', 'messaging names network quorum sites', 'storage', 'context'],
   pe: [
     'simulate',
     'decision',
@@ -114,6 +117,7 @@ export const mayTouchNode: readonly string[] = [
   'packages/daemon/src/announcer.ts',
   'packages/daemon/src/alert-sender.ts',
   'packages/daemon/src/configuration/',
+  'packages/linux/src/',
   'packages/ra/src/installed.ts',
   'packages/cli/src/',
   'packages/console/src/',
@@ -125,5 +129,5 @@ export const mayCalculate: Readonly<Record<string, readonly string[]>> = {
   cib: ['node:crypto', 'node:zlib'],
   messaging: ['node:crypto', 'node:zlib'],
   quorum: ['node:zlib'],
-  daemon: ['node:zlib'], // node/records
+  node: ['node:zlib'], // storage/records.ts
 };

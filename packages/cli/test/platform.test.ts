@@ -6,8 +6,8 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
 import { detectPlatform } from '../src/shell/platform.ts';
-import { parseCorosyncConf } from '../src/takeover/corosync-conf.ts';
-import { corosyncGrace } from '../src/takeover/corosync-grace.ts';
+import { parseCorosyncConf } from '../../takeover/src/corosync-conf.ts';
+import { corosyncGrace } from '../../takeover/src/corosync-grace.ts';
 
 const dmi = 'sys/class/dmi/id';
 const azure = { [`${dmi}/chassis_asset_tag`]: '7783-7084-3265-9085-8269-3286-77\n' };

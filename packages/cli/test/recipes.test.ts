@@ -1,7 +1,7 @@
 import type { AgentDescription } from '@systole/ra';
 import { describe, expect, test } from 'vitest';
-import { lint } from '@systole/answers/lint/lint';
-import { lintTimeouts } from '@systole/answers/lint/timeouts';
+import { lint } from '@systole/diagnostics/lint/lint';
+import { lintTimeouts } from '@systole/diagnostics/lint/timeouts';
 import { fill, readParameters, type Recipe } from '../src/recipes/recipe.ts';
 import { recipes } from '../src/recipes/recipes.ts';
 import { linksOf, renderLinks } from '../src/render/network.ts';

@@ -1,6 +1,6 @@
 import { importCib, withNodelistIndexes } from '@systole/cib';
 import { expect, test } from 'vitest';
-import { scsiNodelist } from '../src/takeover/scsi-keys.ts';
+import { scsiNodelist } from '../../takeover/src/scsi-keys.ts';
 
 function configuration({
   type = 'fence_scsi',

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { siteEnvironment } from '../src/takeover/site-environment.ts';
+import { siteEnvironment } from '../../takeover/src/site-environment.ts';
 
 test("a takeover keeps the site's variables and drops Pacemaker's own", () => {
   const files: Readonly<Record<string, string>> = {

@@ -1,7 +1,7 @@
 /** What the tests of the shell share. */
 import type { Terminal } from '../src/shell/terminal.ts';
 
-export { configured } from '../../answers/test/support.ts';
+export { configured } from '../../diagnostics/test/support.ts';
 
 /** Nobody is there, and says nothing. */
 export const quietTerminal: Terminal = {

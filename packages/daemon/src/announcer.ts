@@ -9,8 +9,8 @@
 import { closeSync, openSync, watch } from 'node:fs';
 import process from 'node:process';
 import { Announcer } from './host/announcer/announcer.ts';
-import { errorText } from './host/system/error-text.ts';
-import { packetSockets } from './host/native/packet-socket.ts';
+import { errorText } from '@systole/linux/system/error-text';
+import { packetSockets } from '@systole/linux/native/packet-socket';
 
 /** The agent that started this waits for the end of its output. */
 function letGo(): void {

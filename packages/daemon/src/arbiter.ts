@@ -15,13 +15,13 @@ import { parseArgs } from 'node:util';
 import { arbiterKey } from '@systole/messaging';
 import { ArbiterService } from './host/quorum-device/arbiter-service.ts';
 import { VoterService } from './host/sites/voter-service.ts';
-import { systemClock } from './host/system/clock.ts';
+import { systemClock } from '@systole/linux/system/clock';
 import { RecordStore } from './host/storage/record-store.ts';
 import { readArbiterFile } from './configuration/arbiter-file.ts';
 import { keyLines, readKeys } from './configuration/key-file.ts';
-import { createLogger } from './host/system/log.ts';
-import { strongRandom } from './host/system/random.ts';
-import { notifySupervisor } from './host/system/supervisor.ts';
+import { createLogger } from '@systole/linux/system/log';
+import { strongRandom } from '@systole/linux/system/random';
+import { notifySupervisor } from '@systole/linux/system/supervisor';
 
 async function main(): Promise<number> {
   const { values, positionals } = parseArgs({

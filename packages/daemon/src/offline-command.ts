@@ -5,9 +5,9 @@
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import process from 'node:process';
-import { offlineContext } from './agent-commands/call/offline-cib.ts';
-import { exitCodes, failure } from './agent-commands/call/command-context.ts';
-import { encodeOutput, readCall, runAgentCommand } from './agent-commands/run.ts';
+import { offlineContext } from '@systole/compat/call/offline-cib';
+import { exitCodes, failure } from '@systole/compat/call/command-context';
+import { encodeOutput, readCall, runAgentCommand } from '@systole/compat/run';
 
 const call = readCall(readFileSync(0));
 const context = offlineContext({

@@ -14,8 +14,8 @@ import { agentPlaces } from './host/agent-places.ts';
 import { readRemoteFile } from './host/remote/remote-file.ts';
 import { listenForMembers } from './host/remote/remote-listener.ts';
 import { runExecutor } from './host/remote/run-executor.ts';
-import { createLogger } from './host/system/log.ts';
-import { notifySupervisor } from './host/system/supervisor.ts';
+import { createLogger } from '@systole/linux/system/log';
+import { notifySupervisor } from '@systole/linux/system/supervisor';
 
 const packages = join(dirname(fileURLToPath(import.meta.url)), '..', '..');
 

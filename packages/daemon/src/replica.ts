@@ -10,7 +10,7 @@ import { agentPlaces } from './host/agent-places.ts';
 import { listenOnPath } from './host/remote/agent-socket.ts';
 import { runExecutor } from './host/remote/run-executor.ts';
 import { linkSocket, nodeInside, nodeVariable, runtimeInside, sharedInside } from './host/replica/layout.ts';
-import { createLogger } from './host/system/log.ts';
+import { createLogger } from '@systole/linux/system/log';
 
 /** What the image and the bundle's options have set, before some of it was taken away for Node's sake. */
 function containerEnvironment(): Readonly<Record<string, string>> {

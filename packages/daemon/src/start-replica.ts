@@ -9,7 +9,7 @@ import process from 'node:process';
 import { sharedFolder } from './host/replica/layout.ts';
 import { runOptions } from './host/replica/run-options.ts';
 import { provideRuntime } from './host/replica/runtime.ts';
-import { errorText } from './host/system/error-text.ts';
+import { errorText } from '@systole/linux/system/error-text';
 
 const [runtimes = '', sockets = '', node = '', agent = '', ...rest] = process.argv.slice(2);
 const {

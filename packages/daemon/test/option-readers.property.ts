@@ -1,7 +1,7 @@
 /** Whatever sets, rules, names and letter case a configuration has, all parts of the cluster read the same options from it. */
-import { clusterOptionsOf } from '@systole/answers/language/cluster-options';
-import { fromConfiguration } from '@systole/answers/language/items';
-import { lint } from '@systole/answers/lint/lint';
+import { clusterOptionsOf } from '@systole/language/cluster-options';
+import { fromConfiguration } from '@systole/language/items';
+import { lint } from '@systole/diagnostics/lint/lint';
 import {
   type AttributeSet,
   type Cib,
@@ -21,8 +21,8 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { featureSet } from '../../crm/src/context/feature-set.ts';
 import { replicatedOption } from '../../crm/src/context/replicated-options.ts';
-import { fencerOptions } from '../src/node/routing/fencer-settings.ts';
-import { ticketTimes } from '../src/node/sites/cib-tickets.ts';
+import { fencerOptions } from '../../node/src/routing/fencer-settings.ts';
+import { ticketTimes } from '../../node/src/sites/cib-tickets.ts';
 
 const booleans = { true: true, yes: true, on: true, '1': true, false: false, no: false, off: false, '0': false };
 

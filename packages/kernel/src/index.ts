@@ -1,6 +1,7 @@
 /** What every package shares: brands, results, invariants, machines as pure steps, ports, order. Depends on nothing of ours. */
 export * from './agent-result.ts';
 export * from './brand.ts';
+export * from './defined.ts';
 export * from './duration.ts';
 export * from './errors.ts';
 export * from './queue-usage.ts';
@@ -9,6 +10,7 @@ export * from './invariant.ts';
 export * from './limits.ts';
 export * from './machine.ts';
 export * from './nearest.ts';
+export * from './node-ids.ts';
 export * from './node-name.ts';
 export * from './ordering.ts';
 export * from './ports.ts';
@@ -18,3 +20,4 @@ export * from './result.ts';
 export * from './shell-quote.ts';
 export * from './step-context.ts';
 export * from './time-zone.ts';
+export * from './timer-table.ts';

@@ -1,4 +1,4 @@
-# What the helper programs share: they ask the daemon, which answers for all of them (packages/daemon/src/agent-commands).
+# What the helper programs share: they ask the daemon, which answers for all of them (packages/compat/src).
 #
 # Sourced, not run: `. "${0%/*}/ask-daemon.sh"; ask_daemon "$@"`. Nothing is decided here, so that a helper costs a
 # shell and one connection, about 5 ms. The question is an HTTP request whose body is a row of netstrings (LENGTH:BYTES,):

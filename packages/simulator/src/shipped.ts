@@ -1,5 +1,5 @@
 /** The code that ships, as the simulator runs it. */
-import { createNode } from '@systole/daemon/node';
+import { createNode } from '@systole/node';
 import { schedule } from '@systole/pe';
 import type { Subject } from './run.ts';
 

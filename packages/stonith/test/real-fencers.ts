@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { epoch, type Instant, instant, seededRandom } from '@systole/kernel';
 import type { AgentPlaces } from '@systole/ra';
-import { ProcessRunner } from '../../daemon/src/host/processes/process-runner.ts';
+import { ProcessRunner } from '../../linux/src/processes/process-runner.ts';
 import {
   type Fence,
   type FenceDevice,

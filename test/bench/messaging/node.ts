@@ -16,9 +16,9 @@ import {
   protocolRange,
   timingProfiles,
 } from '@systole/messaging';
-import { Alarm, systemClock } from '../../../packages/daemon/src/host/system/clock.ts';
-import { quickestSeal } from '../../../packages/daemon/src/host/native/seal.ts';
-import { becomeRealtime } from '../../../packages/daemon/src/host/native/realtime.ts';
+import { Alarm, systemClock } from '../../../packages/linux/src/system/clock.ts';
+import { quickestSeal } from '../../../packages/linux/src/native/seal.ts';
+import { becomeRealtime } from '../../../packages/linux/src/native/realtime.ts';
 import { CorosyncLink } from '../../../packages/daemon/src/host/corosync/corosync-link.ts';
 import { Link, type Outgoing } from '../../../packages/daemon/src/host/messaging/udp.ts';
 

@@ -6,7 +6,7 @@ import { agentPlaces } from '../../../packages/daemon/src/host/agent-places.ts';
 import { readRemoteFile } from '../../../packages/daemon/src/host/remote/remote-file.ts';
 import { listenForMembers } from '../../../packages/daemon/src/host/remote/remote-listener.ts';
 import { runExecutor } from '../../../packages/daemon/src/host/remote/run-executor.ts';
-import { createLogger } from '../../../packages/daemon/src/host/system/log.ts';
+import { createLogger } from '../../../packages/linux/src/system/log.ts';
 import { root } from '../../support/repository.ts';
 
 const log = createLogger('error', 'remotes', 'lab');

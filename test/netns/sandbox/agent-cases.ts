@@ -6,8 +6,8 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync, mkdirSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { ocfExitCode, parseAgentName } from '@systole/ra';
-import { readCall, runAgentCommand, encodeOutput } from '../../../packages/daemon/src/agent-commands/run.ts';
-import { VirtualContext } from '../../../packages/daemon/test/agent-commands/virtual-context.ts';
+import { readCall, runAgentCommand, encodeOutput } from '../../../packages/compat/src/run.ts';
+import { VirtualContext } from '../../../packages/compat/test/virtual-context.ts';
 import { Executor, ownPlaces } from '../../support/executor.ts';
 
 interface Step {

@@ -28,7 +28,7 @@ const locks = ['--locks'];
 export const variants: readonly Variant[] = [
   {
     name: 'a change is admitted without checking its values',
-    file: 'answers/src/admission/admit-change.ts',
+    file: 'diagnostics/src/admission/admit-change.ts',
     find: '...addedViolations(old, configuration),',
     replace: '',
     seeds: 20,
@@ -46,7 +46,7 @@ export const variants: readonly Variant[] = [
   },
   {
     name: 'a failed lookup forgets the last good address',
-    file: 'daemon/src/node/names/name-cache.ts',
+    file: 'node/src/names/name-cache.ts',
     find: 'entry.error = error;',
     replace: 'entry.addresses = [];',
     seeds: 300,
@@ -55,7 +55,7 @@ export const variants: readonly Variant[] = [
   },
   {
     name: 'a change that waits for slow disks is acknowledged at its delivery',
-    file: 'daemon/src/node/routing/unconfirmed-changes.ts',
+    file: 'node/src/routing/unconfirmed-changes.ts',
     find: 'view === this.#durable.view && sequence <= this.#durable.sequence',
     replace: 'sequence > 0',
     scenario: 'S6-unconfirmed-change.json',
@@ -89,7 +89,7 @@ export const variants: readonly Variant[] = [
   },
   {
     name: 'locks are shared anew before all kernels have stopped',
-    file: 'daemon/src/node/locks/lockspace.ts',
+    file: 'dlm/src/lockspace.ts',
     find: 'if (!participants.every((node) => stopped.has(node))) return undefined;',
     replace: 'if (stopped.size === 0) return undefined;',
     seeds: 20,
@@ -98,7 +98,7 @@ export const variants: readonly Variant[] = [
   },
   {
     name: 'locks are shared without a machine that is merely lost',
-    file: 'daemon/src/node/locks/lockspace.ts',
+    file: 'dlm/src/lockspace.ts',
     find: 'if (!participants.every(isHere)) return undefined;',
     replace: "for (const node of participants) if (!isHere(node)) this.ended(node, 'down');",
     seeds: 100,
@@ -107,7 +107,7 @@ export const variants: readonly Variant[] = [
   },
   {
     name: 'no member says whom it has alerted',
-    file: 'daemon/src/node/alerts/message-sender.ts',
+    file: 'alerts/src/message-sender.ts',
     find: 'if (this.#here.length > 1) this.#context.emit({',
     replace: 'if (this.#here.length > 100) this.#context.emit({',
     seeds: 600,
@@ -116,7 +116,7 @@ export const variants: readonly Variant[] = [
   },
   {
     name: 'the next member does not go on with what was to be told',
-    file: 'daemon/src/node/alerts/message-sender.ts',
+    file: 'alerts/src/message-sender.ts',
     find: 'seenBy.find((member) => this.#here.includes(member)) === this.#self;',
     replace: 'seenBy[0] === this.#self;',
     seeds: 300,
@@ -220,7 +220,7 @@ export const variants: readonly Variant[] = [
   },
   {
     name: 'the watchdog is always fed',
-    file: 'daemon/src/node/routing/quorum-grace-period.ts',
+    file: 'node/src/routing/quorum-grace-period.ts',
     find: 'return this.#isQuorate || (!isLost && this.#hasHeldLately);',
     replace: 'return true;',
     seeds: 600,
@@ -287,7 +287,7 @@ export const variants: readonly Variant[] = [
   },
   {
     name: 'the checksum of a record is not compared',
-    file: 'daemon/src/node/storage/records.ts',
+    file: 'node/src/storage/records.ts',
     find: 'Number(length) === content.length && checksum === crc32(content).toString(16);',
     replace: 'Number(length) === content.length && checksum !== undefined;',
     seeds: 300,

@@ -2,10 +2,10 @@
 import { evaluateRule, type Rule } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { schedule } from '@systole/pe';
-import { fromConfiguration } from '@systole/answers/language/items';
-import { didYouMean } from '@systole/answers/language/suggest';
+import { fromConfiguration } from '@systole/language/items';
+import { didYouMean } from '@systole/language/suggest';
 import { clusterTimeZone } from '../shell/time-zone.ts';
-import { mapRules } from '@systole/answers/language/walk';
+import { mapRules } from '@systole/language/walk';
 import { table } from '../render/table.ts';
 import { liveCib } from '../shell/change.ts';
 import { readCommandOptions } from '../shell/command-options.ts';

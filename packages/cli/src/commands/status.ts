@@ -2,11 +2,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StatusReport } from '@systole/api';
 import { parseDuration, SystoleError } from '@systole/kernel';
-import { rowsNamed } from '@systole/answers/troubles/names';
-import { didYouMean } from '@systole/answers/language/suggest';
-import { simpleStatus } from '@systole/answers/troubles/simple-status';
+import { rowsNamed } from '@systole/diagnostics/troubles/names';
+import { didYouMean } from '@systole/language/suggest';
+import { simpleStatus } from '@systole/diagnostics/troubles/simple-status';
 import { renderStatus, type StatusView } from '../render/status.ts';
-import { troublesIn } from '@systole/answers/troubles/troubles';
+import { troublesIn } from '@systole/diagnostics/troubles/troubles';
 import type { Context } from '../shell/context.ts';
 import { exitStatus, UsageError } from '../shell/failure.ts';
 import { wantsColours } from '../shell/settings.ts';
@@ -180,7 +180,7 @@ async function query(context: Context, args: readonly string[]): Promise<number>
 }
 
 async function kindOf(context: Context, id: string): Promise<string> {
-  const { fromConfiguration } = await import('@systole/answers/language/items');
+  const { fromConfiguration } = await import('@systole/language/items');
   const { configuration } = await context.client.cib();
   return fromConfiguration(configuration).find((item) => item.id === id)?.kind ?? 'instance';
 }

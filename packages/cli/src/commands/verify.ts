@@ -3,8 +3,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { type Configuration, emptyCib } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { verifyConfiguration } from '../editing/verify-findings.ts';
-import { decodeText } from '@systole/answers/language/decode';
-import { Session } from '@systole/answers/language/session';
+import { decodeText } from '@systole/language/decode';
+import { Session } from '@systole/language/session';
 import { readCibXml } from '../shell/cib-xml.ts';
 import type { Context } from '../shell/context.ts';
 

@@ -1,8 +1,8 @@
 /** Commits, drops, compares, simulates and verifies what was edited. */
 import { type Cib, type Configuration, emptyCib, withClusterFacts } from '@systole/cib';
-import { changedItems } from '@systole/answers/language/select';
-import type { Session } from '@systole/answers/language/session';
-import { findingInWords } from '@systole/answers/lint/finding';
+import { changedItems } from '@systole/language/select';
+import type { Session } from '@systole/language/session';
+import { findingInWords } from '@systole/diagnostics/lint/finding';
 import { commit } from '../shell/change.ts';
 import type { Context } from '../shell/context.ts';
 import { clusterTimeZone, present } from '../shell/time-zone.ts';
@@ -43,7 +43,7 @@ function summaryOf(session: Session): string {
 /** Shows what would happen, and asks if something that runs would stop or move. */
 async function agreed(context: Context, session: Session, cib: Cib): Promise<boolean> {
   const after: Cib = { ...cib, configuration: session.draft.finish() };
-  const { disturbances, renderPlan } = await import('@systole/answers/decision/plan');
+  const { disturbances, renderPlan } = await import('@systole/diagnostics/decision/plan');
   const disturbed = disturbances(cib, after, present());
   if (disturbed.length === 0) return true;
   context.out(renderPlan(cib, after, present()));
@@ -74,7 +74,7 @@ export async function refresh(context: Context): Promise<void> {
 
 export async function diffEdits(context: Context): Promise<void> {
   const session = await openSession(context);
-  const { diffItems } = await import('@systole/answers/decision/diff');
+  const { diffItems } = await import('@systole/diagnostics/decision/diff');
   const text = diffItems(session.baseItems, session.draft.items);
   context.out(text === '' ? 'nothing was edited' : text);
 }
@@ -83,7 +83,7 @@ export async function diffEdits(context: Context): Promise<void> {
 export async function simulateEdits(context: Context, args: readonly string[]): Promise<void> {
   const session = await openSession(context);
   const cib = context.session?.cib ?? emptyCib;
-  const { renderPlan } = await import('@systole/answers/decision/plan');
+  const { renderPlan } = await import('@systole/diagnostics/decision/plan');
   const after: Cib = { ...cib, configuration: session.draft.finish() };
   context.out(renderPlan(cib, after, present()));
   if (!args.some((word) => word === 'scores' || word === 'actions' || word === 'utilization')) return;
@@ -108,7 +108,7 @@ const FINDINGS_TOLD = 8;
 /** Tells traps that this change brings. They do not stop it: a cluster that is built step by step has some for a while. */
 async function tellNewFindings(context: Context, before: Configuration, after: Configuration): Promise<void> {
   const [{ newFindings }, { liveQuorumFacts }] = await Promise.all([
-    import('@systole/answers/lint/lint'),
+    import('@systole/diagnostics/lint/lint'),
     import('../shell/quorum-facts.ts'),
   ]);
   const facts = { ...(await liveQuorumFacts(context)), timeZone: clusterTimeZone() };

@@ -1,11 +1,11 @@
 /** The configuration being edited: begun with the first edit, kept by the context until it is committed or dropped. */
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { decodeText } from '@systole/answers/language/decode';
-import { LanguageProblem } from '@systole/answers/language/problem';
-import { quote } from '@systole/answers/language/quote';
-import { Session, type SessionHost } from '@systole/answers/language/session';
-import { placeOf, printedQuote, Source, type Statement } from '@systole/answers/language/words';
+import { decodeText } from '@systole/language/decode';
+import { LanguageProblem } from '@systole/language/problem';
+import { quote } from '@systole/language/quote';
+import { Session, type SessionHost } from '@systole/language/session';
+import { placeOf, printedQuote, Source, type Statement } from '@systole/language/words';
 import { liveCib } from '../shell/change.ts';
 import type { Context } from '../shell/context.ts';
 

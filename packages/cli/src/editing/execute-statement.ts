@@ -1,7 +1,7 @@
 /** Executes a statement of the configuration language on the configuration that is being edited. */
-import { definitionWords } from '@systole/answers/language/parse';
-import { completeWord, editingWords } from '@systole/answers/language/session';
-import type { Statement } from '@systole/answers/language/words';
+import { definitionWords } from '@systole/language/parse';
+import { completeWord, editingWords } from '@systole/language/session';
+import type { Statement } from '@systole/language/words';
 import type { Context } from '../shell/context.ts';
 import { openSession, tellRemarks } from './editing-session.ts';
 
@@ -26,6 +26,6 @@ export async function executeStatement(context: Context, statement: Statement): 
 /** @throws SystoleError if something that runs is to be renamed. */
 async function checkRename(context: Context, [from, to]: readonly string[]): Promise<void> {
   if (from === undefined || to === undefined || context.session === undefined) return;
-  const { refuseRename } = await import('@systole/answers/drafts/renamed-resources');
+  const { refuseRename } = await import('@systole/language/edits/renamed-resources');
   refuseRename(context.session.cib, from, to);
 }

@@ -2,11 +2,11 @@
 import { allPrimitives, type Configuration } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { type AgentDescription, type AgentName, formatAgentName } from '@systole/ra';
-import { type Finding, findingInWords } from '@systole/answers/lint/finding';
-import { missingGrace } from '@systole/answers/lint/grace';
-import { lint } from '@systole/answers/lint/lint';
-import type { QuorumFacts } from '@systole/answers/lint/split';
-import { lintDrbd } from '@systole/answers/lint/storage';
+import { type Finding, findingInWords } from '@systole/diagnostics/lint/finding';
+import { missingGrace } from '@systole/diagnostics/lint/grace';
+import { lint } from '@systole/diagnostics/lint/lint';
+import type { QuorumFacts } from '@systole/diagnostics/lint/split';
+import { lintDrbd } from '@systole/diagnostics/lint/storage';
 import type { Context } from '../shell/context.ts';
 import { drbdSettings } from '../shell/drbd-settings.ts';
 import { exitStatus } from '../shell/failure.ts';
@@ -47,9 +47,9 @@ async function sizeFindings(context: Context): Promise<readonly Finding[]> {
 /** Measured against what the agents of this machine say of themselves; those that are not here, or say nothing, are left out. */
 async function agentFindings(configuration: Configuration): Promise<readonly Finding[]> {
   const [{ lintAlerts }, { lintParameters }, { lintTimeouts }, { describeAgent }] = await Promise.all([
-    import('@systole/answers/lint/alerts'),
-    import('@systole/answers/lint/parameters'),
-    import('@systole/answers/lint/timeouts'),
+    import('@systole/diagnostics/lint/alerts'),
+    import('@systole/diagnostics/lint/parameters'),
+    import('@systole/diagnostics/lint/timeouts'),
     import('../shell/installed-agents.ts'),
   ]);
   const known = new Map<string, AgentDescription | undefined>();

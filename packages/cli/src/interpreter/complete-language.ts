@@ -1,5 +1,5 @@
 /** Completion of statements of the configuration language: what may stand next, by what stands before. */
-import type { Item } from '@systole/answers/language/items';
+import type { Item } from '@systole/language/items';
 import {
   cloneMeta,
   clusterOptions,

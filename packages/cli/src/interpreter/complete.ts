@@ -137,7 +137,7 @@ async function ofKind(
     case 'id':
       return ids(() => true);
     case 'selection': {
-      const { wordOf } = await import('@systole/answers/language/items');
+      const { wordOf } = await import('@systole/language/items');
       return ['xml', 'json', 'changed', ...new Set(items.map((item) => `type:${wordOf(item)}`)), ...ids(() => true)];
     }
   }

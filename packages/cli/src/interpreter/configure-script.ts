@@ -1,7 +1,7 @@
 /** `systole configure` with a script: what is written there is read inside that level, and committed at its end. */
 import { collectEdits, host } from '../editing/editing-session.ts';
 import { leaveConfigure } from '../editing/uncommitted.ts';
-import { readText } from '@systole/answers/language/words';
+import { readText } from '@systole/language/words';
 import type { Context } from '../shell/context.ts';
 import { type Level, topOf } from './command-tree.ts';
 import { isQuitting, step } from './script.ts';

@@ -1,5 +1,5 @@
 /** Follows the words of a command line through a tree of commands. */
-import { didYouMean } from '@systole/answers/language/suggest';
+import { didYouMean } from '@systole/language/suggest';
 import { UsageError } from '../shell/failure.ts';
 import { type Command, findEntry, isLevel, type Level, type Position, wordsOf } from './command-tree.ts';
 import { translateOtherTool } from './other-tools.ts';
@@ -87,7 +87,7 @@ export async function unquoted(root: Level, words: readonly string[]): Promise<r
       continue;
     }
     if (!/\s/.test(word)) return words;
-    const { readText } = await import('@systole/answers/language/words');
+    const { readText } = await import('@systole/language/words');
     const [statement, ...more] = readText(word).statements;
     if (more.length > 0)
       throw new UsageError('one argument holds several commands', '  write them to standard input: systole <FILE');

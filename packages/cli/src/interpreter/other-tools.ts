@@ -2,7 +2,7 @@
  * Translates commands of other tools (`pcs`, `crm_mon`), for lines pasted from guides. A command that changes something is
  * only shown, never run, so that the user can check it first. What has no translation in one line is left to `help`.
  */
-import { quote } from '@systole/answers/language/quote';
+import { quote } from '@systole/language/quote';
 
 /** Tools that only look, so that their word may simply be taken for ours; options differ. */
 const lookingTools: ReadonlyMap<string, string> = new Map([

@@ -1,6 +1,6 @@
 /** Runs the command that the words of a line name in a tree of commands. */
 import { SystoleError } from '@systole/kernel';
-import { didYouMean } from '@systole/answers/language/suggest';
+import { didYouMean } from '@systole/language/suggest';
 import type { Context } from '../shell/context.ts';
 import { exitStatus, UsageError } from '../shell/failure.ts';
 import { type Command, isLevel, type Level, type Position, usageText } from './command-tree.ts';

@@ -4,10 +4,10 @@
  * what was not committed by then is dropped.
  */
 import { readFileSync } from 'node:fs';
-import { decodeText } from '@systole/answers/language/decode';
-import { LanguageProblem } from '@systole/answers/language/problem';
-import { withoutPrompt } from '@systole/answers/language/session';
-import { placeOf, readText, type Statement } from '@systole/answers/language/words';
+import { decodeText } from '@systole/language/decode';
+import { LanguageProblem } from '@systole/language/problem';
+import { withoutPrompt } from '@systole/language/session';
+import { placeOf, readText, type Statement } from '@systole/language/words';
 import { findEntry, isLevel, isOffered, type Level, nameOf, type Position, topOf } from './command-tree.ts';
 import type { Context } from '../shell/context.ts';
 import { exitStatus, UsageError } from '../shell/failure.ts';

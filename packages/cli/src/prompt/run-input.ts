@@ -1,5 +1,5 @@
 /** Carries out what was typed or pasted at the prompt: a statement by itself, a paste as a whole. */
-import { readText, type Statement, type Text } from '@systole/answers/language/words';
+import { readText, type Statement, type Text } from '@systole/language/words';
 import type { Context } from '../shell/context.ts';
 import { describeFailure, exitStatus } from '../shell/failure.ts';
 import { findEntry, type Position } from '../interpreter/command-tree.ts';

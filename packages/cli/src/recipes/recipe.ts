@@ -3,8 +3,8 @@
  * the value is given.
  */
 import { SystoleError } from '@systole/kernel';
-import { quote } from '@systole/answers/language/quote';
-import { didYouMean } from '@systole/answers/language/suggest';
+import { quote } from '@systole/language/quote';
+import { didYouMean } from '@systole/language/suggest';
 
 export interface Recipe {
   readonly name: string;

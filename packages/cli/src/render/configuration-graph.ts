@@ -5,7 +5,7 @@
  * stands for itself as a diamond, since it says more than an arrow between two can.
  */
 import { type Constraint, formatScore, type ResourceSet } from '@systole/cib';
-import { isResource, type Item, membersOf } from '@systole/answers/language/items';
+import { isResource, type Item, membersOf } from '@systole/language/items';
 
 interface Box {
   readonly name: string;

@@ -2,7 +2,7 @@
 import type { StatusReport } from '@systole/api';
 import { escapeXml } from '@systole/cib';
 import { printableLines, printableValues } from '@systole/kernel';
-import { troublesIn } from '@systole/answers/troubles/troubles';
+import { troublesIn } from '@systole/diagnostics/troubles/troubles';
 
 const REFRESH_SECONDS = 10;
 

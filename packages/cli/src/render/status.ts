@@ -6,10 +6,10 @@ import type { NodeRow, ResourceRow, StatusReport, Trouble } from '@systole/api';
 import { printableValues } from '@systole/kernel';
 import { styleText } from 'node:util';
 import { table } from './table.ts';
-import { formatSpan } from '@systole/answers/text/time';
-import { remedies, sinceText, troubleText } from '@systole/answers/troubles/in-words';
-import { failCountInfinity } from '@systole/answers/troubles/resource-troubles';
-import { troublesIn } from '@systole/answers/troubles/troubles';
+import { formatSpan } from '@systole/diagnostics/text/time';
+import { remedies, sinceText, troubleText } from '@systole/diagnostics/troubles/in-words';
+import { failCountInfinity } from '@systole/diagnostics/troubles/resource-troubles';
+import { troublesIn } from '@systole/diagnostics/troubles/troubles';
 
 export interface StatusView {
   readonly hasColours: boolean;

@@ -1,6 +1,6 @@
 /** The shell's side of admission control. The daemon decides; only dry runs and copies of the CIB are checked here. */
-import type { AdmissionFacts } from '@systole/answers/admission/admit-change';
-import { findingInWords } from '@systole/answers/lint/finding';
+import type { AdmissionFacts } from '@systole/diagnostics/admission/admit-change';
+import { findingInWords } from '@systole/diagnostics/lint/finding';
 import type { Finding, Override } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
@@ -19,8 +19,8 @@ export async function admitLocally(
   override: Override | undefined,
 ): Promise<readonly Finding[]> {
   const [{ admitChange }, { limited, refusalOf }, { agentMetadata }] = await Promise.all([
-    import('@systole/answers/admission/admit-change'),
-    import('@systole/answers/admission/refusal'),
+    import('@systole/diagnostics/admission/admit-change'),
+    import('@systole/diagnostics/admission/refusal'),
     import('./installed-agents.ts'),
   ]);
   const facts: AdmissionFacts = {

@@ -2,11 +2,11 @@
 import type { Override } from '@systole/api';
 import { type Cib, diff, withQuorum } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { Draft } from '@systole/answers/language/draft';
-import { namesWithin, untagged } from '@systole/answers/drafts/find';
+import { Draft } from '@systole/language/draft';
+import { namesWithin, untagged } from '@systole/language/edits/find';
 import type { Context } from './context.ts';
 import { present, setTimeZone } from './time-zone.ts';
-import { secretsIn, withoutSecrets } from '@systole/answers/language/redaction';
+import { secretsIn, withoutSecrets } from '@systole/language/redaction';
 import { admitLocally, overrideOf, printWarnings } from './admission.ts';
 import { findOut } from './unknown-outcome.ts';
 import { waitIfAsked } from './wait.ts';
@@ -55,7 +55,7 @@ export async function changeConfiguration(
 }
 
 async function isAgreed(context: Context, before: Cib, after: Cib, own: readonly string[]): Promise<boolean> {
-  const { disturbances } = await import('@systole/answers/decision/plan');
+  const { disturbances } = await import('@systole/diagnostics/decision/plan');
   const isOwn = (text: string): boolean => own.includes((text.split(' ')[1] ?? '').replace(/:\d+$/, ''));
   const others = disturbances(before, after, present()).filter((text) => !isOwn(text));
   if (others.length === 0) return true;
@@ -81,7 +81,7 @@ export async function commit(
     return undefined;
   }
   if (context.options.isDryRun) {
-    const { renderPlan } = await import('@systole/answers/decision/plan');
+    const { renderPlan } = await import('@systole/diagnostics/decision/plan');
     context.out(renderPlan(before, after, present()));
     printWarnings(context, await admitLocally(before, after, override));
     return undefined;
@@ -112,7 +112,7 @@ export async function commit(
 export async function needNode(context: Context, name: string): Promise<void> {
   const { nodes } = await context.client.status();
   if (nodes.some((node) => node.name === name)) return;
-  const { didYouMean } = await import('@systole/answers/language/suggest');
+  const { didYouMean } = await import('@systole/language/suggest');
   throw new SystoleError(
     'notFound',
     `there is no node "${name}"${didYouMean(

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { SystoleError } from '@systole/kernel';
-import { decodeText } from '@systole/answers/language/decode';
+import { decodeText } from '@systole/language/decode';
 import { readStandardInput } from './terminal.ts';
 
 /** Unpacked, no CIB is larger. */

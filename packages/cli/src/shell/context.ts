@@ -7,7 +7,7 @@ import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { Client } from '@systole/api/client';
 import type { Cib } from '@systole/cib';
 import { printableJson, printableLines, SystoleError } from '@systole/kernel';
-import type { Session } from '@systole/answers/language/session';
+import type { Session } from '@systole/language/session';
 import { setAgentFolders } from './agent-folders.ts';
 import { UsageError } from './failure.ts';
 import type { HistoryFilter } from './history-filter.ts';

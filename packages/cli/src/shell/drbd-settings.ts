@@ -1,7 +1,7 @@
 /** How DRBD is set up on this machine. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import type { DrbdSettings } from '@systole/answers/lint/storage';
+import type { DrbdSettings } from '@systole/diagnostics/lint/storage';
 
 const versionFile = '/proc/drbd';
 /** It only reads files. */

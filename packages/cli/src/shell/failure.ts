@@ -1,8 +1,8 @@
 /** Failures and exit statuses. Scripts rely on the numbers; `docs/reference/shell.md` lists them. */
 import { type ErrorCode, SystoleError } from '@systole/kernel';
 import type { Trouble } from '@systole/api';
-import { troubleInWords } from '@systole/answers/troubles/in-words';
-import { formatProblem, LanguageProblem, LanguageProblems } from '@systole/answers/language/problem';
+import { troubleInWords } from '@systole/diagnostics/troubles/in-words';
+import { formatProblem, LanguageProblem, LanguageProblems } from '@systole/language/problem';
 
 export const exitStatus = {
   done: 0,

@@ -15,8 +15,8 @@ import {
   standardPlaces,
 } from '@systole/ra';
 import { agentsIn, describeLocated } from '@systole/ra/installed';
-import { didYouMean } from '@systole/answers/language/suggest';
-import { type AgentMetadata, metadataTimeoutMs } from '@systole/answers/lint/parameters';
+import { didYouMean } from '@systole/language/suggest';
+import { type AgentMetadata, metadataTimeoutMs } from '@systole/diagnostics/lint/parameters';
 import { agentFolders } from './agent-folders.ts';
 
 /** Our own agents are beside the shell's package, of which this file is deeper in the sources than in a build. */

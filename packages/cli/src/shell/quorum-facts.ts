@@ -1,5 +1,5 @@
 /** How the live cluster votes, for checks of a configuration. Each commit asks: nothing that takes long is loaded for it. */
-import { type QuorumFacts, quorumFacts } from '@systole/answers/lint/split';
+import { type QuorumFacts, quorumFacts } from '@systole/diagnostics/lint/split';
 import type { Context } from './context.ts';
 import { statusNow } from './wait.ts';
 

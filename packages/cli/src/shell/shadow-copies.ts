@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Cib } from '@systole/cib';
 import { checkCib } from '@systole/cib/schema';
 import { SystoleError } from '@systole/kernel';
-import { didYouMean } from '@systole/answers/language/suggest';
+import { didYouMean } from '@systole/language/suggest';
 
 /** A shadow copy and the live CIB that it was made from: what both sides changed since can be told apart. */
 interface ShadowFile {

@@ -1,6 +1,6 @@
 /** Warns when a command leaves a leased ticket with a loss policy that cannot act. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type TicketRisk, ticketRisks } from '@systole/answers/troubles/ticket-risks';
+import { type TicketRisk, ticketRisks } from '@systole/diagnostics/troubles/ticket-risks';
 import { type Cib, withClusterFacts, withQuorum } from '@systole/cib';
 import { readClusterState } from '@systole/pe';
 import type { Context } from './context.ts';

@@ -4,7 +4,7 @@
  */
 import { readlinkSync } from 'node:fs';
 import process from 'node:process';
-import type { Present } from '@systole/answers/decision/plan';
+import type { Present } from '@systole/diagnostics/decision/plan';
 import { localTimeZone } from '@systole/kernel';
 
 let known: string | undefined;

@@ -30,8 +30,8 @@ async function tellErrors(context: Context): Promise<void> {
   const report = await statusNow(context);
   if (report === undefined) return;
   const [{ troublesIn }, { troubleText }] = await Promise.all([
-    import('@systole/answers/troubles/troubles'),
-    import('@systole/answers/troubles/in-words'),
+    import('@systole/diagnostics/troubles/troubles'),
+    import('@systole/diagnostics/troubles/in-words'),
   ]);
   const errors = troublesIn(report).filter(({ level }) => level === 'error');
   for (const error of errors.slice(0, TROUBLES_TOLD))
@@ -105,7 +105,7 @@ async function failure(
   text: string,
   unmet: readonly string[],
 ): Promise<SystoleError> {
-  const { troublesIn } = await import('@systole/answers/troubles/troubles');
+  const { troublesIn } = await import('@systole/diagnostics/troubles/troubles');
   const message = unmet.length === 0 ? text : `${text}: ${unmet.slice(0, UNMET_TOLD).join('; ')}`;
   return new SystoleError(code, message, { details: { unmet, troubles: troublesIn(report).slice(0, TROUBLES_TOLD) } });
 }

@@ -3,8 +3,8 @@
  * told: a stop may have failed, a node may be away, a resource may be unmanaged.
  */
 import type { FailureRow, ResourceRow, StatusReport } from '@systole/api';
-import type { Draft } from '@systole/answers/language/draft';
-import { membersOf } from '@systole/answers/language/items';
+import type { Draft } from '@systole/language/draft';
+import { membersOf } from '@systole/language/items';
 
 export interface WantedState {
   /** What of it is not so, a phrase each. */

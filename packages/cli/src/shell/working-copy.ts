@@ -10,7 +10,7 @@ import { Client, routes, type Transport, type TransportRequest } from '@systole/
 import { afterConfigurationChange, applyChange, type Cib, exportCib, formatVersion } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { readClusterState, reportStatus, resourceRows } from '@systole/pe';
-import { decodeText } from '@systole/answers/language/decode';
+import { decodeText } from '@systole/language/decode';
 import { readCibXml } from './cib-xml.ts';
 import { readShadow, writeShadow } from './shadow-copies.ts';
 import { clusterTimeZone } from './time-zone.ts';

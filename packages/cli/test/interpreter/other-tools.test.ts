@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { readText } from '@systole/answers/language/words';
+import { readText } from '@systole/language/words';
 import { readOnlyEquivalent, translateOtherTool } from '../../src/interpreter/other-tools.ts';
 import { topOf } from '../../src/interpreter/command-tree.ts';
 import { find } from '../../src/interpreter/find.ts';

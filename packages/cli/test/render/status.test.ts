@@ -1,9 +1,9 @@
 import type { StatusReport } from '@systole/api';
 import { describe, expect, test } from 'vitest';
-import { simpleStatus } from '@systole/answers/troubles/simple-status';
+import { simpleStatus } from '@systole/diagnostics/troubles/simple-status';
 import { renderStatus } from '../../src/render/status.ts';
-import { troubles } from '@systole/answers/troubles/troubles';
-import { node, report, resource } from '../../../answers/test/status-report.ts';
+import { troubles } from '@systole/diagnostics/troubles/troubles';
+import { node, report, resource } from '../../../diagnostics/test/status-report.ts';
 
 const now = Date.parse('2026-06-01T12:00:00Z');
 const view = { hasColours: false, now };

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { lintAlerts } from '@systole/answers/lint/alerts';
+import { lintAlerts } from '@systole/diagnostics/lint/alerts';
 import { programProblem } from '../../src/shell/program-problem.ts';
 import { configured } from '../support.ts';
 

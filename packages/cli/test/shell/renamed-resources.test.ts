@@ -1,8 +1,8 @@
 /** What runs gets no second name: the cluster would start it beside itself. */
 import { type Cib, emptyCib } from '@systole/cib';
 import { expect, test } from 'vitest';
-import { admitChange } from '@systole/answers/admission/admit-change';
-import { refuseRename } from '@systole/answers/drafts/renamed-resources';
+import { admitChange } from '@systole/diagnostics/admission/admit-change';
+import { refuseRename } from '@systole/language/edits/renamed-resources';
 import { configured } from '../support.ts';
 
 const ran = (id: string) => ({

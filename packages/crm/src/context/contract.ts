@@ -2,7 +2,7 @@
  * Inputs, effects and options of the cluster resource manager.
  *
  * It knows nodes by name and messages as plain JSON, and knows nothing of datagrams, processes, fence devices or files:
- * `daemon/src/node/routing/crm-router.ts` turns these effects into inputs of the parts that do.
+ * `node/src/routing/crm-router.ts` turns these effects into inputs of the parts that do.
  */
 import type { AgentName, Change, Cib, OperationResult, ReplicaState, ResourceHistory } from '@systole/cib';
 import type { Epoch, ErrorCode, Instant, Random, StartTimer, StopTimer, TimerExpired } from '@systole/kernel';

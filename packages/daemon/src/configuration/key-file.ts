@@ -9,7 +9,7 @@
 import { readFile, stat } from 'node:fs/promises';
 import { SystoleError } from '@systole/kernel';
 import type { ClusterKey, KeyRing, Rotation } from '@systole/messaging';
-import { replaceFile } from '../host/storage/replace-file.ts';
+import { replaceFile } from '@systole/linux/system/replace-file';
 
 const line = /^(?:(\d{1,5}):)?\s*([0-9a-f]{64})$/i;
 

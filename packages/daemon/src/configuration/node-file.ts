@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises';
 import { fail, ok, type Result } from '@systole/kernel';
 import { parseDocument } from 'yaml';
 import { type DaemonConfiguration, readConfiguration } from './configuration.ts';
-import { replaceFile } from '../host/storage/replace-file.ts';
+import { replaceFile } from '@systole/linux/system/replace-file';
 import type { NetworkChange } from '@systole/api';
 
 /** What may be set outside the links; all of it is taken over by a running engine. */

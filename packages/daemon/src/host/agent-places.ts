@@ -5,7 +5,7 @@ import process from 'node:process';
 import { type AgentPlaces, type ReplicaPlaces, searchedFirst, standardPlaces } from '@systole/ra';
 import type { DaemonConfiguration } from '../configuration/configuration.ts';
 import { serveAnnouncements } from './announcer/announcement-folder.ts';
-import type { Logger } from './system/log.ts';
+import type { Logger } from '@systole/linux/system/log';
 
 /** `packages`: the folder of Systole's own agents, beside this program. Begins to serve announcements for them. */
 export async function agentPlaces(

@@ -4,9 +4,9 @@
  */
 import type { Cib } from '@systole/cib';
 import { type DiskHealth, diskHealthAttribute, formatDiskHealth, nodeState, transientAttributes } from '@systole/crm';
-import type { NameProblem } from '../node/index.ts';
-import { diskProblemAttribute } from '../status/disk-problems.ts';
-import { nameProblemAttribute } from '../status/name-problems.ts';
+import type { NameProblem } from '@systole/node';
+import { diskProblemAttribute } from '@systole/status/disk-problems';
+import { nameProblemAttribute } from '@systole/status/name-problems';
 import type { DiskWatch } from './storage/disk-watch.ts';
 
 const checkEveryMs = 5000;

@@ -4,7 +4,7 @@ import { availableParallelism } from 'node:os';
 import { basename } from 'node:path';
 import { protocolRange } from '@systole/messaging';
 import type { DaemonConfiguration } from '../configuration/configuration.ts';
-import type { NodeConfiguration } from '../node/index.ts';
+import type { NodeConfiguration } from '@systole/node';
 import { quorumSettings } from './quorum-device/quorum-settings.ts';
 
 /** A probe waits for its programs to start more than for anything else. */

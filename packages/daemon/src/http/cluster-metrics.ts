@@ -3,12 +3,12 @@
  * cluster only the DC tells, and only with quorum: else each series would be there once for each node, and an old truth
  * beside the new one. All carry the name of the cluster.
  */
-import { isFailureIgnored } from '@systole/answers/troubles/running';
-import { silenceOf } from '@systole/answers/history/availability';
-import { baseOf } from '@systole/answers/troubles/names';
+import { isFailureIgnored } from '@systole/diagnostics/troubles/running';
+import { silenceOf } from '@systole/diagnostics/history/availability';
+import { baseOf } from '@systole/diagnostics/troubles/names';
 import type { EventRow, ResourceRow, StatusReport } from '@systole/api';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
-import type { ConfiguredPrimitive } from '../status/configured-resources.ts';
+import type { ConfiguredPrimitive } from '@systole/status/configured-resources';
 
 interface Sources {
   /** Of this daemon. */

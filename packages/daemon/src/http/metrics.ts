@@ -1,6 +1,6 @@
 /** The metrics of this daemon: names, units and what they mean. Values are read when they are asked for. */
 import { collectDefaultMetrics, Counter, Gauge, Registry } from 'prom-client';
-import type { ClusterNode } from '../node/index.ts';
+import type { ClusterNode } from '@systole/node';
 import type { DiskHealth } from '@systole/crm';
 import type { Instant } from '@systole/kernel';
 

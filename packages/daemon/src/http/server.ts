@@ -8,7 +8,7 @@ import { dirname } from 'node:path';
 import { createAdaptorServer, type ServerType } from '@hono/node-server';
 import { SystoleError } from '@systole/kernel';
 import type { App } from './request/respond.ts';
-import { clusterUserIds } from '../host/system/cluster-user.ts';
+import { clusterUserIds } from '@systole/linux/system/cluster-user';
 
 export interface SocketOptions {
   readonly path: string;

@@ -6,7 +6,7 @@ import { readArbiterFile } from '../../src/configuration/arbiter-file.ts';
 import { readConfiguration } from '../../src/configuration/configuration.ts';
 import { checkSettings } from '../../src/host/check-settings.ts';
 import { RecordStore } from '../../src/host/storage/record-store.ts';
-import { VirtualNodes } from '../node/virtual-nodes.ts';
+import { VirtualNodes } from '../../../node/test/virtual-nodes.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'systole-check-'));
 afterAll(() => rmSync(folder, { recursive: true }));

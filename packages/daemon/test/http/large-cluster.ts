@@ -1,6 +1,6 @@
 /** A cluster at its largest, with a service on each node, all running: what its status costs. */
 import { type Cib, emptyCib, type NodeState, type OperationRecord } from '@systole/cib';
-import type { ClusterNode } from '../../src/node/index.ts';
+import type { ClusterNode } from '../../../node/src/index.ts';
 
 const lists = { meta: [], parameters: [], operations: { list: [] }, utilization: [] };
 const agent = { class: 'ocf', provider: 'systole', type: 'dummy' };

@@ -15,7 +15,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { CallerAccess } from '../../src/http/request/caller-access.ts';
 import type { App } from '../../src/http/request/respond.ts';
 import { nowRoutes } from '../../src/http/routes/now.ts';
-import { SharedStatus } from '../../src/status/shared-status.ts';
+import { SharedStatus } from '../../../status/src/shared-status.ts';
 import { largeCib, withCib } from './large-cluster.ts';
 import { OneNode } from './one-node.ts';
 

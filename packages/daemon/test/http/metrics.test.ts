@@ -4,7 +4,7 @@ import { instant } from '@systole/kernel';
 import { expect, test } from 'vitest';
 import { needs } from '../../../../test/support/needs.ts';
 import { ownMetrics } from '../../src/http/metrics.ts';
-import { VirtualNodes } from '../node/virtual-nodes.ts';
+import { VirtualNodes } from '../../../node/test/virtual-nodes.ts';
 
 async function exposition(): Promise<string> {
   const nodes = new VirtualNodes(['n1', 'n2']);

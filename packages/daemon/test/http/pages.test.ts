@@ -12,8 +12,8 @@ import {
   type Timeline,
   type Why,
 } from '@systole/api';
-import { measure } from '@systole/answers/history/availability';
-import { mergeTimelines } from '@systole/answers/history/timeline';
+import { measure } from '@systole/diagnostics/history/availability';
+import { mergeTimelines } from '@systole/diagnostics/history/timeline';
 import { Hono } from 'hono';
 import { describe, expect, test, vi } from 'vitest';
 import { CallerAccess } from '../../src/http/request/caller-access.ts';

@@ -1,5 +1,6 @@
 /** The settings of a run as each node's own file: keys, links, quorum, and where agents are. */
-import { type NodeConfiguration, nodeIdOf } from '@systole/daemon/node';
+import type { NodeConfiguration } from '@systole/node';
+import { nodeIdOf } from '@systole/kernel';
 import { type ClusterKey, type LinkConfiguration, protocolRange, timingProfiles } from '@systole/messaging';
 import type { DeviceOptions } from '@systole/quorum';
 import type { AgentPlaces } from '@systole/ra';

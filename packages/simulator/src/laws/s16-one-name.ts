@@ -1,5 +1,5 @@
 /** S16: one name, one machine. Who was there is not replaced by a copy that was switched on beside it. */
-import { nodeIdOf } from '@systole/daemon/node';
+import { nodeIdOf } from '@systole/kernel';
 import { firstCopy, isCopy, machineName } from '../world/machines/machine-names.ts';
 import type { Law } from './law.ts';
 

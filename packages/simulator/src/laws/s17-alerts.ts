@@ -2,7 +2,7 @@
  * S17: people are told of an event once. A second time is right only where who told it first was lost to who tells it again,
  * who cannot know then. `untold` is its other half: what no member has told yet, though it knows.
  */
-import { nodeIdOf } from '@systole/daemon/node';
+import { nodeIdOf } from '@systole/kernel';
 import type { Law } from './law.ts';
 import type { WorldEvent } from '../reporting/world-event.ts';
 

@@ -1,6 +1,6 @@
 /** S18 to S21: what holds of remote nodes, which obey one member, and whose services outlive every link. */
 import { type Cib, parseBoolean } from '@systole/cib';
-import { compareTerms } from '@systole/daemon/node';
+import { compareTerms } from '@systole/remote/protocol';
 import type { WorldEvent } from '../reporting/world-event.ts';
 import { isRemoteMachine } from '../world/machines/machine-names.ts';
 import type { Law, TrueWorld } from './law.ts';

@@ -10,7 +10,7 @@ import type { Fault } from '../plan/fault.ts';
 import { type ClusterSettings, hasArbiter } from '../plan/settings.ts';
 import type { WorldEvent } from '../reporting/world-event.ts';
 import { machineName } from '../world/machines/machine-names.ts';
-import { nodeIdOf } from '@systole/daemon/node';
+import { nodeIdOf } from '@systole/kernel';
 import { LastReports } from './last-reports.ts';
 import type { Law, TrueWorld } from './law.ts';
 

@@ -2,7 +2,7 @@
  * S4: quorate views follow each other: growing numbers, and each has a member of the one before. A view of which all its members'
  * disks have lost every trace binds no later one.
  */
-import { nodeIdOf } from '@systole/daemon/node';
+import { nodeIdOf } from '@systole/kernel';
 import type { ViewTag } from '@systole/messaging';
 import { machineName } from '../world/machines/machine-names.ts';
 import type { Law } from './law.ts';

@@ -1,6 +1,6 @@
 /** What an operator's commands make of a CIB. */
 import { allPrimitives, type Cib, type ConfiguredNode } from '@systole/cib';
-import type { NodeRequest } from '@systole/daemon/node';
+import type { NodeRequest } from '@systole/node';
 import { attributeSets } from '../configuration/cluster-configuration.ts';
 import { machineName } from '../world/machines/machine-names.ts';
 import { withCommand, withValue } from './configured-resources.ts';

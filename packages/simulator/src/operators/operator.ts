@@ -4,7 +4,7 @@
  */
 import type { Cib } from '@systole/cib';
 import { diff, fencingFailures, whyNotFenced } from '@systole/cib';
-import { nodeIdOf } from '@systole/daemon/node';
+import { nodeIdOf } from '@systole/kernel';
 import type { ClusterKey } from '@systole/messaging';
 import type { EventQueue } from '../determinism/event-queue.ts';
 import type { Arbiter } from '../world/quorum-device/arbiter.ts';

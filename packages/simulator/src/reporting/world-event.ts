@@ -1,6 +1,6 @@
 /** What happens in a run, as laws and the transcript see it. Times are true milliseconds since the run began. */
 import type { Cib, Change } from '@systole/cib';
-import type { NodeObservation } from '@systole/daemon/node';
+import type { NodeObservation } from '@systole/node';
 import type { Definition, ServiceEvent } from '../world/services/services.ts';
 import type { Fault } from '../plan/fault.ts';
 

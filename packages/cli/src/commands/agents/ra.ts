@@ -4,11 +4,11 @@ import { hostname } from 'node:os';
 import { exitCodeWord, SystoleError } from '@systole/kernel';
 import { agentCommand, type AgentDescription, type AgentName, formatAgentName, locateAgent } from '@systole/ra';
 import { run } from '@systole/ra/installed';
-import { Draft } from '@systole/answers/language/draft';
+import { Draft } from '@systole/language/draft';
 import { table } from '../../render/table.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
-import { readValues } from '@systole/answers/language/values';
+import { readValues } from '@systole/language/values';
 import {
   agentNamed,
   agentPlaces as places,

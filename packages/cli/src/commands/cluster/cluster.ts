@@ -2,9 +2,9 @@
 import { spawnSync } from 'node:child_process';
 import type { StatusReport } from '@systole/api';
 import { SystoleError, parseDuration } from '@systole/kernel';
-import { findingInWords } from '@systole/answers/lint/finding';
-import { troubleInWords } from '@systole/answers/troubles/in-words';
-import { troublesIn } from '@systole/answers/troubles/troubles';
+import { findingInWords } from '@systole/diagnostics/lint/finding';
+import { troubleInWords } from '@systole/diagnostics/troubles/in-words';
+import { troublesIn } from '@systole/diagnostics/troubles/troubles';
 import { type Context, DEFAULT_CONFIG } from '../../shell/context.ts';
 import { UsageError, exitStatus } from '../../shell/failure.ts';
 import { emptied } from '../../shell/wanted-state.ts';
@@ -100,7 +100,7 @@ export async function health(context: Context): Promise<number> {
   const found = troublesIn(report);
   const [{ verifyFindings }, { quorumFacts }] = await Promise.all([
     import('../../editing/verify-findings.ts'),
-    import('@systole/answers/lint/split'),
+    import('@systole/diagnostics/lint/split'),
   ]);
   const findings = verifyFindings((await context.client.cib()).configuration, quorumFacts(report));
   const machine = preflight();

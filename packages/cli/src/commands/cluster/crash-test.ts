@@ -7,7 +7,7 @@ import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StatusReport } from '@systole/api';
 import { parseDuration, SystoleError } from '@systole/kernel';
-import { formatSpan } from '@systole/answers/text/time';
+import { formatSpan } from '@systole/diagnostics/text/time';
 import { type Context, findSocket } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
 

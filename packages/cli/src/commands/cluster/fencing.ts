@@ -1,10 +1,10 @@
 /** `systole stonith`: fencing devices, what they can fence, whether they work, and in which order they are used. */
 import { SystoleError } from '@systole/kernel';
-import { isDevice } from '@systole/answers/lint/finding';
-import { fromConfiguration } from '@systole/answers/language/items';
-import { printItems } from '@systole/answers/language/print';
+import { isDevice } from '@systole/diagnostics/lint/finding';
+import { fromConfiguration } from '@systole/language/items';
+import { printItems } from '@systole/language/print';
 import { table } from '../../render/table.ts';
-import { formatSpan, formatTime } from '@systole/answers/text/time';
+import { formatSpan, formatTime } from '@systole/diagnostics/text/time';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
 

@@ -1,5 +1,5 @@
 /** `systole maintenance on|off`: of the whole cluster. */
-import { setMaintenance } from '@systole/answers/drafts/edits';
+import { setMaintenance } from '@systole/language/edits/edits';
 import { changeConfiguration } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 

@@ -1,18 +1,18 @@
 /** `systole node`. */
 import type { NodeRow } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
-import { didYouMean } from '@systole/answers/language/suggest';
+import { didYouMean } from '@systole/language/suggest';
 import { table } from '../../render/table.ts';
 import { changeConfiguration } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { waitIfAsked } from '../../shell/wait.ts';
 import { emptied, type WantedState } from '../../shell/wanted-state.ts';
-import { setNodeAttribute } from '@systole/answers/drafts/edits';
-import { readValues } from '@systole/answers/language/values';
+import { setNodeAttribute } from '@systole/language/edits/edits';
+import { readValues } from '@systole/language/values';
 
 export async function show(context: Context, args: readonly string[]): Promise<void> {
   const [status, cib] = await Promise.all([context.client.status(), context.client.cib()]);
-  const { fromConfiguration } = await import('@systole/answers/language/items');
+  const { fromConfiguration } = await import('@systole/language/items');
   const items = fromConfiguration(cib.configuration).filter((item) => item.kind === 'node');
   const [wanted] = args;
   const rows = wanted === undefined ? status.nodes : status.nodes.filter((node) => node.name === wanted);

@@ -13,9 +13,9 @@ import {
   writtenParameters,
 } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { parseDefinition } from '@systole/answers/language/parse';
-import { readText } from '@systole/answers/language/words';
-import { rowsNamed } from '@systole/answers/troubles/names';
+import { parseDefinition } from '@systole/language/parse';
+import { readText } from '@systole/language/words';
+import { rowsNamed } from '@systole/diagnostics/troubles/names';
 import { table } from '../../render/table.ts';
 import { changeConfiguration } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';

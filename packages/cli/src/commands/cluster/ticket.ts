@@ -18,9 +18,9 @@ import {
 } from '@systole/cib';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SystoleError } from '@systole/kernel';
-import { didYouMean } from '@systole/answers/language/suggest';
+import { didYouMean } from '@systole/language/suggest';
 import { table } from '../../render/table.ts';
-import { formatTime } from '@systole/answers/text/time';
+import { formatTime } from '@systole/diagnostics/text/time';
 import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus } from '../../shell/failure.ts';
@@ -152,7 +152,7 @@ export async function changeTicket(context: Context, action: TicketAction, id: s
     return exitStatus.done;
   }
   if (context.options.isDryRun) {
-    const { renderPlan } = await import('@systole/answers/decision/plan');
+    const { renderPlan } = await import('@systole/diagnostics/decision/plan');
     context.out(renderPlan(before, after, present()));
     return exitStatus.done;
   }

@@ -6,9 +6,9 @@
  */
 import { type Cib, type Configuration, withNodelistIndexes } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { fromConfiguration } from '@systole/answers/language/items';
-import { isDevice } from '@systole/answers/lint/finding';
-import { changeText, disturbances, plannedChanges } from '@systole/answers/decision/plan';
+import { fromConfiguration } from '@systole/language/items';
+import { isDevice } from '@systole/diagnostics/lint/finding';
+import { changeText, disturbances, plannedChanges } from '@systole/diagnostics/decision/plan';
 import { commit, liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
@@ -22,8 +22,8 @@ import {
   type Running,
   runningIn,
   withMaintenance,
-} from '../../takeover/adoption.ts';
-import { scsiNodelist } from '../../takeover/scsi-keys.ts';
+} from '@systole/takeover/adoption';
+import { scsiNodelist } from '@systole/takeover/scsi-keys';
 import { scsiEvidence } from './scsi-evidence.ts';
 
 /** The cluster before an import, and as it will be. */

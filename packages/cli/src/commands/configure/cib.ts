@@ -2,12 +2,12 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { applyChange, type Cib, diff, emptyCib, exportCib, importCib } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { decodeText } from '@systole/answers/language/decode';
-import { fromConfiguration } from '@systole/answers/language/items';
-import { LanguageProblem } from '@systole/answers/language/problem';
-import { Session } from '@systole/answers/language/session';
-import { didYouMean } from '@systole/answers/language/suggest';
-import { diffItems } from '@systole/answers/decision/diff';
+import { decodeText } from '@systole/language/decode';
+import { fromConfiguration } from '@systole/language/items';
+import { LanguageProblem } from '@systole/language/problem';
+import { Session } from '@systole/language/session';
+import { didYouMean } from '@systole/language/suggest';
+import { diffItems } from '@systole/diagnostics/decision/diff';
 import { writePrivateFile } from '../../shell/private-file.ts';
 import { commit, liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';

@@ -7,7 +7,7 @@ import { commitSession } from '../../editing/commit.ts';
 import { asStatement, isCollecting, openSession } from '../../editing/editing-session.ts';
 import { executeStatement } from '../../editing/execute-statement.ts';
 import type { Level } from '../../interpreter/command-tree.ts';
-import type { Item } from '@systole/answers/language/items';
+import type { Item } from '@systole/language/items';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { toXml } from './files.ts';

@@ -4,8 +4,8 @@
  */
 import { type Configuration, type ConnectedNode, connectedNodes, resourcesPreferring } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { connections } from '@systole/answers/lint/connections';
-import { addedFindings, findingInWords } from '@systole/answers/lint/finding';
+import { connections } from '@systole/diagnostics/lint/connections';
+import { addedFindings, findingInWords } from '@systole/diagnostics/lint/finding';
 import type { Context } from '../../shell/context.ts';
 
 /**

@@ -1,9 +1,9 @@
 /** `systole script`: recipes as text to review; applied when told so with `--force`. */
 import { type Configuration, emptyConfiguration } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { LanguageProblem } from '@systole/answers/language/problem';
-import { Session } from '@systole/answers/language/session';
-import { didYouMean } from '@systole/answers/language/suggest';
+import { LanguageProblem } from '@systole/language/problem';
+import { Session } from '@systole/language/session';
+import { didYouMean } from '@systole/language/suggest';
 import { fill, readParameters, type Recipe } from '../../recipes/recipe.ts';
 import { recipes } from '../../recipes/recipes.ts';
 import { table } from '../../render/table.ts';

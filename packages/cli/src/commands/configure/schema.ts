@@ -1,7 +1,7 @@
 /** `configure schema` and `upgrade`: which schema the XML follows, and old names in the configuration. */
 import { schemaWritten } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { upgradeItem } from '@systole/answers/language/upgrade';
+import { upgradeItem } from '@systole/language/upgrade';
 import type { Context } from '../../shell/context.ts';
 import { commitSession } from '../../editing/commit.ts';
 import { isCollecting, openSession, tellRemarks } from '../../editing/editing-session.ts';

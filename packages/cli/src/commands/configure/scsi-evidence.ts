@@ -1,7 +1,7 @@
 /** Reads what this machine knows about the reservation keys of `fence_scsi`. */
 import { existsSync, readFileSync } from 'node:fs';
-import { corosyncConfPath, nodeIdsOf, parseCorosyncConf } from '../../takeover/corosync-conf.ts';
-import type { ScsiEvidence } from '../../takeover/scsi-keys.ts';
+import { corosyncConfPath, nodeIdsOf, parseCorosyncConf } from '@systole/takeover/corosync-conf';
+import type { ScsiEvidence } from '@systole/takeover/scsi-keys';
 
 /** Where `fence_scsi` stores the key that it registered: upstream, and in Debian's build. */
 const keyFiles = ['/var/run/cluster/fence_scsi.key', '/var/run/cluster.key'];

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { clusterOptionsOf } from '@systole/answers/language/cluster-options';
+import { clusterOptionsOf } from '@systole/language/cluster-options';
 import {
   clusterOptions,
   type Configuration,
@@ -16,10 +16,10 @@ import {
   secretNamePattern,
 } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { type Item, toConfiguration } from '@systole/answers/language/items';
-import { printItems } from '@systole/answers/language/print';
-import { selectItems } from '@systole/answers/language/select';
-import { Session } from '@systole/answers/language/session';
+import { type Item, toConfiguration } from '@systole/language/items';
+import { printItems } from '@systole/language/print';
+import { selectItems } from '@systole/language/select';
+import { Session } from '@systole/language/session';
 import { writePrivateFile } from '../../shell/private-file.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
@@ -175,7 +175,7 @@ export async function describeOptions(context: Context, args: readonly string[])
   const names = offeredNames(clusterOptions);
   const known = (args.length === 0 ? names : args).flatMap((name) => findOption(clusterOptions, name) ?? []);
   if (known.length === 0) {
-    const { didYouMean } = await import('@systole/answers/language/suggest');
+    const { didYouMean } = await import('@systole/language/suggest');
     throw new SystoleError(
       'notFound',
       `nothing is known of the option "${args[0] ?? ''}"${didYouMean(args[0] ?? '', names)}`,

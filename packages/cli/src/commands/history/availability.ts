@@ -1,10 +1,10 @@
 /** `systole availability`: how long resources were up, and their outages, from what the nodes remember. */
 import { monthOf } from '@systole/api/console';
 import { parseDuration, SystoleError } from '@systole/kernel';
-import { didYouMean } from '@systole/answers/language/suggest';
-import { measure } from '@systole/answers/history/availability';
+import { didYouMean } from '@systole/language/suggest';
+import { measure } from '@systole/diagnostics/history/availability';
 import { table } from '../../render/table.ts';
-import { formatSpan, formatTime } from '@systole/answers/text/time';
+import { formatSpan, formatTime } from '@systole/diagnostics/text/time';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';

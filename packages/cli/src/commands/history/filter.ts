@@ -1,5 +1,5 @@
 /** `systole history limit`, `setnodes`, `exclude`: what later commands of the history look at. */
-import { formatTime } from '@systole/answers/text/time';
+import { formatTime } from '@systole/diagnostics/text/time';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import type { HistoryFilter } from '../../shell/history-filter.ts';

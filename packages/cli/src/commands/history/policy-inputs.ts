@@ -3,13 +3,13 @@ import { existsSync } from 'node:fs';
 import type { GatheredPart, InputRow } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import { table } from '../../render/table.ts';
-import { formatBytes, formatTime } from '@systole/answers/text/time';
+import { formatBytes, formatTime } from '@systole/diagnostics/text/time';
 import {
   chooseTransition,
   type TimelineRow,
   type TransitionTold,
   transitionsIn,
-} from '@systole/answers/history/timeline';
+} from '@systole/diagnostics/history/timeline';
 import type { Context } from '../../shell/context.ts';
 import { type StoredDecision, readStoredDecision, readStoredInput } from '../../shell/stored-decision.ts';
 import { UsageError } from '../../shell/failure.ts';

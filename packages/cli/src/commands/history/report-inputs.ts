@@ -4,7 +4,7 @@ import type { StoredInput } from '@systole/api';
 import { maskSecrets } from '@systole/cib';
 import type { Context } from '../../shell/context.ts';
 import { describeFailure } from '../../shell/failure.ts';
-import { secretsIn, withoutSecrets } from '@systole/answers/language/redaction';
+import { secretsIn, withoutSecrets } from '@systole/language/redaction';
 import { keptIn, type KeptInput } from './policy-inputs.ts';
 
 /** At most so many, and so many bytes as they are kept: enough to find a cause, and little in an archive. */

@@ -1,13 +1,13 @@
 /** `systole history events`, `transitions` and `info`: what happened, told by all nodes. */
 import { table } from '../../render/table.ts';
-import { formatSpan, formatTime } from '@systole/answers/text/time';
+import { formatSpan, formatTime } from '@systole/diagnostics/text/time';
 import {
   concerns,
   mergeTimelines,
   type TimelineRow,
   type TransitionTold,
   transitionsIn,
-} from '@systole/answers/history/timeline';
+} from '@systole/diagnostics/history/timeline';
 import type { Context } from '../../shell/context.ts';
 import { type HistoryFilter, applyFilter } from '../../shell/history-filter.ts';
 import { readSince } from './since.ts';

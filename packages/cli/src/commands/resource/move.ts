@@ -5,10 +5,10 @@
 import type { ResourceRow, Trouble } from '@systole/api';
 import { type Cib, type Configuration, diff, INFINITY } from '@systole/cib';
 import { parseDuration, SystoleError } from '@systole/kernel';
-import { fromConfiguration, toConfiguration } from '@systole/answers/language/items';
-import { mapSets } from '@systole/answers/language/walk';
-import { didYouMean } from '@systole/answers/language/suggest';
-import { banResource, clearPlacement, moveResource } from '@systole/answers/drafts/placement';
+import { fromConfiguration, toConfiguration } from '@systole/language/items';
+import { mapSets } from '@systole/language/walk';
+import { didYouMean } from '@systole/language/suggest';
+import { banResource, clearPlacement, moveResource } from '@systole/language/edits/placement';
 import { changeConfiguration, liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
@@ -112,7 +112,7 @@ async function takeBack(context: Context, command: string, id: string, ids: read
       constraints: cib.configuration.constraints.filter((each) => !ids.includes(each.id)),
     },
   };
-  const { disturbances } = await import('@systole/answers/decision/plan');
+  const { disturbances } = await import('@systole/diagnostics/decision/plan');
   const moved = disturbances(cib, after, present());
   if (moved.length > 0) {
     context.remark(
@@ -130,7 +130,7 @@ export async function relocate(context: Context, args: readonly string[]): Promi
   const [action = 'show'] = args;
   const cib = await liveCib(context);
   const loose: Cib = { ...cib, configuration: withoutStickiness(cib.configuration) };
-  const { disturbances } = await import('@systole/answers/decision/plan');
+  const { disturbances } = await import('@systole/diagnostics/decision/plan');
   const moves = disturbances(cib, loose, present());
   if (action === 'show' || moves.length === 0) {
     context.answer(moves, moves.length === 0 ? 'everything is where it prefers to be' : moves.join('\n'));

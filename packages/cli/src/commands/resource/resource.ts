@@ -2,19 +2,19 @@
 import type { ResourceRow, StatusReport } from '@systole/api';
 import { namedResources, type OperationRecord } from '@systole/cib';
 import { executionStatusWord, exitCodeWord, SystoleError } from '@systole/kernel';
-import { Draft } from '@systole/answers/language/draft';
-import { fromConfiguration } from '@systole/answers/language/items';
-import { printItems } from '@systole/answers/language/print';
-import { didYouMean } from '@systole/answers/language/suggest';
-import { baseOf, rowsNamed } from '@systole/answers/troubles/names';
+import { Draft } from '@systole/language/draft';
+import { fromConfiguration } from '@systole/language/items';
+import { printItems } from '@systole/language/print';
+import { didYouMean } from '@systole/language/suggest';
+import { baseOf, rowsNamed } from '@systole/diagnostics/troubles/names';
 import { table } from '../../render/table.ts';
-import { formatSpan, formatTime } from '@systole/answers/text/time';
-import { type ResourceRole, setResourceMeta, setRole } from '@systole/answers/drafts/resource-meta';
-import { findResource, namesWithin, untagged } from '@systole/answers/drafts/find';
+import { formatSpan, formatTime } from '@systole/diagnostics/text/time';
+import { type ResourceRole, setResourceMeta, setRole } from '@systole/language/edits/resource-meta';
+import { findResource, namesWithin, untagged } from '@systole/language/edits/find';
 import { changeConfiguration, liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
-import { readValue, withValue } from '@systole/answers/language/values';
+import { readValue, withValue } from '@systole/language/values';
 import { waitIfAsked, waitUntilIdle, waitUntilReached } from '../../shell/wait.ts';
 import {
   promoted,
@@ -159,7 +159,7 @@ export async function safeStop(context: Context, ids: readonly string[]): Promis
   const draft = new Draft(cib.configuration);
   setRole(draft, ids, 'Stopped');
   const own = new Set(namesWithin(draft, untagged(draft, ids)));
-  const { disturbances } = await import('@systole/answers/decision/plan');
+  const { disturbances } = await import('@systole/diagnostics/decision/plan');
   const isOwn = (text: string): boolean =>
     [...own].some((name) => new RegExp(`^stop ${name.replace(/[.]/g, '\\.')}(?::\\d+)? `).test(`${text} `));
   const others = disturbances(cib, { ...cib, configuration: draft.finish() }, present()).filter((text) => !isOwn(text));

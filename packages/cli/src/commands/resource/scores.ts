@@ -2,7 +2,7 @@
 import { formatScore, withClusterFacts } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { schedule } from '@systole/pe';
-import { didYouMean } from '@systole/answers/language/suggest';
+import { didYouMean } from '@systole/language/suggest';
 import { clusterTimeZone } from '../../shell/time-zone.ts';
 import { table } from '../../render/table.ts';
 import { liveCib } from '../../shell/change.ts';

@@ -3,14 +3,14 @@
  * ours copies it to others, so it says which nodes still need it before the configuration relies on it.
  */
 import { SystoleError } from '@systole/kernel';
-import { Draft } from '@systole/answers/language/draft';
+import { Draft } from '@systole/language/draft';
 import { SecretFiles, secretMark, secretsFolder } from '../../shell/secret-files.ts';
 import { changeConfiguration } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
-import { readValue, withValue } from '@systole/answers/language/values';
-import { findResource } from '@systole/answers/drafts/find';
-import type { Item } from '@systole/answers/language/items';
+import { readValue, withValue } from '@systole/language/values';
+import { findResource } from '@systole/language/edits/find';
+import type { Item } from '@systole/language/items';
 
 type Action = 'set' | 'stash' | 'unstash' | 'delete' | 'check' | 'show';
 

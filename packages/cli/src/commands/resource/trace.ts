@@ -1,12 +1,12 @@
 /** `systole resource trace`: lets the agent of a resource write down what it does. */
 import type { Operation } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import type { Item, ItemOf } from '@systole/answers/language/items';
-import { addUnit } from '@systole/answers/language/units';
+import type { Item, ItemOf } from '@systole/language/items';
+import { addUnit } from '@systole/language/units';
 import { changeConfiguration } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
-import { readValue, withValue } from '@systole/answers/language/values';
-import { findResource } from '@systole/answers/drafts/find';
+import { readValue, withValue } from '@systole/language/values';
+import { findResource } from '@systole/language/edits/find';
 
 export const trace = (context: Context, args: readonly string[]): Promise<void> => setTrace(context, args, '1');
 export const untrace = (context: Context, args: readonly string[]): Promise<void> => setTrace(context, args, undefined);

@@ -1,14 +1,14 @@
 /** Values of nodes and resources, one at a time: set, show, delete. */
 import type { Cib } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { Draft } from '@systole/answers/language/draft';
-import { didYouMean } from '@systole/answers/language/suggest';
+import { Draft } from '@systole/language/draft';
+import { didYouMean } from '@systole/language/suggest';
 import { changeConfiguration, needNode } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { waitIfAsked } from '../../shell/wait.ts';
-import { hasField, readValue, readValues, type ValueField, withValue } from '@systole/answers/language/values';
-import { type Find, findNode, findResource } from '@systole/answers/drafts/find';
+import { hasField, readValue, readValues, type ValueField, withValue } from '@systole/language/values';
+import { type Find, findNode, findResource } from '@systole/language/edits/find';
 
 export const nodeAttribute = (context: Context, args: readonly string[]): Promise<void> =>
   valueOf(context, 'node attribute', 'attributes', args, findNode);

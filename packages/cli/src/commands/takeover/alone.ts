@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { SystoleError } from '@systole/kernel';
 import type { Context } from '../../shell/context.ts';
-import { leaseMs, leasePrefix, otherLeaseHolder } from '../../takeover/lease.ts';
+import { leaseMs, leasePrefix, otherLeaseHolder } from '@systole/takeover/lease';
 
 /** @throws SystoleError `refused` while another shell has it. */
 export async function alone(context: Context, run: (context: Context) => Promise<number>): Promise<number> {

@@ -17,9 +17,9 @@ import {
   type Section,
   translate,
   type Translated,
-} from '../../takeover/corosync-conf.ts';
-import { corosyncGrace } from '../../takeover/corosync-grace.ts';
-import { siteEnvironment } from '../../takeover/site-environment.ts';
+} from '@systole/takeover/corosync-conf';
+import { corosyncGrace } from '@systole/takeover/corosync-grace';
+import { siteEnvironment } from '@systole/takeover/site-environment';
 import { FOLDER, newKey, readToken, writeKey, writeToken } from '../cluster/setup.ts';
 import { networkPreflight } from '../cluster/preflight.ts';
 import { says, textOf } from './machine.ts';

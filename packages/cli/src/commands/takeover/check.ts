@@ -6,10 +6,10 @@ import { readPacked } from '../../shell/compressed-file.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus } from '../../shell/failure.ts';
 import { clusterTimeZone } from '../../shell/time-zone.ts';
-import { checkCib } from '../../takeover/check-cib.ts';
-import { type Answers, compareEngines, restless } from '../../takeover/compare-engines.ts';
-import type { Head, TakeoverFinding } from '../../takeover/finding.ts';
-import { planOf, questionsFor } from '../../takeover/questions.ts';
+import { checkCib } from '@systole/takeover/check-cib';
+import { type Answers, compareEngines, restless } from '@systole/takeover/compare-engines';
+import type { Head, TakeoverFinding } from '@systole/takeover/finding';
+import { planOf, questionsFor } from '@systole/takeover/questions';
 import { PacemakersEngine } from './crm-simulate.ts';
 import { checkMachine, pacemakersCib } from './machine.ts';
 

@@ -7,8 +7,8 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fail, type Result } from '@systole/kernel';
-import { type PlannedAction, actionsOfGraph } from '../../takeover/planned-actions.ts';
-import type { Question } from '../../takeover/questions.ts';
+import { type PlannedAction, actionsOfGraph } from '@systole/takeover/planned-actions';
+import type { Question } from '@systole/takeover/questions';
 import { environment } from './machine.ts';
 
 /** A CIB of 32 nodes and thousands of resources takes seconds. */

@@ -1,9 +1,9 @@
 /** Carries the pause tolerance of this machine's Corosync over to `fencing-grace`. */
 import { existsSync, readFileSync } from 'node:fs';
 import { type Configuration, graceObstacle, hasGraceSetting, withDefaultGrace } from '@systole/cib';
-import { corosyncConfPath, parseCorosyncConf } from '../../takeover/corosync-conf.ts';
-import { type CorosyncGrace, corosyncGrace } from '../../takeover/corosync-grace.ts';
-import type { TakeoverFinding } from '../../takeover/finding.ts';
+import { corosyncConfPath, parseCorosyncConf } from '@systole/takeover/corosync-conf';
+import { type CorosyncGrace, corosyncGrace } from '@systole/takeover/corosync-grace';
+import type { TakeoverFinding } from '@systole/takeover/finding';
 
 /** Undefined without a valid `corosync.conf`, which `takeover begin` reports. */
 function localGrace(): CorosyncGrace | undefined {

@@ -6,9 +6,9 @@ import { sbdStopProblem } from '@systole/api';
 import { allPrimitives, type Cib } from '@systole/cib';
 import { formatAgentName } from '@systole/ra';
 import { absenceOf } from '../../shell/installed-agents.ts';
-import type { TakeoverFinding } from '../../takeover/finding.ts';
+import type { TakeoverFinding } from '@systole/takeover/finding';
 import { graceFindings } from './grace.ts';
-import { scsiNodelist } from '../../takeover/scsi-keys.ts';
+import { scsiNodelist } from '@systole/takeover/scsi-keys';
 import { scsiEvidence } from '../configure/scsi-evidence.ts';
 
 /** Administrators' programs are found whoever asks. */

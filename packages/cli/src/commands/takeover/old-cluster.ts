@@ -4,8 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Cib, clusterOption } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { readCibXml } from '../../shell/cib-xml.ts';
-import { type Adoption, adoptionOf, stateName } from '../../takeover/adoption.ts';
-import type { OldCluster } from '../../takeover/steps.ts';
+import { type Adoption, adoptionOf, stateName } from '@systole/takeover/adoption';
+import type { OldCluster } from '@systole/takeover/steps';
 import { environment } from './machine.ts';
 
 /** Pacemaker writes attributes as they come. */

@@ -5,7 +5,7 @@ import { parseDuration } from '@systole/kernel';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
 import { interruptible } from '../../shell/interrupt.ts';
-import type { TakeoverFinding } from '../../takeover/finding.ts';
+import type { TakeoverFinding } from '@systole/takeover/finding';
 import { findingsOf, pacemakersOwn } from './check.ts';
 
 /** A change is looked at soon; without one, dates and failures that expire count too. */

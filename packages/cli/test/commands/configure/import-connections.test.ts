@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Cib, Change } from '@systole/cib';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { importCopy } from '../../../src/commands/configure/cib-import.ts';
-import { lint } from '@systole/answers/lint/lint';
+import { lint } from '@systole/diagnostics/lint/lint';
 import type { Context } from '../../../src/shell/context.ts';
 import { configured } from '../../support.ts';
 

@@ -1,7 +1,7 @@
 import type { StatusReport } from '@systole/api';
 import { expect, test } from 'vitest';
 import { placesOf } from '../../../src/commands/resource/move.ts';
-import { resource } from '../../../../answers/test/status-report.ts';
+import { resource } from '../../../../diagnostics/test/status-report.ts';
 
 test('a move of a promotable clone is about its promoted instance, of other clones about all', () => {
   const row = (name: string, role: string): StatusReport['resources'][number] =>

@@ -1,5 +1,5 @@
 /** What the daemon wants sent, as this program reads it: a line `NAME=VALUE` for each setting, an empty line, the message in JSON. */
-import type { AlertMessage } from '../../node/index.ts';
+import type { AlertMessage } from '@systole/alerts/message-text';
 
 export interface Order {
   readonly settings: ReadonlyMap<string, string>;

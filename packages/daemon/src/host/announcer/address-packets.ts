@@ -3,7 +3,7 @@
  * for IPv6 (RFC 4861, 4862). Without the link's header, which the kernel writes.
  */
 import { isIP } from 'node:net';
-import type { FilterStep } from '../native/packet-socket.ts';
+import type { FilterStep } from '@systole/linux/native/packet-socket';
 
 /** What a packet is about. */
 export interface Claim {

@@ -4,9 +4,9 @@
  */
 import { mkdirSync, readdirSync, watch, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { errorText } from '../system/error-text.ts';
-import { packetSockets } from '../native/packet-socket.ts';
-import type { Logger } from '../system/log.ts';
+import { errorText } from '@systole/linux/system/error-text';
+import { packetSockets } from '@systole/linux/native/packet-socket';
+import type { Logger } from '@systole/linux/system/log';
 import { Announcer } from './announcer.ts';
 
 /** Serves the folder as long as the program runs. Answers with whether it can. */

@@ -11,8 +11,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { errorText } from '../system/error-text.ts';
-import type { PacketSockets } from '../native/packet-socket.ts';
+import { errorText } from '@systole/linux/system/error-text';
+import type { PacketSockets } from '@systole/linux/native/packet-socket';
 import {
   addressBytes,
   announcements,

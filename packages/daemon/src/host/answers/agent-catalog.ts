@@ -1,7 +1,7 @@
 /** The agents of this machine, for forms. Only one that is found in their folders is run, whatever name a page sends. */
 import { existsSync } from 'node:fs';
-import { didYouMean } from '@systole/answers/language/suggest';
-import type { AgentCatalog } from '@systole/answers/questions/agent-forms';
+import { didYouMean } from '@systole/language/suggest';
+import type { AgentCatalog } from '@systole/diagnostics/questions/agent-forms';
 import { fail, ok, SystoleError } from '@systole/kernel';
 import { type AgentDescription, type AgentPlaces, formatAgentName, locateAgent } from '@systole/ra';
 import { agentsIn, describeLocated } from '@systole/ra/installed';

@@ -3,8 +3,8 @@
  * question takes all its memory, it dies alone. It has no socket, and keeps what it was given last.
  */
 import process from 'node:process';
-import { answerQuestion, type QuestionOutcome } from '@systole/answers/questions/answer-question';
-import { answerStory } from '@systole/answers/questions/answer-story';
+import { answerQuestion, type QuestionOutcome } from '@systole/diagnostics/questions/answer-question';
+import { answerStory } from '@systole/diagnostics/questions/answer-story';
 import type { Cib } from '@systole/cib';
 import type { AgentPlaces } from '@systole/ra';
 import { agentCatalog } from './agent-catalog.ts';

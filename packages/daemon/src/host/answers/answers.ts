@@ -4,12 +4,12 @@ import { setPriority } from 'node:os';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import type { Present } from '@systole/answers/decision/plan';
-import type { AnswerTo, Question, QuestionOutcome } from '@systole/answers/questions/answer-question';
-import type { StoryAnswerTo, StoryQuestion } from '@systole/answers/questions/answer-story';
+import type { Present } from '@systole/diagnostics/decision/plan';
+import type { AnswerTo, Question, QuestionOutcome } from '@systole/diagnostics/questions/answer-question';
+import type { StoryAnswerTo, StoryQuestion } from '@systole/diagnostics/questions/answer-story';
 import type { Cib } from '@systole/cib';
 import type { AgentPlaces } from '@systole/ra';
-import { endProtection } from '../processes/memory-killer.ts';
+import { endProtection } from '@systole/linux/processes/memory-killer';
 import type { AnswerMessage, PackedStory, QuestionMessage, StoryNow } from './messages.ts';
 
 const program = new URL('./answers-process.ts', import.meta.url);

@@ -1,10 +1,10 @@
 /** Between the daemon and its answering process. */
-import type { Present } from '@systole/answers/decision/plan';
-import type { Question, QuestionOutcome } from '@systole/answers/questions/answer-question';
-import type { Story, StoryQuestion } from '@systole/answers/questions/answer-story';
+import type { Present } from '@systole/diagnostics/decision/plan';
+import type { Question, QuestionOutcome } from '@systole/diagnostics/questions/answer-question';
+import type { Story, StoryQuestion } from '@systole/diagnostics/questions/answer-story';
 import type { EventRow } from '@systole/api';
 import type { Cib } from '@systole/cib';
-import type { Part } from '../../node/index.ts';
+import type { Part } from '@systole/node';
 
 /** What the members have told, as it came. */
 export interface PackedStory {

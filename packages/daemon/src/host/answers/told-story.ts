@@ -1,6 +1,6 @@
 /** What all members have told, unpacked once for all questions about it. Lives in the answering process. */
-import { mergeTimelines } from '@systole/answers/history/timeline';
-import type { Story } from '@systole/answers/questions/answer-story';
+import { mergeTimelines } from '@systole/diagnostics/history/timeline';
+import type { Story } from '@systole/diagnostics/questions/answer-story';
 import type { EventRow, Gathered } from '@systole/api';
 import type { PackedStory, StoryNow } from './messages.ts';
 import { unpackAnswers } from './unpack-answers.ts';

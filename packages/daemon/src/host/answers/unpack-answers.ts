@@ -3,7 +3,7 @@ import { promisify } from 'node:util';
 import { zstdDecompress } from 'node:zlib';
 import type { Gathered, GatheredPart } from '@systole/api';
 import type { Answer } from '@systole/crm';
-import type { Part } from '../../node/index.ts';
+import type { Part } from '@systole/node';
 
 const decompress = promisify(zstdDecompress);
 

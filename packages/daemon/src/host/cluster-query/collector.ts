@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { zstdCompress } from 'node:zlib';
 import type { ConsoleNotice, GatheredPart, RemoteReach, TakeoverAct, TakeoverOrder } from '@systole/api';
 import { type Instant } from '@systole/kernel';
-import { type ClusterNode, partCharactersMax, type ClusterQuery } from '../../node/index.ts';
+import { type ClusterNode, partCharactersMax, type ClusterQuery } from '@systole/node';
 import type { EventLog } from '../storage/event-log.ts';
 import type { Takeover } from '../takeover/takeover.ts';
 import { nodeProfile, type NodeProfileParts } from './node-profile.ts';

@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { SystoleError } from '@systole/kernel';
-import { replaceFile } from '../storage/replace-file.ts';
+import { replaceFile } from '@systole/linux/system/replace-file';
 import { tokenDigest } from './derived-secrets.ts';
 
 const run = promisify(execFile);

@@ -6,7 +6,7 @@ import { chmod, chown, mkdir, rename, rm, stat, writeFile } from 'node:fs/promis
 import { dirname, join } from 'node:path';
 import { consoleFiles, type ConsoleSettings } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
-import { userIds } from '../system/cluster-user.ts';
+import { userIds } from '@systole/linux/system/cluster-user';
 import type { Certificate } from './certificate.ts';
 
 /** The user that has no other rights, and its group. */

@@ -21,7 +21,7 @@ import type { ConsoleConfiguration, DaemonConfiguration } from '../../configurat
 import { readKeys } from '../../configuration/key-file.ts';
 import { hostAndPort, listenAddressText, readListenAddress } from '../../configuration/listen-address.ts';
 import type { NodeFile } from '../../configuration/node-file.ts';
-import type { Logger } from '../system/log.ts';
+import type { Logger } from '@systole/linux/system/log';
 import { type Certificate, keptCertificate } from './certificate.ts';
 import { readCertificateFiles } from './certificate-files.ts';
 import { ConsoleFolder } from './console-folder.ts';

@@ -1,11 +1,11 @@
 /** Joins `ConsolePeers` to this machine: its record on disk, the members, and the query to them. */
 import type { Gathered } from '@systole/api';
 import type { Backend } from '../../http/request/backend.ts';
-import { memberNames } from '../../status/membership.ts';
+import { memberNames } from '@systole/status/membership';
 import { unpackAnswers } from '../answers/unpack-answers.ts';
 import { refuseLater } from '../storage/format.ts';
 import type { RecordStore } from '../storage/record-store.ts';
-import type { Logger } from '../system/log.ts';
+import type { Logger } from '@systole/linux/system/log';
 import { ConsolePeers, type KnownConsoles } from './console-peers.ts';
 
 const record = 'consoles';

@@ -1,7 +1,7 @@
 /** Asks PAM once: a process of its own, since the answer takes up to seconds, and modules of others run in it. */
 import { existsSync } from 'node:fs';
 import process from 'node:process';
-import { passwordCheck } from '../native/pam.ts';
+import { passwordCheck } from '@systole/linux/native/pam';
 import type { PasswordAnswer, PasswordQuestion } from './passwords.ts';
 
 /** Whoever has rules of his own for the console writes the first; else it is as for signing in over the network. */

@@ -3,10 +3,10 @@ import { fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { fail, ok, type Result } from '@systole/kernel';
 import type { Guest } from '../../http/passes/sign-in.ts';
-import { callC } from '../native/library.ts';
-import { pamLibrary } from '../native/pam.ts';
-import { endProtection } from '../processes/memory-killer.ts';
-import { clusterUser } from '../system/cluster-user.ts';
+import { callC } from '@systole/linux/native/library';
+import { pamLibrary } from '@systole/linux/native/pam';
+import { endProtection } from '@systole/linux/processes/memory-killer';
+import { clusterUser } from '@systole/linux/system/cluster-user';
 
 export interface PasswordQuestion {
   readonly user: string;

@@ -7,7 +7,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import process from 'node:process';
 import { type EngineInput, GroupCarrier, type CarrierInput } from '@systole/messaging';
-import { systemClock } from '../system/clock.ts';
+import { systemClock } from '@systole/linux/system/clock';
 import { disagreements, type OwnFile } from './disagreements.ts';
 import { type FromCorosync, FrameReader, messageFrame, newsIn } from './pipe-frames.ts';
 

@@ -7,9 +7,13 @@
  */
 import { readSync, writeSync } from 'node:fs';
 import process from 'node:process';
-import { type GroupConnection, type ProcessGroupLibrary, processGroupLibrary } from '../native/process-group.ts';
-import { becomeRealtime } from '../native/realtime.ts';
-import { errorText } from '../system/error-text.ts';
+import {
+  type GroupConnection,
+  type ProcessGroupLibrary,
+  processGroupLibrary,
+} from '@systole/linux/native/process-group';
+import { becomeRealtime } from '@systole/linux/native/realtime';
+import { errorText } from '@systole/linux/system/error-text';
 import { type FromCorosync, FrameReader, newsFrame } from './pipe-frames.ts';
 
 const input = 0;

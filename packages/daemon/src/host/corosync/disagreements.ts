@@ -1,5 +1,5 @@
 /** What Corosync's configuration and the node's own file do not agree on, in words for a person. */
-import type { CorosyncFacts } from '../native/process-group.ts';
+import type { CorosyncFacts } from '@systole/linux/native/process-group';
 
 export interface OwnFile {
   readonly node: string;

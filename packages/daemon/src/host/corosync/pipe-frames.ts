@@ -1,6 +1,6 @@
 /** What the messaging thread and the process that speaks to Corosync write to each other: frames of a length, a kind and a body. */
 import type { GroupMember } from '@systole/messaging';
-import type { CorosyncFacts } from '../native/process-group.ts';
+import type { CorosyncFacts } from '@systole/linux/native/process-group';
 
 export type FromCorosync =
   | { readonly type: 'joined'; readonly self: GroupMember; readonly facts: CorosyncFacts }

@@ -4,7 +4,7 @@
  * this is for threads and processes that nothing else needs.
  */
 import { closeSync, constants, existsSync, fstatSync, openSync, readFileSync, readSync, writeSync } from 'node:fs';
-import { deviceNumber } from '../system/device-number.ts';
+import { deviceNumber } from '@systole/linux/system/device-number';
 
 /** `O_DIRECT` wants memory that begins where a page begins, which only WebAssembly promises. */
 declare const WebAssembly: {

@@ -4,8 +4,8 @@
  */
 import { SystoleError } from '@systole/kernel';
 import { actionAtStart, type DiskResponse } from '@systole/stonith/disk';
-import type { Logger } from '../system/log.ts';
-import type { ResetMode } from '../system/machine-reset.ts';
+import type { Logger } from '@systole/linux/system/log';
+import type { ResetMode } from '@systole/linux/system/machine-reset';
 import { runOnDisks } from './run-disk-command.ts';
 import type { WatchdogNote, WatchdogNotes } from './watchdog-notes.ts';
 

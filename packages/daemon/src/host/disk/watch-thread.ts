@@ -6,7 +6,7 @@ import { write } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { parentPort, workerData } from 'node:worker_threads';
 import { DiskError, Watcher } from '@systole/stonith/disk';
-import { resetMachine } from '../system/machine-reset.ts';
+import { resetMachine } from '@systole/linux/system/machine-reset';
 import { Sectors } from './sectors.ts';
 import { monotonicMs, type ToWatchThread, type WatchThreadData } from './watch-protocol.ts';
 

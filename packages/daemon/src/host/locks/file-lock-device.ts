@@ -3,8 +3,8 @@
  * result. Each is a `struct dlm_plock_info` of <linux/dlm_plock.h>.
  */
 import { closeSync, openSync, readSync, writeSync } from 'node:fs';
-import type { FileAnswer, FileRequest } from '../../node/index.ts';
-import type { KernelEvents } from '../native/kernel-events.ts';
+import type { FileAnswer, FileRequest } from '@systole/dlm/contract';
+import type { KernelEvents } from '@systole/linux/native/kernel-events';
 
 const size = 64;
 const at = { what: 12, isExclusive: 13, isPatient: 14, flags: 15, pid: 16, node: 20, result: 24, space: 28 } as const;

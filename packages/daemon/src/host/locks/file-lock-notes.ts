@@ -4,8 +4,8 @@
  */
 import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { FileLockNote } from '../../node/index.ts';
-import { replaceUnflushed } from '../storage/replace-file.ts';
+import type { FileLockNote } from '@systole/dlm/contract';
+import { replaceUnflushed } from '@systole/linux/system/replace-file';
 
 export class FileLockNotes {
   readonly #path: string;

@@ -4,7 +4,7 @@
  */
 import { type FSWatcher, mkdirSync, readFileSync, watch } from 'node:fs';
 import { join } from 'node:path';
-import type { Want } from '../../node/index.ts';
+import type { Want } from '@systole/dlm/contract';
 
 /** `KERNEL[52.41] online   /kernel/dlm/fs1 (dlm)` */
 const line = /^KERNEL\[[\d.]+\] +(online|offline) +\/kernel\/dlm\/(\S+) +\(dlm\)$/;

@@ -5,20 +5,14 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { unreachable } from '@systole/kernel';
-import {
-  type KernelLocksEffect,
-  type LockspaceRecord,
-  type NodeInput,
-  nodeIdOf,
-  type SavedLocks,
-  type Sharer,
-} from '../../node/index.ts';
-import { replaceUnflushed } from '../storage/replace-file.ts';
-import { bootId } from '../system/boot.ts';
-import { errorText } from '../system/error-text.ts';
-import type { Logger } from '../system/log.ts';
-import type { KernelEvents } from '../native/kernel-events.ts';
+import { nodeIdOf, unreachable } from '@systole/kernel';
+import type { KernelLocksEffect, LockspaceRecord, Sharer } from '@systole/dlm/contract';
+import type { NodeInput, SavedLocks } from '@systole/node';
+import { replaceUnflushed } from '@systole/linux/system/replace-file';
+import { bootId } from '@systole/linux/system/boot';
+import { errorText } from '@systole/linux/system/error-text';
+import type { Logger } from '@systole/linux/system/log';
+import type { KernelEvents } from '@systole/linux/native/kernel-events';
 import { type DeviceQuestion, FileLockDevice, readQuestion, withAnswer } from './file-lock-device.ts';
 import { FileLockNotes } from './file-lock-notes.ts';
 import { KernelEventsFile } from './kernel-events-file.ts';

@@ -3,7 +3,7 @@ import { isIPv6 } from 'node:net';
 import type { LinkConfiguration } from '@systole/messaging';
 import { addressOf, type HostAndPort } from '../../configuration/address.ts';
 import type { DaemonConfiguration, LinkSettings } from '../../configuration/configuration.ts';
-import { nodeIdOf } from '../../node/index.ts';
+import { nodeIdOf } from '@systole/kernel';
 import { localAddress } from './link-monitor.ts';
 import type { LinkSockets } from './udp.ts';
 

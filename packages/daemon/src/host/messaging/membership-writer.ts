@@ -3,8 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { StateRecord } from '@systole/messaging';
 import { membershipFormat } from '../storage/format.ts';
 import type { SlotRecord } from '../storage/slot-record.ts';
-import { systemClock } from '../system/clock.ts';
-import { errorText } from '../system/error-text.ts';
+import { systemClock } from '@systole/linux/system/clock';
+import { errorText } from '@systole/linux/system/error-text';
 import type { MessagingCounters } from './thread-protocol.ts';
 
 const retryMs = 200;

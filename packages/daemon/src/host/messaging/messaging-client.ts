@@ -5,7 +5,7 @@
 import { Worker } from 'node:worker_threads';
 import { type Instant, SystoleError } from '@systole/kernel';
 import type { EngineEffect, EngineInput, EngineStatus } from '@systole/messaging';
-import type { AddressTable, MessagingPort, MessagingSetup } from '../../node/index.ts';
+import type { AddressTable, MessagingPort, MessagingSetup } from '@systole/node';
 import type { QuorumDeviceOptions } from '../quorum-device/open-device.ts';
 import { aliveWord, holdsQuorum, makeShared, type Shared } from './shared-state.ts';
 import type {

@@ -14,9 +14,9 @@ import { join } from 'node:path';
 import { parentPort, workerData } from 'node:worker_threads';
 import { type Instant, SystoleError } from '@systole/kernel';
 import type { Departure, EngineEffect, EngineInput } from '@systole/messaging';
-import { FlightRecorder } from '../../node/messaging/flight-recorder.ts';
-import { Alarm, SleepWatch, systemClock } from '../system/clock.ts';
-import { strongRandom } from '../system/random.ts';
+import { FlightRecorder } from '@systole/node';
+import { Alarm, SleepWatch, systemClock } from '@systole/linux/system/clock';
+import { strongRandom } from '@systole/linux/system/random';
 import type { QuorumDeviceTransport } from '../quorum-device/device-transport.ts';
 import { openDevice } from '../quorum-device/open-device.ts';
 import { aliveWord, noteLook, quorumWord, type Shared } from './shared-state.ts';
@@ -28,12 +28,12 @@ import type {
   ThreadInput,
   ToThread,
 } from './thread-protocol.ts';
-import { quickestSeal } from '../native/seal.ts';
-import { collectIfQuick, freeMemory } from '../system/free-memory.ts';
-import { type EventLoop, eventLoop } from '../native/event-loop.ts';
-import { networkNews } from '../native/network-news.ts';
-import { nativeUdp } from '../native/udp.ts';
-import { becomeRealtime } from '../native/realtime.ts';
+import { quickestSeal } from '@systole/linux/native/seal';
+import { collectIfQuick, freeMemory } from '@systole/linux/system/free-memory';
+import { type EventLoop, eventLoop } from '@systole/linux/native/event-loop';
+import { networkNews } from '@systole/linux/native/network-news';
+import { nativeUdp } from '@systole/linux/native/udp';
+import { becomeRealtime } from '@systole/linux/native/realtime';
 import { writeLastRecording, writeRecording } from './recordings.ts';
 import { SlotRecord } from '../storage/slot-record.ts';
 import { useAddresses } from '../names/known-addresses.ts';

@@ -2,7 +2,7 @@
 import type { DaemonConfiguration } from '../../configuration/configuration.ts';
 import type { NetworkChange } from '@systole/api';
 import type { LinkConfiguration } from '@systole/messaging';
-import type { FileStep, NodeInput } from '../../node/index.ts';
+import type { FileStep, NodeInput } from '@systole/node';
 import { isLocalAddress, localAddress } from './link-monitor.ts';
 import { preparedLinks } from './links.ts';
 import { NodeFile } from '../../configuration/node-file.ts';

@@ -2,7 +2,7 @@
 import process from 'node:process';
 import { SystoleError } from '@systole/kernel';
 import { cryptoSeal } from '@systole/messaging';
-import { replay } from '../../node/index.ts';
+import { replay } from '@systole/node';
 import { readRecording } from './recordings.ts';
 
 /** Answers with the exit code: 1 if messaging did something else this time. */

@@ -1,7 +1,6 @@
 /** What the daemon's main thread and messaging's thread say to each other. Plain data. */
 import type { EngineEffect, EngineInput, EngineStatus, SavedRecord } from '@systole/messaging';
-import type { MessagingSetup } from '../../node/context/node-start.ts';
-import type { AddressTable } from '../../node/names/name-cache.ts';
+import type { AddressTable, MessagingSetup } from '@systole/node';
 import type { QuorumDeviceOptions } from '../quorum-device/open-device.ts';
 import type { CorosyncSettings } from '../corosync/corosync-link.ts';
 import type { Shared } from './shared-state.ts';

@@ -14,7 +14,7 @@ import { once } from 'node:events';
 import { networkInterfaces } from 'node:os';
 import { isIP, isIPv4, isIPv6 } from 'node:net';
 import { knownAddress } from '../names/known-addresses.ts';
-import { batchDatagrams, type NativeUdp, nativeUdp } from '../native/udp.ts';
+import { batchDatagrams, type NativeUdp, nativeUdp } from '@systole/linux/native/udp';
 
 export interface LinkSockets {
   readonly link: number;

@@ -2,10 +2,10 @@
 import { type Configuration, configuredRemotes } from '@systole/cib';
 import { addressOf, arbiterPort } from '../../configuration/address.ts';
 import type { DaemonConfiguration } from '../../configuration/configuration.ts';
-import type { AddressTable } from '../../node/index.ts';
+import type { AddressTable } from '@systole/node';
 import type { RecordStore } from '../storage/record-store.ts';
-import { errorText } from '../system/error-text.ts';
-import type { Logger } from '../system/log.ts';
+import { errorText } from '@systole/linux/system/error-text';
+import type { Logger } from '@systole/linux/system/log';
 import { useAddresses } from './known-addresses.ts';
 import { NameResolver } from './name-resolver.ts';
 

@@ -4,7 +4,7 @@
  */
 import { lookup, type LookupOptions } from 'node:dns';
 import { isIP, type LookupFunction } from 'node:net';
-import type { AddressTable } from '../../node/index.ts';
+import type { AddressTable } from '@systole/node';
 
 let table: ReadonlyMap<string, readonly string[]> = new Map();
 

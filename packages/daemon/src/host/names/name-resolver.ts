@@ -2,8 +2,8 @@
 import { lookup } from 'node:dns/promises';
 import { isIP, type LookupFunction } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type AddressTable, NameCache, type NameProblem } from '../../node/index.ts';
-import { Alarm, systemClock } from '../system/clock.ts';
+import { type AddressTable, NameCache, type NameProblem } from '@systole/node';
+import { Alarm, systemClock } from '@systole/linux/system/clock';
 import { answerLookup } from './known-addresses.ts';
 
 /** Each lookup occupies a thread of the pool until the name server answers or times out. */

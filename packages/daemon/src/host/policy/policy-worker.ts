@@ -4,7 +4,7 @@ import type { Cib } from '@systole/cib';
 import type { KeepInput } from '@systole/crm';
 import { schedule, type Transition, transitionDigest } from '@systole/pe';
 import { parentPort, workerData } from 'node:worker_threads';
-import { freeMemory } from '../system/free-memory.ts';
+import { freeMemory } from '@systole/linux/system/free-memory';
 import { withDelta } from './delta.ts';
 import { InputStore } from './policy-inputs.ts';
 import { type PolicyInput, type PolicyOutput, type PolicySetup, type Question, warming } from './policy-protocol.ts';

@@ -5,9 +5,9 @@
 import type { Random } from '@systole/kernel';
 import { arbiterId, type ClusterKey, cryptoSeal, ArbiterChannel, type DatagramRefusal } from '@systole/messaging';
 import { type ArbiterEffect, ArbiterServer, decodeReport, encodeVerdict, type GrantRecord } from '@systole/quorum';
-import type { HostClock } from '../system/clock.ts';
+import type { HostClock } from '@systole/linux/system/clock';
 import type { RecordStore } from '../storage/record-store.ts';
-import { Alarm } from '../system/clock.ts';
+import { Alarm } from '@systole/linux/system/clock';
 
 interface Address {
   readonly host: string;

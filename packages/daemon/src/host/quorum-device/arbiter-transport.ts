@@ -7,13 +7,9 @@ import { createSocket, type Socket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
 import type { Random } from '@systole/kernel';
 import { type ClusterKey, cryptoSeal, type EngineStatus } from '@systole/messaging';
-import {
-  ArbiterConnection,
-  type ArbiterConnectionEffect,
-  type ArbiterConnectionOptions,
-} from '../../node/quorum/arbiter-connection.ts';
+import { ArbiterConnection, type ArbiterConnectionEffect, type ArbiterConnectionOptions } from '@systole/node';
 import { familyOf, knownAddress } from '../names/known-addresses.ts';
-import { Alarm, systemClock } from '../system/clock.ts';
+import { Alarm, systemClock } from '@systole/linux/system/clock';
 import type { QuorumDeviceTransport, QuorumDeviceEvents } from './device-transport.ts';
 
 /** Plain data, handed to the thread. */

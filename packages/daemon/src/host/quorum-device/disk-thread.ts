@@ -1,6 +1,6 @@
 /** The thread that a hanging path to the witness's disk may stop: one request at a time, each answered when it is done. */
 import { parentPort, workerData } from 'node:worker_threads';
-import type { DiskAnswer, DiskRequest } from '../../node/quorum/witness-connection.ts';
+import type { DiskAnswer, DiskRequest } from '@systole/node';
 import { WitnessArea } from './witness-area.ts';
 
 export interface DiskThreadData {

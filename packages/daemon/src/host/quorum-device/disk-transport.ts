@@ -2,7 +2,7 @@
 import { Worker } from 'node:worker_threads';
 import { type DeviceOptions, DiskWitness } from '@systole/quorum';
 import type { NodeId } from '@systole/kernel';
-import type { DiskAnswer, DiskRequest } from '../../node/quorum/witness-connection.ts';
+import type { DiskAnswer, DiskRequest } from '@systole/node';
 import type { QuorumDeviceEvents } from './device-transport.ts';
 import type { DiskThreadData } from './disk-thread.ts';
 import { WitnessTransport } from './witness-transport.ts';

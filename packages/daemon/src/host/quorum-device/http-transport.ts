@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type DeviceOptions, HttpWitness } from '@systole/quorum';
 import type { NodeId } from '@systole/kernel';
-import type { HttpAnswer, HttpRequest } from '../../node/quorum/witness-connection.ts';
+import type { HttpAnswer, HttpRequest } from '@systole/node';
 import type { QuorumDeviceEvents } from './device-transport.ts';
 import { requestWitness, type WitnessResponse } from './http-request.ts';
 import { WitnessTransport } from './witness-transport.ts';

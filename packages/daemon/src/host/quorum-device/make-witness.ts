@@ -1,8 +1,7 @@
 /** `systoled --config FILE --make-witness`: makes the area of the witness on the shared disk that the file names. */
 import process from 'node:process';
-import { SystoleError } from '@systole/kernel';
+import { NodeIds, SystoleError } from '@systole/kernel';
 import type { DaemonConfiguration } from '../../configuration/configuration.ts';
-import { NodeIds } from '../../node/index.ts';
 import { WitnessArea } from './witness-area.ts';
 
 /** With a slot for each node of the file. `isForced`: also where the disk holds something else. Answers with the exit code. */

@@ -3,7 +3,8 @@ import { type DeviceSettings, quorumOptions, type TieBreaker } from '@systole/qu
 import type { DaemonConfiguration } from '../../configuration/configuration.ts';
 import { addressOf, arbiterPort } from '../../configuration/address.ts';
 import type { QuorumDeviceOptions } from './open-device.ts';
-import { type MessagingSetup, type NodeConfiguration, NodeIds } from '../../node/index.ts';
+import type { MessagingSetup, NodeConfiguration } from '@systole/node';
+import { NodeIds } from '@systole/kernel';
 
 export function quorumSettings({ quorum }: DaemonConfiguration): NodeConfiguration['quorum'] {
   const { votes, expected_votes, two_node, wait_for_all, last_man_standing, allow_downscale } = quorum;

@@ -1,11 +1,7 @@
 /** What the ways to a witness have in common: the clock around `WitnessConnection`, and where its effects go. */
 import type { ClusterKey, EngineStatus } from '@systole/messaging';
-import {
-  type WitnessCore,
-  WitnessConnection,
-  type WitnessConnectionEffect,
-} from '../../node/quorum/witness-connection.ts';
-import { Alarm, systemClock } from '../system/clock.ts';
+import { type WitnessCore, WitnessConnection, type WitnessConnectionEffect } from '@systole/node';
+import { Alarm, systemClock } from '@systole/linux/system/clock';
 import type { QuorumDeviceTransport, QuorumDeviceEvents } from './device-transport.ts';
 
 export abstract class WitnessTransport<Request extends object, Answer> implements QuorumDeviceTransport {

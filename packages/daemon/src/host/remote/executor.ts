@@ -1,9 +1,9 @@
 /** Runs the executor of a remote node: gives it what happens on this machine and its links, and does what it wants. */
 import type { Socket } from 'node:net';
 import { type Instant, unreachable } from '@systole/kernel';
-import type { RemoteEffect, RemoteInput, RemoteNode, RemoteRecord } from '../../node/index.ts';
+import type { RemoteEffect, RemoteInput, RemoteNode, RemoteRecord } from '@systole/remote/remote-node';
 import { AgentHost, type AgentHostParts, changesResource } from '../resources/agent-host.ts';
-import { Alarm, type HostClock } from '../system/clock.ts';
+import { Alarm, type HostClock } from '@systole/linux/system/clock';
 import { readFrames, sendFrame } from './remote-tls.ts';
 
 interface ExecutorParts extends AgentHostParts {

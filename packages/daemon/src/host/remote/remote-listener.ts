@@ -2,7 +2,7 @@
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import type { ClusterKey } from '@systole/messaging';
 import { keyLines, writeKeyRing } from '../../configuration/key-file.ts';
-import type { Logger } from '../system/log.ts';
+import type { Logger } from '@systole/linux/system/log';
 import type { Executor } from './executor.ts';
 import type { RemoteSettings } from './remote-file.ts';
 import { identityOf, tlsOptions } from './remote-tls.ts';

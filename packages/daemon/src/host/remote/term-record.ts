@@ -7,10 +7,10 @@ import { rmSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { RemoteRecord } from '../../node/index.ts';
+import type { RemoteRecord } from '@systole/remote/remote-node';
 import type { RecordStore } from '../storage/record-store.ts';
-import { replaceUnflushed } from '../storage/replace-file.ts';
-import type { Logger } from '../system/log.ts';
+import { replaceUnflushed } from '@systole/linux/system/replace-file';
+import type { Logger } from '@systole/linux/system/log';
 
 const recordName = 'remote';
 /** Well within the 3 s that a member waits for its welcome. */

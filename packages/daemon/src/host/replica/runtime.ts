@@ -20,7 +20,7 @@ import {
 } from 'node:fs';
 import { basename, dirname, isAbsolute, join } from 'node:path';
 import process from 'node:process';
-import { bootId } from '../system/boot.ts';
+import { bootId } from '@systole/linux/system/boot';
 
 /** Files and folders of the host, by their place in the runtime. */
 type Sources = ReadonlyMap<string, string>;

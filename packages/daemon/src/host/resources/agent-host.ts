@@ -11,14 +11,14 @@ import {
   type SavedResource,
   type SecretsRead,
 } from '@systole/lrm';
-import type { KernelEvents } from '../native/kernel-events.ts';
-import type { KilledProcess } from '../processes/killed-processes.ts';
-import type { Launch } from '../processes/launch.ts';
-import type { PreviousRun } from '../processes/previous-run.ts';
-import { ProcessRunner } from '../processes/process-runner.ts';
-import { type ReadSecrets, withSecrets } from '../processes/secrets.ts';
-import { unprivileged } from '../processes/unprivileged.ts';
-import type { Logger } from '../system/log.ts';
+import type { KernelEvents } from '@systole/linux/native/kernel-events';
+import type { KilledProcess } from '@systole/linux/processes/killed-processes';
+import type { Launch } from '@systole/linux/processes/launch';
+import type { PreviousRun } from '@systole/linux/processes/previous-run';
+import { ProcessRunner } from '@systole/linux/processes/process-runner';
+import { type ReadSecrets, withSecrets } from '@systole/linux/processes/secrets';
+import { unprivileged } from '@systole/linux/processes/unprivileged';
+import type { Logger } from '@systole/linux/system/log';
 import { ResourceWatch } from './resource-watch.ts';
 import { ServiceManager } from './service-manager.ts';
 

@@ -8,8 +8,8 @@
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { WatchResource } from '@systole/lrm';
-import { beginOf, mainProcesses, markedProcesses } from '../processes/process-mark.ts';
-import { isOver, type ProcessStat, statOf } from '../processes/process-stat.ts';
+import { beginOf, mainProcesses, markedProcesses } from '@systole/linux/processes/process-mark';
+import { isOver, type ProcessStat, statOf } from '@systole/linux/processes/process-stat';
 import type { ServiceManager } from './service-manager.ts';
 import { ThingWatch, type ThingWatchParts } from './thing-watch.ts';
 

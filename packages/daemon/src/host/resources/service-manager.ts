@@ -1,8 +1,8 @@
 /** What systemd knows of a unit's processes: the services that it starts are its children, and have no mark of ours. */
 import { existsSync } from 'node:fs';
-import type { Launch } from '../processes/launch.ts';
-import { ProcessRunner } from '../processes/process-runner.ts';
-import { type ProcessStat, statOf } from '../processes/process-stat.ts';
+import type { Launch } from '@systole/linux/processes/launch';
+import { ProcessRunner } from '@systole/linux/processes/process-runner';
+import { type ProcessStat, statOf } from '@systole/linux/processes/process-stat';
 
 const timeoutMs = 10_000;
 

@@ -1,6 +1,6 @@
 /** Watches the addresses and mounts that resources' parameters name, and tells when one that was there is gone. */
 import type { WatchResource } from '@systole/lrm';
-import type { KernelEvents } from '../native/kernel-events.ts';
+import type { KernelEvents } from '@systole/linux/native/kernel-events';
 import { presentThings, type Thing, thingsNamed } from './things.ts';
 
 /** Changes may come in floods, on a machine with many containers: not more than one look in so long. */

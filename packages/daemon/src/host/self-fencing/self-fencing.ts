@@ -7,13 +7,13 @@ import type { SelfFencingReport } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import type { WatcherNote } from '@systole/stonith';
 import type { DiskSettings } from '../../configuration/configuration.ts';
-import { resetMachine, sysrqTrigger } from '../system/machine-reset.ts';
+import { resetMachine, sysrqTrigger } from '@systole/linux/system/machine-reset';
 import { type WatchdogNote, WatchdogNotes, type NoteStore } from '../disk/watchdog-notes.ts';
 import { remedyFor, revokeNotes } from '../disk/revoke-notes.ts';
 import { DiskWatch } from '../disk/watch.ts';
 import { monotonicMs } from '../disk/watch-protocol.ts';
-import { WatchdogFeeder, feedEveryMs, type WatchdogFeederParts } from '../../node/index.ts';
-import type { Logger } from '../system/log.ts';
+import { WatchdogFeeder, feedEveryMs, type WatchdogFeederParts } from '@systole/node';
+import type { Logger } from '@systole/linux/system/log';
 import { Watchdog } from './watchdog.ts';
 
 /** Where the driver does not tell: what most drivers begin with, and more than any operator would wait. */

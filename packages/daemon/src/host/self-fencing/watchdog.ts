@@ -6,8 +6,8 @@
  * stays the driver's and is not known here: then nothing that relies on it is promised.
  */
 import { closeSync, constants, fstatSync, openSync, readFileSync, writeSync } from 'node:fs';
-import { watchdogControl } from '../native/watchdog-control.ts';
-import { deviceNumber } from '../system/device-number.ts';
+import { watchdogControl } from '@systole/linux/native/watchdog-control';
+import { deviceNumber } from '@systole/linux/system/device-number';
 
 /** `/dev/watchdog` is the first watchdog under a number of its own, without attributes. */
 const [legacyMajor, legacyMinor] = [10, 130];

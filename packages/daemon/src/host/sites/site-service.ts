@@ -12,12 +12,11 @@ import type { Random } from '@systole/kernel';
 import type { ClusterKey } from '@systole/messaging';
 import { type ClusterState, readClusterState } from '@systole/pe';
 import { type SiteEffect, type SiteInput, type SiteTicket, SiteTickets, type TicketMessage } from '@systole/quorum';
-import { ticketsMax } from '../../agent-commands/tickets.ts';
+import { ticketsMax } from '@systole/compat/tickets';
 import type { SiteSettings } from '../../configuration/configuration.ts';
-import type { ClusterNode, NodeRequest } from '../../node/index.ts';
-import { siteTickets, ticketTimes, withTicketChange } from '../../node/sites/cib-tickets.ts';
+import { type ClusterNode, type NodeRequest, siteTickets, ticketTimes, withTicketChange } from '@systole/node';
 import { familyOf, knownAddress } from '../names/known-addresses.ts';
-import { Alarm, type HostClock } from '../system/clock.ts';
+import { Alarm, type HostClock } from '@systole/linux/system/clock';
 import { TicketChannel } from './ticket-channel.ts';
 
 interface SiteServiceOptions {

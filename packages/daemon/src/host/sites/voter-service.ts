@@ -3,7 +3,7 @@ import type { Random } from '@systole/kernel';
 import type { ClusterKey } from '@systole/messaging';
 import { type TicketLoan, TicketVoter } from '@systole/quorum';
 import type { RecordStore } from '../storage/record-store.ts';
-import type { HostClock } from '../system/clock.ts';
+import type { HostClock } from '@systole/linux/system/clock';
 import { TicketChannel } from './ticket-channel.ts';
 
 interface Address {

@@ -4,9 +4,9 @@ import { open, readdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import process from 'node:process';
 import type { DiskHealth } from '@systole/crm';
-import { type DiskProbe, DiskVerdict } from '../../node/storage/disk-verdict.ts';
-import { systemClock } from '../system/clock.ts';
-import { errorText } from '../system/error-text.ts';
+import { type DiskProbe, DiskVerdict } from '@systole/node';
+import { systemClock } from '@systole/linux/system/clock';
+import { errorText } from '@systole/linux/system/error-text';
 
 /** Beside what the records take now: a configuration may grow, and the journal writes as well. */
 const spareBytes = 256 * 1024;

@@ -5,7 +5,7 @@
  */
 import { readFile } from 'node:fs/promises';
 import type { CibVersion } from '@systole/cib';
-import { replaceFile } from './replace-file.ts';
+import { replaceFile } from '@systole/linux/system/replace-file';
 
 const format = 'systole-member/1';
 

@@ -1,10 +1,10 @@
 /** What this node remembers of what happened: its events and their journal, and when it was last alive. */
 import { join } from 'node:path';
 import type { EventRow } from '@systole/api';
-import { systemClock } from '../system/clock.ts';
+import { systemClock } from '@systole/linux/system/clock';
 import { EventLog } from './event-log.ts';
 import { Journal, touchEveryMs } from './journal.ts';
-import type { Logger } from '../system/log.ts';
+import type { Logger } from '@systole/linux/system/log';
 
 interface NodeHistoryOptions {
   /** The daemon's state folder. */

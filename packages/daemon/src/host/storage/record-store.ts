@@ -8,16 +8,10 @@ import { constants } from 'node:fs';
 import { access, mkdir, readdir, rename, unlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { SystoleError } from '@systole/kernel';
-import {
-  decodeRecord,
-  encodeRecord,
-  laterRecordFormat,
-  newestRecord,
-  recordFormat,
-} from '../../node/storage/records.ts';
+import { decodeRecord, encodeRecord, laterRecordFormat, newestRecord, recordFormat } from '@systole/node';
 import { refuseLater } from './format.ts';
 import { readDisk } from './read-disk.ts';
-import { flushFolder } from './replace-file.ts';
+import { flushFolder } from '@systole/linux/system/replace-file';
 
 export type Loaded =
   | { readonly type: 'present'; readonly content: string }

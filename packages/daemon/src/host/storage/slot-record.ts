@@ -10,7 +10,7 @@
 import { constants } from 'node:fs';
 import { type FileHandle, mkdir, open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { decodeSlot, encodeSlot, newestSlot, slotBytes, type SlotsRead } from '../../node/storage/records.ts';
+import { decodeSlot, encodeSlot, newestSlot, slotBytes, type SlotsRead } from '@systole/node';
 import { readDisk } from './read-disk.ts';
 
 /** After the last write the other slot follows: not at once, for a change of the membership writes several times. */

@@ -1,9 +1,14 @@
 /** What this machine has kept of the cluster: read, checked and judged before anything is written. */
 import type { StateRecord } from '@systole/messaging';
 import type { FencingEvent } from '@systole/stonith';
-import type { CibRecord } from '../../node/context/contract.ts';
-import type { SavedNode } from '../../node/context/node-start.ts';
-import { firstCibRecord, type Found, type KnownAtStart, knownAtStart } from '../../node/storage/known-at-start.ts';
+import {
+  type CibRecord,
+  firstCibRecord,
+  type Found,
+  type KnownAtStart,
+  knownAtStart,
+  type SavedNode,
+} from '@systole/node';
 import { readCib } from './cib-text.ts';
 import { fencingFormat, membershipFormat, refuseLater } from './format.ts';
 import type { MemberNote } from './member-note.ts';

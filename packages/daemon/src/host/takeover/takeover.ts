@@ -18,7 +18,7 @@ import {
   type TakeoverAct,
   type TakeoverFacts,
 } from '@systole/api';
-import { bootId } from '../system/boot.ts';
+import { bootId } from '@systole/linux/system/boot';
 import { WatchedEntry } from './watched-entry.ts';
 
 const runFile = promisify(execFile);

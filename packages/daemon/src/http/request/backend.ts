@@ -11,11 +11,11 @@ import type {
 } from '@systole/api';
 import type { Answer } from '@systole/crm';
 import type { Answers } from '../../host/answers/answers.ts';
-import type { NodeRequest } from '../../node/index.ts';
+import type { NodeRequest } from '@systole/node';
 import type { SignIn } from '../passes/sign-in.ts';
-import type { EventSource } from '../../status/beginnings.ts';
-import type { SharedStatus } from '../../status/shared-status.ts';
-import type { StatusSources } from '../../status/status-sources.ts';
+import type { EventSource } from '@systole/status/beginnings';
+import type { SharedStatus } from '@systole/status/shared-status';
+import type { StatusSources } from '@systole/status/status-sources';
 
 /** Who asks, as the kernel says (`docs/design/decisions/0006-who-is-asking.md`). */
 export interface Caller {

@@ -3,8 +3,8 @@
  * permissions of the configuration (`@systole/cib`, acl); without it, who may open the socket may do everything. Root
  * and the cluster's own user are never bound. What is done and what is refused is logged with the caller's name.
  */
-import { secretsIn, withoutSecrets } from '@systole/answers/language/redaction';
-import { baseOf } from '@systole/answers/troubles/names';
+import { secretsIn, withoutSecrets } from '@systole/language/redaction';
+import { baseOf } from '@systole/diagnostics/troubles/names';
 import type { NetworkChange, StatusReport } from '@systole/api';
 import {
   type AccessRequest,
@@ -18,9 +18,9 @@ import {
   withoutValues,
 } from '@systole/cib';
 import type { Answer } from '@systole/crm';
-import type { NodeRequest, ClusterQuery } from '../../node/index.ts';
+import type { NodeRequest, ClusterQuery } from '@systole/node';
 import type { Backend, Caller } from './backend.ts';
-import { changesRefused } from '../../status/disk-problems.ts';
+import { changesRefused } from '@systole/status/disk-problems';
 import { visibleNames, withoutHistories } from './visible-names.ts';
 
 export class CallerAccess {

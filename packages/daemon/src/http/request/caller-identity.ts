@@ -5,8 +5,8 @@
 import { execFile } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { promisify } from 'node:util';
-import { clusterUser } from '../../host/system/cluster-user.ts';
-import { peerUid, type ReadUid } from '../../host/native/socket-peer.ts';
+import { clusterUser } from '@systole/linux/system/cluster-user';
+import { peerUid, type ReadUid } from '@systole/linux/native/socket-peer';
 import type { Caller } from './backend.ts';
 
 /** Users and groups change seldom; a new member of a group waits no longer than this for it to count. */

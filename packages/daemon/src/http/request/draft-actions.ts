@@ -3,12 +3,12 @@
  * what this node lets anybody do from a page.
  */
 import { createHash, randomUUID } from 'node:crypto';
-import type { DraftPlan } from '@systole/answers/questions/plan-draft';
-import { quorumFacts } from '@systole/answers/lint/split';
+import type { DraftPlan } from '@systole/diagnostics/questions/plan-draft';
+import { quorumFacts } from '@systole/diagnostics/lint/split';
 import type { ConsoleCeiling, Done, DoRequest, Draft, Plan } from '@systole/api';
 import { type AccessRequest, applyChange, formatVersion } from '@systole/cib';
 import type { Answer } from '@systole/crm';
-import type { NodeRequest } from '../../node/index.ts';
+import type { NodeRequest } from '@systole/node';
 import type { Backend } from './backend.ts';
 import type { CallerAccess } from './caller-access.ts';
 import { presentOf } from './present.ts';

@@ -1,5 +1,5 @@
 /** What the policy engine is to decide from, now. */
-import type { Present } from '@systole/answers/decision/plan';
+import type { Present } from '@systole/diagnostics/decision/plan';
 import { type Cib, withQuorum } from '@systole/cib';
 import type { Backend } from './backend.ts';
 

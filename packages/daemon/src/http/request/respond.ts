@@ -75,9 +75,3 @@ export const refuseError = (error: Error, context: AppContext): Response =>
   );
 
 export const invalid = (message: string): Refusal => ({ ok: false, code: 'invalid', message });
-
-/** Without the fields that are undefined. */
-export const defined = <T extends object>(fields: T): { [Key in keyof T]?: Exclude<T[Key], undefined> } =>
-  Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as {
-    [Key in keyof T]?: Exclude<T[Key], undefined>;
-  };

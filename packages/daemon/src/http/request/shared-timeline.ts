@@ -1,6 +1,6 @@
 /** What all members remember, asked for once for all who read it, with what this node itself has heard since. */
-import type { QuestionOutcome } from '@systole/answers/questions/answer-question';
-import type { StoryAnswerTo, StoryQuestion } from '@systole/answers/questions/answer-story';
+import type { QuestionOutcome } from '@systole/diagnostics/questions/answer-question';
+import type { StoryAnswerTo, StoryQuestion } from '@systole/diagnostics/questions/answer-story';
 import type { EventRow } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import type { PackedStory } from '../../host/answers/messages.ts';

@@ -4,7 +4,7 @@
  */
 import type { ConsoleStatus, EventRow, StreamMessages } from '@systole/api';
 import type { Configuration } from '@systole/cib';
-import { changedRows } from '../../status/changed-rows.ts';
+import { changedRows } from '@systole/status/changed-rows';
 import type { Backend } from './backend.ts';
 import type { CallerAccess } from './caller-access.ts';
 import type { Send } from './event-stream.ts';

@@ -1,6 +1,6 @@
 /** Which nodes and resources a caller may read, remembered as long as the configuration stays: with many resources it takes long. */
 import { type Cib, type Configuration, readableCib } from '@systole/cib';
-import { resourceIds } from '../../status/configured-resources.ts';
+import { resourceIds } from '@systole/status/configured-resources';
 import type { Caller } from './backend.ts';
 
 interface Names {

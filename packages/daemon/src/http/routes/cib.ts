@@ -7,11 +7,12 @@ import {
   routes,
   type UndoRequest,
 } from '@systole/api';
+import { defined } from '@systole/kernel';
 import { type Change, diff } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import type { Backend } from '../request/backend.ts';
 import type { CallerAccess } from '../request/caller-access.ts';
-import { type App, type AppContext, defined, invalid, readers, refuse, withBody } from '../request/respond.ts';
+import { type App, type AppContext, invalid, readers, refuse, withBody } from '../request/respond.ts';
 
 export function cibRoutes(app: App, backend: Backend): void {
   const { node } = backend;

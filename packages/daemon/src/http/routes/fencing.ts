@@ -1,8 +1,9 @@
 /** Fencing: orders, what the devices say, and what was fenced before. */
+import { defined } from '@systole/kernel';
 import { type ConfirmRequest, type DeviceRequest, type FenceRequest, routes } from '@systole/api';
-import { fencingRows } from '../../status/fencing-rows.ts';
+import { fencingRows } from '@systole/status/fencing-rows';
 import type { Backend } from '../request/backend.ts';
-import { answerWith, type App, defined, readers, withBody } from '../request/respond.ts';
+import { answerWith, type App, readers, withBody } from '../request/respond.ts';
 
 const deviceTimeoutMs = 60_000;
 

@@ -1,6 +1,6 @@
 /** What happened: transitions and events of this node, and what all members remember. */
 import { type EventRow, routes } from '@systole/api';
-import { readClusterQuery } from '../../node/index.ts';
+import { readClusterQuery } from '@systole/node';
 import type { Backend } from '../request/backend.ts';
 import { eventStream } from '../request/event-stream.ts';
 import { answerWith, type App, invalid, readers, refuse } from '../request/respond.ts';

@@ -1,8 +1,8 @@
 /** What monitoring and load balancers ask. Tokens are the business of `systole-console`, which hands these on. */
-import { simpleStatus } from '@systole/answers/troubles/simple-status';
+import { simpleStatus } from '@systole/diagnostics/troubles/simple-status';
 import { monitoringRoutes as paths } from '@systole/api';
-import { resourceIds } from '../../status/configured-resources.ts';
-import { placeOf, readWantedRole } from '../../status/place.ts';
+import { resourceIds } from '@systole/status/configured-resources';
+import { placeOf, readWantedRole } from '@systole/status/place';
 import type { Backend } from '../request/backend.ts';
 import type { App } from '../request/respond.ts';
 

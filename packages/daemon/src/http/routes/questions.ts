@@ -1,5 +1,5 @@
 /** Why something is so, and what is configured: questions of pages that need the whole CIB. */
-import { baseOf } from '@systole/answers/troubles/names';
+import { baseOf } from '@systole/diagnostics/troubles/names';
 import { type ConfigurationText, consoleRoutes, type LinkFacts, type NodeFacts } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import type { Backend } from '../request/backend.ts';

@@ -1,7 +1,7 @@
 /** Taking over a cluster of Pacemaker: acts on all machines, for root alone. */
 import { routes, type TakeoverRequest } from '@systole/api';
 import type { Backend } from '../request/backend.ts';
-import { clusterUser } from '../../host/system/cluster-user.ts';
+import { clusterUser } from '@systole/linux/system/cluster-user';
 import { type App, withBody } from '../request/respond.ts';
 import { unpackAnswers } from '../../host/answers/unpack-answers.ts';
 

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import type { AlertMessage } from '../../../src/node/index.ts';
+import type { AlertMessage } from '../../../../alerts/src/message-text.ts';
 import { postReceiver, webhookReceiver } from '../../../../../test/lab/message-receivers.ts';
 import { freePort } from '../../../../../test/support/free-port.ts';
 import { needs } from '../../../../../test/support/needs.ts';

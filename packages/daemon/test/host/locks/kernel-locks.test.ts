@@ -15,7 +15,8 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { readQuestion, withAnswer } from '../../../src/host/locks/file-lock-device.ts';
 import { KernelFiles, socketAddress } from '../../../src/host/locks/kernel-files.ts';
 import { KernelLocks } from '../../../src/host/locks/kernel-locks.ts';
-import { type NodeInput, nodeIdOf } from '../../../src/node/index.ts';
+import type { NodeInput } from '../../../../node/src/index.ts';
+import { nodeIdOf } from '@systole/kernel';
 
 describe('an address', () => {
   test('is written as the kernel reads it', () => {

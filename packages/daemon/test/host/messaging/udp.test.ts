@@ -143,7 +143,7 @@ describe('the sockets of a link', () => {
     vi.resetModules();
     vi.doMock('koffi', () => ({ default: { load, sizeof: () => 8 } }));
     const fresh = await import('../../../src/host/messaging/udp.ts');
-    const { nativeUdp } = await import('../../../src/host/native/udp.ts');
+    const { nativeUdp } = await import('../../../../linux/src/native/udp.ts');
     const { received, events } = collector();
     const link = await fresh.Link.open({ link: 0, address: '127.0.0.1', port, ttl: 1, isLoopback: true }, events);
     vi.doUnmock('koffi');

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { knownAddress, useAddresses } from '../../../src/host/names/known-addresses.ts';
 import { NameResolver } from '../../../src/host/names/name-resolver.ts';
-import { type AddressTable, NameCache } from '../../../src/node/index.ts';
+import { type AddressTable, NameCache } from '../../../../node/src/index.ts';
 
 beforeEach(() => vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }));
 afterEach(() => {

@@ -6,7 +6,7 @@ import { arbiterKey, cryptoSeal, ArbiterChannel, type ClusterKey } from '@systol
 import { type ArbiterReport, type ArbiterVerdict, decodeVerdict, encodeReport } from '@systole/quorum';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { ArbiterService } from '../../../src/host/quorum-device/arbiter-service.ts';
-import { systemClock } from '../../../src/host/system/clock.ts';
+import { systemClock } from '../../../../linux/src/system/clock.ts';
 import { RecordStore } from '../../../src/host/storage/record-store.ts';
 
 const clusterKey: ClusterKey = { id: 0, key: new Uint8Array(32).fill(3), primary: true };

@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { StartProcess } from '@systole/kernel';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { launchByFork } from '../../../src/host/processes/launch.ts';
-import { PreviousRun } from '../../../src/host/processes/previous-run.ts';
+import { launchByFork } from '../../../../linux/src/processes/launch.ts';
+import { PreviousRun } from '../../../../linux/src/processes/previous-run.ts';
 import { AgentHost, type AgentNews, changesResource } from '../../../src/host/resources/agent-host.ts';
-import { createLogger } from '../../../src/host/system/log.ts';
+import { createLogger } from '../../../../linux/src/system/log.ts';
 
 let run: string;
 beforeEach(() => {

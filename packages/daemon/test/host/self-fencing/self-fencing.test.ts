@@ -20,7 +20,7 @@ import { afterAll, afterEach, describe, expect, test, vi } from 'vitest';
 import { diskFolder, newDiskFile } from '../../../../../test/support/disk-folder.ts';
 import { Sectors } from '../../../src/host/disk/sectors.ts';
 import { RecordStore } from '../../../src/host/storage/record-store.ts';
-import type { Logger } from '../../../src/host/system/log.ts';
+import type { Logger } from '../../../../linux/src/system/log.ts';
 import { SelfFencing } from '../../../src/host/self-fencing/self-fencing.ts';
 
 const quick: DiskTimes = { watchdogS: 2, allocateS: 0, loopS: 0, msgwaitS: 4 };

@@ -5,8 +5,8 @@ import { emptyCib } from '@systole/cib';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { HealthReporter } from '../../../src/host/health-reporter.ts';
 import { DiskWatch, probeDisk } from '../../../src/host/storage/disk-watch.ts';
-import type { NameProblem } from '../../../src/node/index.ts';
-import { type DiskProbe, DiskVerdict } from '../../../src/node/storage/disk-verdict.ts';
+import type { NameProblem } from '../../../../node/src/index.ts';
+import { type DiskProbe, DiskVerdict } from '../../../../node/src/storage/disk-verdict.ts';
 
 afterEach(() => vi.useRealTimers());
 

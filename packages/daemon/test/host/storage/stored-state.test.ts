@@ -3,7 +3,7 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { firstCibRecord, remoteNodesCibFormat } from '../../../src/node/index.ts';
+import { firstCibRecord, remoteNodesCibFormat } from '../../../../node/src/index.ts';
 import { readCib, writeCib } from '../../../src/host/storage/cib-text.ts';
 import { MemberNote } from '../../../src/host/storage/member-note.ts';
 import { RecordStore } from '../../../src/host/storage/record-store.ts';

@@ -4,7 +4,7 @@
  * The host's promises are kept here: datagrams are read before the clock is consulted, and effects are carried out in their
  * order.
  */
-import type { NodeEffect, NodeInput, NodeObservation, NodeStart } from '@systole/daemon/node';
+import type { NodeEffect, NodeInput, NodeObservation, NodeStart } from '@systole/node';
 import { type QueueUsage, instant, type Instant } from '@systole/kernel';
 import type { ClusterKey, EngineStatus } from '@systole/messaging';
 import type { DeviceConnection } from '../quorum-device/device-connection.ts';

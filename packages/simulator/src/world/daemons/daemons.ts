@@ -14,7 +14,7 @@ import {
   type NodeInput,
   type NodeRequest,
   type NodeStart,
-} from '@systole/daemon/node';
+} from '@systole/node';
 import { type Epoch, epoch, seededRandom, type StartProcess } from '@systole/kernel';
 import type { SavedResource } from '@systole/lrm';
 import { canWait, type KeyRing, type Seal, type StateRecord } from '@systole/messaging';

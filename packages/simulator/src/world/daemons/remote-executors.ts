@@ -1,14 +1,14 @@
 /** The executors of remote nodes on their machines, and the links that members have to them. */
 import { isReplicaAddress } from '@systole/cib';
+import type { NodeInput } from '@systole/node';
 import {
-  type NodeInput,
   type RemoteEffect,
   type RemoteInput,
-  type RemoteLinkEffect,
   RemoteNode,
   type RemoteRecord,
   type RemoteStart,
-} from '@systole/daemon/node';
+} from '@systole/remote/remote-node';
+import type { RemoteLinkEffect } from '@systole/remote/remote-link';
 import { epoch, instant, type Instant, type StartProcess } from '@systole/kernel';
 import type { SavedResource } from '@systole/lrm';
 import { installed, places } from '../../configuration/node-configuration.ts';

@@ -2,7 +2,7 @@
  * Resets a machine whose node must not go on, as the host does: the feeder of its watchdog, and a watcher for each disk on
  * which it can be told to reset. Each run of a daemon has its own.
  */
-import { WatchdogFeeder, type WatchdogFeederParts } from '@systole/daemon/node';
+import { WatchdogFeeder, type WatchdogFeederParts } from '@systole/node';
 import { DiskReachability, firstLookMs, Watcher, type WatcherNote } from '@systole/stonith';
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import { WATCHDOG_MS } from '../machines/machine-control.ts';

@@ -2,7 +2,8 @@
  * The kernels' part of shared locks: each machine mounts one file system that all share, unmounts it now and then, and does as its
  * daemon says. Kernels outlive their daemons, and not their machines.
  */
-import type { KernelLocksEffect, NodeInput, SavedLocks } from '@systole/daemon/node';
+import type { KernelLocksEffect } from '@systole/dlm/contract';
+import type { NodeInput, SavedLocks } from '@systole/node';
 import { between } from '../../determinism/random-choices.ts';
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import type { WorldEvent } from '../../reporting/world-event.ts';

@@ -5,7 +5,7 @@
  * cut does is decide which. An unflushed tail of a log may be lost or torn in the middle of a record; the last good
  * record is then the end. Full or read-only: writes fail. Slow: the flush takes long.
  */
-import { decodeSlot, encodeRecord, encodeSlot, type Found, newestRecord, newestSlot } from '@systole/daemon/node';
+import { decodeSlot, encodeRecord, encodeSlot, type Found, newestRecord, newestSlot } from '@systole/node';
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import { between, draw } from '../../determinism/random-choices.ts';
 import type { Loss, RecordName } from '../../plan/fault.ts';

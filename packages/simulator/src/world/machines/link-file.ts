@@ -3,7 +3,7 @@
  * numbers. The addresses follow from them. It is on the machine's disk; what was there before the last change is known to
  * the daemon that made it, and to no later one.
  */
-import type { NodeEffect } from '@systole/daemon/node';
+import type { NodeEffect } from '@systole/node';
 import type { Machine } from './machine.ts';
 
 type ChangeFile = Extract<NodeEffect, { type: 'changeFile' }>;

@@ -1,5 +1,5 @@
 /** The arbiter is configured by name. Each run of a daemon resolves it with the cache that ships, and saves its address. */
-import { type AddressTable, NameCache } from '@systole/daemon/node';
+import { type AddressTable, NameCache } from '@systole/node';
 import type { Machine } from '../machines/machine.ts';
 
 const NAME = 'arbiter.example';

@@ -5,7 +5,7 @@ import {
   type NodeInput,
   WitnessConnection,
   type WitnessConnectionEffect,
-} from '@systole/daemon/node';
+} from '@systole/node';
 import type { Instant } from '@systole/kernel';
 import type { ClusterKey, EngineStatus } from '@systole/messaging';
 

@@ -1,5 +1,5 @@
 /** An object on a server that compares and swaps: a witness. Who asks gives up after a while; what it asked may be done later. */
-import type { HttpAnswer, HttpRequest } from '@systole/daemon/node';
+import type { HttpAnswer, HttpRequest } from '@systole/node';
 import type { Newest } from '@systole/quorum';
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import type { Machine } from '../machines/machine.ts';

@@ -1,14 +1,6 @@
 /** What gives a vote beside the nodes, where something does: an arbiter, a shared disk, or an object behind HTTP. */
-import {
-  type DiskAnswer,
-  type DiskRequest,
-  type HttpAnswer,
-  type HttpRequest,
-  nodeIdOf,
-  type NodeInput,
-  type NodeStart,
-} from '@systole/daemon/node';
-import type { Instant } from '@systole/kernel';
+import type { DiskAnswer, DiskRequest, HttpAnswer, HttpRequest, NodeInput, NodeStart } from '@systole/node';
+import { type Instant, nodeIdOf } from '@systole/kernel';
 import type { Seal } from '@systole/messaging';
 import { type DeviceOptions, DiskWitness, HttpWitness } from '@systole/quorum';
 import type { EventQueue } from '../../determinism/event-queue.ts';

@@ -2,7 +2,8 @@
  * A disk that all machines reach and on which the witness of their quorum stands: a slot for each node. A write reaches it
  * in two parts, so that a node that reads meanwhile finds half of it, and a machine that dies meanwhile leaves half of it there.
  */
-import { type DiskAnswer, type DiskRequest, nodeIdOf } from '@systole/daemon/node';
+import type { DiskAnswer, DiskRequest } from '@systole/node';
+import { nodeIdOf } from '@systole/kernel';
 import { decodeNote, SLOT_BYTES } from '@systole/quorum';
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import type { Machine } from '../machines/machine.ts';

@@ -1,5 +1,5 @@
 /** Messages to people, which daemons send by a program. */
-import type { AlertMessage } from '@systole/daemon/node';
+import type { AlertMessage } from '@systole/alerts/message-text';
 import type { StartProcess } from '@systole/kernel';
 
 export const isMessage = ({ id }: StartProcess): boolean => id.startsWith('alert-message/');

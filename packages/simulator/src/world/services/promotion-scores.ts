@@ -2,7 +2,7 @@
  * What agents of promotable services tell the cluster, as `crm_attribute --promotion` does for them: how good the instance on
  * this node would be as the promoted one. Nothing is promoted before they do.
  */
-import type { NodeRequest } from '@systole/daemon/node';
+import type { NodeRequest } from '@systole/node';
 import type { ProcessEnded, StartProcess } from '@systole/kernel';
 import { exitCode } from '@systole/ra';
 import { definitionIn } from './agents.ts';

@@ -1,0 +1,118 @@
+/**
+ * What an alert agent is told, by Pacemaker's contract: variables that begin with `CRM_alert_`, and the alert's parameters by
+ * their own names. `SYSTOLE_alert_id` is the same on all nodes that tell of the same event.
+ */
+import { formatDate } from '@systole/kernel/format-date';
+import { type Epoch, executionStatusWord, exitCodeWord, nodeIdOf } from '@systole/kernel';
+import { maskValue } from '@systole/cib';
+import { type AgentPlaces, exitCode } from '@systole/ra';
+import { eventInWords } from './event-words.ts';
+import type { Recipient } from './recipients.ts';
+import type { TellableEvent } from './tellable-event.ts';
+
+/** Agents compare it with the release from which on there are alerts. */
+const pacemakerVersion = '3.0.2';
+
+/** Parameters must not change how the program is found, or what is loaded into it. */
+const isReserved = (name: string): boolean => /^(?:PATH$|LD_|CRM_alert_|SYSTOLE_)/.test(name);
+const isVariable = (name: string): boolean => /^[A-Za-z_][A-Za-z0-9_]*$/.test(name);
+
+/** The variables of the node's `environment_file`. */
+export const siteVariables = ({ inherited = {} }: Pick<AgentPlaces, 'inherited'>): Readonly<Record<string, string>> =>
+  Object.fromEntries(Object.entries(inherited).filter(([name]) => !isReserved(name)));
+
+export interface AgentCall {
+  readonly event: TellableEvent;
+  readonly recipient: Recipient;
+  /** How many agents this node has been asked to run. */
+  readonly sequence: number;
+  readonly timeZone: string;
+  /** For the helper programs that agents call: they ask this node's daemon. */
+  readonly helpers: { readonly self: string; readonly places: Pick<AgentPlaces, 'socket' | 'node' | 'inherited'> };
+}
+
+export function agentEnvironment({
+  event,
+  recipient,
+  sequence,
+  timeZone,
+  helpers,
+}: AgentCall): Readonly<Record<string, string>> {
+  const { at, id, kind, node } = event;
+  const { parameters, timestampFormat, to } = recipient;
+  const told: Readonly<Record<string, string | number>> = {
+    kind,
+    version: pacemakerVersion,
+    recipient: to,
+    node,
+    node_sequence: sequence,
+    timestamp: formatDate(timestampFormat, at, timeZone),
+    timestamp_epoch: Math.floor(at / 1000),
+    timestamp_usec: microseconds(at),
+    ...factsOf(event),
+  };
+  return {
+    ...siteVariables(helpers.places),
+    ...Object.fromEntries(Object.entries(parameters).filter(([name]) => isVariable(name) && !isReserved(name))),
+    ...Object.fromEntries(Object.entries(told).map(([name, value]) => [`CRM_alert_${name}`, String(value)])),
+    SYSTOLE_alert_id: id,
+    SYSTOLE_NODE_NAME: helpers.self,
+    ...(helpers.places.socket === undefined ? {} : { SYSTOLE_SOCKET: helpers.places.socket }),
+    ...(helpers.places.node === undefined ? {} : { SYSTOLE_NODE: helpers.places.node }),
+  };
+}
+
+const microseconds = (at: Epoch): string => `${String(at % 1000).padStart(3, '0')}000`;
+
+function factsOf(event: TellableEvent): Readonly<Record<string, string | number>> {
+  switch (event.kind) {
+    case 'node':
+      return { desc: event.state === 'member' ? 'member' : 'lost', nodeid: nodeIdOf(event.node) };
+    case 'fencing': {
+      const { action, outcome, executor = 'the cluster', client, originator, reason, id } = event.fencing;
+      const isDone = event.fencing.state === 'ok';
+      const end = isDone ? 'OK' : outcome === 'timedOut' ? 'Timed out' : 'Error';
+      const why = isDone || reason === '' ? '' : ` (${reason})`;
+      return {
+        task: action,
+        desc: `Operation ${action} of ${event.node} by ${executor} for ${client}@${originator}: ${end}${why} (ref=${id})`,
+        rc: isDone ? 0 : (failureCodes[outcome ?? 'failed'] ?? failed),
+      };
+    }
+    case 'resource': {
+      const { operation, intervalMs, status, exitCode: code, execMs = 0 } = event.record;
+      return {
+        rsc: event.resource,
+        task: operation,
+        interval: intervalMs,
+        desc: capitalized(status === 0 ? exitCodeWord(code) : executionStatusWord(status)),
+        status,
+        target_rc: event.expectedExitCode,
+        rc: code,
+        exec_time: execMs,
+      };
+    }
+    case 'outage':
+      // Pacemaker's agents know no such kind, so it has the form of an operation's result.
+      return {
+        kind: 'resource',
+        rsc: event.resource,
+        task: 'availability',
+        interval: 0,
+        desc: eventInWords(event),
+        status: 0,
+        target_rc: exitCode.ok,
+        rc: event.isOver ? exitCode.ok : exitCode.notRunning,
+        exec_time: 0,
+      };
+    case 'attribute':
+      return { attribute_name: event.name, attribute_value: maskValue(event.name, event.value ?? '') };
+  }
+}
+
+const failed = -201;
+/** As Pacemaker's fencer numbers them: no device, no time left. */
+const failureCodes: Readonly<Record<string, number>> = { noDevice: -19, timedOut: -62 };
+
+const capitalized = (text: string): string =>
+  text === 'ok' ? 'OK' : `${text.slice(0, 1).toUpperCase()}${text.slice(1)}`;

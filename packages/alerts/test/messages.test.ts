@@ -1,0 +1,320 @@
+/** Who sends a message to people, when, and what it says: several members that see the same, in the same order. */
+import { type Alert, emptyCib, type OperationRecord } from '@systole/cib';
+import type { AlertEvent } from '@systole/crm';
+import { epoch, instant } from '@systole/kernel';
+import { describe, expect, test } from 'vitest';
+import { Alerts, type AlertsInput } from '../src/alerts.ts';
+import type { AlertsEffect } from '../src/context.ts';
+import type { AlertMessage } from '../src/message-text.ts';
+
+const start = Date.parse('2026-03-01T09:00:00Z');
+
+const chat: Alert = {
+  id: 'chat',
+  path: 'systole:webhook',
+  meta: [],
+  parameters: [],
+  recipients: [{ id: 'r', value: 'https://chat.example.com/hook/secret', meta: [], parameters: [] }],
+};
+
+interface Member {
+  readonly name: string;
+  readonly incarnation: number;
+  readonly alerts: Alerts;
+  timerAt: number;
+}
+
+interface Sent {
+  readonly by: string;
+  readonly process: string;
+  readonly at: number;
+  readonly message: AlertMessage;
+}
+
+class Members {
+  now = 0;
+  hasQuorum = true;
+  isShared = true;
+  readonly sent: Sent[] = [];
+  readonly reports: string[] = [];
+  readonly leaving = new Set<string>();
+  /** A receiver that does not answer, for those members. */
+  readonly dead = new Set<string>();
+  /** What the sender prints on standard output when it fails. */
+  refusalOutput = '';
+  #here: Member[] = [];
+  #view = 0;
+  #count = 0;
+
+  constructor(...names: readonly string[]) {
+    this.view(names);
+  }
+
+  /** Those who are not in it any more are lost, or have left; those who come have just started. */
+  view(names: readonly string[], cause: 'left' | 'lost' = 'lost'): void {
+    const before = this.#here;
+    const gone = before.filter(({ name }) => !names.includes(name));
+    this.#view += 1;
+    this.#here = names.map((name) => before.find((one) => one.name === name) ?? this.#started(name));
+    const at = epoch(start + this.now);
+    const survivors = before.filter(({ name }) => names.includes(name)).map(({ name }) => name);
+    for (const member of this.#here) {
+      const wasHere = before.includes(member);
+      if (wasHere) this.#give(member, { type: 'viewEnding', survivors });
+      const members = this.#here.map(({ name, incarnation }) => ({ name, incarnation }));
+      this.#give(member, { type: 'viewInstalled', number: this.#view, members, at });
+      if (!wasHere) continue;
+      for (const [index, { name: node }] of gone.entries()) {
+        const event: AlertEvent = { kind: 'node', id: `${this.#view}.0.${index}`, node, state: cause };
+        this.#give(member, { type: 'happened', event, at });
+      }
+    }
+  }
+
+  /** Without leaving a trace: what it was about to say is not said. */
+  crash(name: string): void {
+    this.view(this.#here.filter((one) => one.name !== name).map((one) => one.name));
+  }
+
+  ended(resource: string, node: string, record: Partial<OperationRecord> = {}): void {
+    this.#count += 1;
+    const whole = { id: 'x', operation: 'start', intervalMs: 0, callId: 1, exitCode: 0, status: 0, ...record };
+    const hasSucceeded = whole.exitCode === 0;
+    const id = `${this.#view}.${this.#count}.0`;
+    const event: AlertEvent = {
+      kind: 'resource',
+      id,
+      node,
+      resource,
+      record: whole,
+      expectedExitCode: 0,
+      hasSucceeded,
+    };
+    for (const member of this.#here) this.#give(member, { type: 'happened', event, at: epoch(start + this.now) });
+  }
+
+  wait(ms: number): void {
+    for (const end = this.now + ms; this.now < end;) {
+      this.now = Math.min(end, ...this.#here.map(({ timerAt }) => Math.max(timerAt, this.now + 1)));
+      for (const member of this.#here) {
+        if (member.timerAt > this.now) continue;
+        member.timerAt = Infinity;
+        this.#give(member, { type: 'timerExpired', id: 'alerts.next' });
+      }
+    }
+  }
+
+  stop(name: string): void {
+    const member = this.#here.find((one) => one.name === name);
+    if (member !== undefined) this.#give(member, { type: 'stopping' });
+  }
+
+  get texts(): readonly string[] {
+    return this.sent.map(({ by, message }) => `${by}: ${message.text.replaceAll(/\n {2}→.*/g, '')}`);
+  }
+
+  #started(name: string): Member {
+    const incarnation = this.#view;
+    const cib = { ...emptyCib, configuration: { ...emptyCib.configuration, alerts: [chat] } };
+    const alerts = new Alerts({
+      self: name,
+      incarnation,
+      clusterName: 'web',
+      timeZone: 'UTC',
+      places: { node: 'node', alertSender: 'send.js' },
+      wallClock: () => epoch(Date.parse('2026-03-01T09:00:00Z')),
+      cib: () => cib,
+      isDc: () => false,
+      hasQuorum: () => this.hasQuorum,
+      isLeaving: () => this.leaving.has(name),
+      isShared: () => this.isShared,
+    });
+    return { name, incarnation, alerts, timerAt: Infinity };
+  }
+
+  #give(member: Member, input: AlertsInput): void {
+    for (const effect of member.alerts.step(input, instant(this.now))) this.#take(member, effect);
+  }
+
+  #take(member: Member, effect: AlertsEffect): void {
+    switch (effect.type) {
+      case 'startTimer':
+        member.timerAt = this.now + effect.delayMs;
+        break;
+      case 'alerted':
+        for (const one of this.#here) this.#give(one, effect);
+        break;
+      case 'answer':
+        break; // nobody has asked
+      case 'report':
+        this.reports.push(`${member.name} ${effect.event}: ${effect.text}`);
+        break;
+      case 'startProcess': {
+        const isDead = this.dead.has(member.name);
+        const message = JSON.parse(effect.stdin.split('\n\n')[1] ?? '') as AlertMessage;
+        if (!isDead) this.sent.push({ by: member.name, process: effect.id, at: this.now, message });
+        this.#give(member, {
+          type: 'processEnded',
+          id: effect.id,
+          outcome: { type: 'exited', code: isDead ? 1 : 0 },
+          stdout: isDead ? this.refusalOutput : '',
+          stderr: isDead ? 'connect ECONNREFUSED' : '',
+          startedAt: epoch(start + this.now),
+          durationMs: 1,
+        });
+      }
+    }
+  }
+}
+
+describe('a message to people', () => {
+  test('comes once, from one member, and tells all of a failover', () => {
+    const members = new Members('n1', 'n2', 'n3');
+    members.crash('n1');
+    members.wait(2000);
+    members.ended('web', 'n2');
+    members.ended('db', 'n2');
+    members.wait(60_000);
+    expect(members.texts).toEqual(['n2: n1 is lost\nstarted on n2: web, db']);
+    const [{ at, message } = { at: 0, message: undefined }] = members.sent;
+    expect(at).toBe(5000);
+    expect(message).toMatchObject({
+      format: 'systole-alert/1',
+      cluster: 'web',
+      subject: 'web: n1 is lost (and 1 more)',
+    });
+  });
+
+  test('tells of a failure why, and what to do', () => {
+    const members = new Members('n1');
+    members.ended('web', 'n1', { operation: 'monitor', intervalMs: 10_000, exitCode: 7 });
+    members.ended('web', 'n1', { operation: 'monitor', intervalMs: 10_000, exitCode: 7 });
+    members.ended('web', 'n1', { operation: 'monitor', exitCode: 7 }); // a probe
+    members.hasQuorum = false;
+    members.wait(5000);
+    expect(members.sent.map(({ message }) => message.text)).toEqual([
+      [
+        'n1 and the nodes that it hears have no quorum: they start nothing',
+        '  → look at the other nodes and the network between: systole quorum status',
+        'monitor of web on n1 failed: not running',
+        '  → what became of it: systole explain web; when the cause is mended: systole resource cleanup web n1',
+      ].join('\n'),
+    ]);
+  });
+
+  test('of a storm has twenty lines, and a count', () => {
+    const members = new Members('n1');
+    for (let index = 0; index < 600; index++) members.ended(`r${index}`, 'n1', { operation: 'stop', exitCode: 1 });
+    members.wait(5000);
+    const [{ message } = { message: undefined }] = members.sent;
+    expect(members.sent).toHaveLength(1);
+    expect(message?.text.match(/failed/g)).toHaveLength(20);
+    expect(message?.text).toMatch(/and 480 more lines.*\n100 earlier events are not told/);
+    expect(message?.events).toHaveLength(200);
+    expect(message?.omitted).toBe(400);
+  });
+});
+
+describe('where the member that tells is gone', () => {
+  test('the next one tells what it had not told, and nothing twice', () => {
+    const members = new Members('n1', 'n2', 'n3');
+    members.ended('web', 'n3');
+    members.wait(5000);
+    members.ended('db', 'n3');
+    members.wait(1000);
+    members.crash('n1');
+    members.wait(60_000);
+    expect(members.texts).toEqual(['n1: started on n3: web', 'n2: started on n3: db\nn1 is lost']);
+  });
+
+  test('and comes back at once, it does not count as having seen anything', () => {
+    const members = new Members('n1', 'n2');
+    members.ended('web', 'n2');
+    members.crash('n1');
+    members.view(['n1', 'n2']);
+    members.wait(60_000);
+    expect(members.texts).toEqual(['n2: started on n2: web\nn1 is lost']);
+  });
+
+  test('after it has left in order, its last message was not cut off', () => {
+    const members = new Members('n1', 'n2');
+    members.ended('web', 'n2');
+    members.leaving.add('n1');
+    members.wait(9000);
+    expect(members.texts).toEqual([]);
+    members.stop('n1');
+    members.view(['n2'], 'left');
+    members.wait(10_000);
+    expect(members.texts).toEqual(['n2: started on n2: web\nn1 has left']);
+  });
+
+  test('and was the last, it tells before it stops', () => {
+    const members = new Members('n1');
+    members.ended('web', 'n1', { operation: 'stop' });
+    members.leaving.add('n1');
+    members.stop('n1');
+    expect(members.texts).toEqual(['n1: stopped on n1: web']);
+  });
+
+  test('each part of a cluster that is cut in two tells of the other', () => {
+    const [one, other] = [new Members('n1', 'n2'), new Members('n1', 'n2')];
+    one.view(['n1']);
+    other.view(['n2']);
+    one.wait(5000);
+    other.wait(5000);
+    expect([one.texts, other.texts]).toEqual([['n1: n2 is lost'], ['n2: n1 is lost']]);
+  });
+});
+
+describe('a receiver that does not answer', () => {
+  test('is asked again, ever more seldom, and is told all that has gathered', () => {
+    const members = new Members('n1', 'n2');
+    members.dead.add('n1');
+    members.ended('web', 'n1');
+    members.wait(20_000);
+    members.ended('db', 'n1');
+    members.dead.clear();
+    members.wait(60_000);
+    expect(members.texts).toEqual(['n1: started on n1: web, db']);
+    expect(members.reports).toEqual([
+      'n1 alert.failed: alert chat to https://chat.example.com/… was not told of an event, next attempt in 5 s: its program ended with exit code 1 (connect ECONNREFUSED)',
+      'n1 alert.failed: alert chat to https://chat.example.com/… was not told of an event, next attempt in 30 s: its program ended with exit code 1 (connect ECONNREFUSED)',
+    ]);
+  });
+
+  test('is not asked again before its Retry-After', () => {
+    const members = new Members('n1');
+    members.dead.add('n1');
+    members.refusalOutput = 'retry-after-ms=60000\n';
+    members.ended('web', 'n1');
+    members.wait(6000);
+    members.dead.clear();
+    members.wait(55_000);
+    expect(members.texts).toEqual([]);
+    members.wait(5000);
+    expect(members.texts).toEqual(['n1: started on n1: web']);
+  });
+
+  test('for an hour is given up, event by event, and the log has them', () => {
+    const members = new Members('n1', 'n2');
+    members.dead.add('n1').add('n2');
+    members.ended('web', 'n1');
+    members.wait(2 * 3_600_000);
+    members.dead.clear();
+    members.wait(600_000);
+    expect(members.sent).toEqual([]);
+    expect(members.reports.length).toBeLessThan(20);
+    expect(members.reports.at(-1)).toContain('will not be told that start of web on n1: ok: no attempt has succeeded');
+    expect(members.reports.every((text) => text.startsWith('n1 '))).toBe(true);
+  });
+});
+
+test('members of an earlier release do not tell what was told long ago', () => {
+  const members = new Members('n1', 'n2');
+  members.isShared = false;
+  members.ended('web', 'n1');
+  members.wait(5000);
+  members.crash('n1');
+  members.wait(5000);
+  expect(members.texts).toEqual(['n1: started on n1: web', 'n2: n1 is lost']);
+});

@@ -1,0 +1,69 @@
+/**
+ * Agents read their own definition through the helper programs, and refuse to work if it is not what they expect. An agent that
+ * stops a deleted or changed resource is therefore shown the definition that the resource was started with. Everything else in
+ * the CIB stays current.
+ */
+import { allPrimitives, type Cib, type Configuration, membersOf, type Resource } from '@systole/cib';
+import type { StartedConfiguration } from '@systole/node';
+import { withoutInstance } from './attributes.ts';
+
+export interface Past {
+  /** Absent if this daemon has given no order for the resource since it started. */
+  readonly started: StartedConfiguration | undefined;
+  /** From the history of changes, newest first. */
+  readonly earlier: () => Iterable<Configuration>;
+}
+
+/** The configuration to answer the agent of `instance` from; undefined if that is the current one. */
+export function configurationAsStarted(
+  current: Configuration,
+  instance: string,
+  past: Past,
+): Configuration | undefined {
+  const id = withoutInstance(instance);
+  const { started } = past;
+  if (id === '') return undefined;
+  if (definitionIn(current, id).length > 0) {
+    if (started?.isStopping !== true || started.configuration === current) return undefined;
+    const old = started.configuration;
+    return definitionIn(old, id).length > 0 && summary(old, id) !== summary(current, id) ? old : undefined;
+  }
+  if (started !== undefined && definitionIn(started.configuration, id).length > 0) return started.configuration;
+  // The orders of a stop are always seen, so this search is made only for resources that really run here.
+  if (started === undefined) return undefined;
+  for (const old of past.earlier()) if (definitionIn(old, id).length > 0) return old;
+  return undefined;
+}
+
+/** The CIB with the definition of `instance`, and the defaults, taken from `old`. */
+export function withDefinition(cib: Cib, instance: string, old: Configuration): Cib {
+  const definition = definitionIn(old, withoutInstance(instance));
+  const ids = new Set(definition.flatMap(idsIn));
+  const others = cib.configuration.resources.filter((resource) => !idsIn(resource).some((id) => ids.has(id)));
+  const { resourceDefaults, operationDefaults } = old;
+  const resources = [...others, ...definition];
+  return { ...cib, configuration: { ...cib.configuration, resources, resourceDefaults, operationDefaults } };
+}
+
+const idsIn = (resource: Resource): readonly string[] => [resource.id, ...membersOf(resource).flatMap(idsIn)];
+
+/** The outermost resource that contains the primitive, after the templates that it uses; nothing if there is none. */
+function definitionIn({ resources }: Configuration, id: string): readonly Resource[] {
+  const outer = resources.find((resource) => idsIn(resource).includes(id));
+  if (outer === undefined) return [];
+  const templates = new Set(allPrimitives([outer]).map(({ template }) => template));
+  return [...resources.filter((resource) => templates.has(resource.id)), outer];
+}
+
+/** These tell the cluster what to do with a resource, and some agents read them to learn why they are stopped. */
+const commands: ReadonlySet<unknown> = new Set(['target-role', 'is-managed', 'maintenance']);
+
+/** A definition as text to compare, without the commands. */
+function summary(configuration: Configuration, id: string): string {
+  const parts = [definitionIn(configuration, id), configuration.resourceDefaults, configuration.operationDefaults];
+  return JSON.stringify(parts, (key, value: unknown) =>
+    key === 'meta'
+      ? (value as Resource['meta']).flatMap(({ pairs }) => pairs).filter(({ name }) => !commands.has(name))
+      : value,
+  );
+}

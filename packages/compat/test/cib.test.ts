@@ -1,0 +1,136 @@
+import { describe, expect, test } from 'vitest';
+import type { CommandOutput } from '../src/call/command-context.ts';
+import { runAgentCommand } from '../src/run.ts';
+import { VirtualContext } from './virtual-context.ts';
+
+const run = (context: VirtualContext, program: string, ...argv: readonly string[]): Promise<CommandOutput> =>
+  runAgentCommand({ program, instance: '', argv }, context);
+const text = ({ out }: CommandOutput): string => out.join('\n');
+
+const constraint = '<rsc_location id="keep-off" rsc="web" node="beta" score="-INFINITY"/>';
+
+describe('cibadmin', () => {
+  test('places and removes a constraint', async () => {
+    const context = new VirtualContext();
+    expect(await run(context, 'cibadmin', '-M', '--allow-create', '-o', 'constraints', '-X', constraint)).toMatchObject(
+      {
+        code: 0,
+      },
+    );
+    expect(context.cib.configuration.constraints).toMatchObject([{ id: 'keep-off', node: 'beta' }]);
+    expect(text(await run(context, 'crm_mon', '--as-xml'))).toMatch(/<ban id="keep-off" resource="web" node="beta"/u);
+    await run(context, 'cibadmin', '-D', '-X', '<rsc_location rsc="web" id="keep-off"/>');
+    expect(context.cib.configuration.constraints).toEqual([]);
+  });
+
+  test.for([
+    ['<rsc_order id="o" first="web" first-action="promte" then="web"/>', 'first-action="promte" is not one of'],
+    ['<rsc_location id="l" rsc="web" node="beta" scor="1"/>', 'did you mean score?'],
+  ])('refuses XML that would lose a value: %s', async ([xml = '', message = '']) => {
+    const context = new VirtualContext();
+    const { code, errors } = await run(context, 'cibadmin', '-C', '-X', xml);
+    expect([code, errors.join()]).toEqual([78, expect.stringContaining(message)]);
+    expect(context.cib.configuration.constraints).toEqual([]);
+  });
+
+  test('warns of an attribute that it does not know', async () => {
+    const xml = constraint.replace('/>', ' colour="red"/>');
+    expect(await run(new VirtualContext(), 'cibadmin', '-C', '-X', xml)).toMatchObject({
+      code: 0,
+      errors: [expect.stringContaining('colour="red" is not known')],
+    });
+  });
+
+  test('says by its exit code what was wrong', async () => {
+    const context = new VirtualContext();
+    await run(context, 'cibadmin', '-C', '-X', constraint);
+    expect((await run(context, 'cibadmin', '-C', '-X', constraint)).code).toBe(108);
+    expect((await run(context, 'cibadmin', '-R', '-X', constraint.replace('keep', 'send'))).code).toBe(105);
+    expect((await run(context, 'cibadmin', '-C', '-X', '<rsc_location')).code).toBe(65);
+    expect((await run(context, 'cibadmin', '-C')).code).toBe(64);
+    expect((await run(context, 'cibadmin', '--patch', '-X', '<diff format="2"/>')).code).toBe(65);
+    expect((await run(context, 'cibadmin', '--patch', '-X', '<diff format="systole" change="%7B"/>')).code).toBe(65);
+  });
+
+  test('edits a copy, whose difference is sent, and refused with 103 where somebody was quicker', async () => {
+    const context = new VirtualContext();
+    const before = text(await run(context, 'cibadmin', '-Q'));
+    expect(before).toMatch(/^<cib [^>]*have-quorum="1"/u);
+    const after = text(await run(context, 'cibadmin', '-C', '-X', constraint, '--cib-text', before));
+    expect(context.cib.configuration.constraints).toEqual([]);
+    expect(text(await run(context, 'crm_mon', '--as-xml', '--cib-text', after))).toContain('<ban id="keep-off"');
+    const difference = await run(context, 'crm_diff', '-o', before, '-n', after);
+    expect(difference.code, 'tools send nothing where it is 0').toBe(1);
+    expect(await run(context, 'crm_diff', '-o', before, '-n', before)).toMatchObject({ code: 0 });
+    const patch = text(difference);
+    expect(await run(context, 'cibadmin', '--patch', '-X', patch)).toMatchObject({ code: 0 });
+    expect(context.cib.configuration.constraints).toMatchObject([{ id: 'keep-off' }]);
+    expect((await run(context, 'cibadmin', '--patch', '-X', patch)).code).toBe(103);
+  });
+});
+
+test('cibadmin finds parents, and removes what a path selects', async () => {
+  const context = new VirtualContext();
+  const bare = ['cibadmin', '-Q', '-n', '--xpath'] as const;
+  expect(text(await run(context, ...bare, '//clone/primitive[@id="db"]/..'))).toBe('<clone id="dbs"/>');
+  expect(text(await run(context, ...bare, '//resources/descendant::primitive[@id="db"]'))).toContain('id="db"');
+  expect((await run(context, ...bare, '/..')).code).toBe(64);
+  expect(await run(context, 'cibadmin', '-D', '--xpath', '//primitive[@id="web"]')).toMatchObject({ code: 0 });
+  expect(context.cib.configuration.resources.map(({ id }) => id)).toEqual(['dbs']);
+  expect((await run(context, 'cibadmin', '-D', '--xpath', '//primitive[@id="web"]')).code).toBe(105);
+  expect((await run(context, 'cibadmin', '-d', '--xpath', '//clone')).code).toBe(107);
+  expect(await run(context, 'cibadmin', '-d', '--force', '--xpath', '//clone')).toMatchObject({ code: 0 });
+  expect(context.cib.configuration.resources).toEqual([]);
+});
+
+test('cibadmin takes a whole CIB that was changed elsewhere, unless the configuration has changed since', async () => {
+  const context = new VirtualContext();
+  const before = text(await run(context, 'cibadmin', '-Q'));
+  const after = text(await run(context, 'cibadmin', '-C', '-X', constraint, '--cib-text', before));
+  expect(await run(context, 'cibadmin', '--replace', '-X', after)).toMatchObject({ code: 0 });
+  expect(context.cib.configuration.constraints).toMatchObject([{ id: 'keep-off' }]);
+  expect(await run(context, 'cibadmin', '--replace', '-X', before)).toMatchObject({ code: 103 });
+  expect(context.cib.configuration.constraints).toHaveLength(1);
+});
+
+test('crmadmin says who leads, and that a member’s daemon is at work', async () => {
+  const context = new VirtualContext();
+  expect(text(await run(context, 'crmadmin', '-D'))).toBe('Designated Controller is: beta');
+  expect(text(await run(context, 'crmadmin', '-t', '200ms', '-S', 'alpha'))).toMatch(/: ok$/u);
+  expect((await run(context, 'crmadmin', '-S', 'gamma')).code).toBe(102);
+});
+
+test('corosync-cmapctl has the names and numbers that fence_scsi looks for', async () => {
+  const context = new VirtualContext();
+  expect(text(await run(context, 'corosync-cmapctl', 'totem.cluster_name'))).toBe('totem.cluster_name (str) = test');
+  expect(`${text(await run(context, 'corosync-cmapctl', 'nodelist'))}\n`).toMatch(/\.2\.name \(str\) = beta\n/u);
+});
+
+describe('cibadmin --xpath', () => {
+  test('deletes the element that it selects, not one that looks the same', async () => {
+    const context = new VirtualContext();
+    for (const id of ['web', 'db']) {
+      const xml = `<operations><op id="${id}-op" name="monitor" interval="10s"/></operations>`;
+      await run(context, 'cibadmin', '--create', '--xpath', `//primitive[@id='${id}']`, '-X', xml);
+    }
+    const remove = ['-d', '--force', '--xpath', "//primitive[@type='redis']//operations"];
+    expect(await run(context, 'cibadmin', ...remove)).toMatchObject({ code: 0 });
+    expect(await run(context, 'cibadmin', ...remove)).toMatchObject({ code: 105 });
+    expect(text(await run(context, 'cibadmin', '-Q')).match(/\w+-op\b/gu)).toEqual(['web-op']);
+  });
+
+  test('replaces a clone that is found by what is in it', async () => {
+    const context = new VirtualContext();
+    const around = (id: string): readonly string[] => ['--xpath', `//clone[descendant::primitive[@id='${id}']]`];
+    const xml = text(await run(context, 'cibadmin', '-Q', ...around('db'))).replace('id="dbs"', 'id="pair"');
+    expect(await run(context, 'cibadmin', '-R', '-X', xml, ...around('web'))).toMatchObject({ code: 105 });
+    expect(await run(context, 'cibadmin', '-R', '-X', xml, ...around('db'))).toMatchObject({ code: 0 });
+    expect(context.cib.configuration.resources.map(({ id }) => id)).toEqual(['web', 'pair']);
+  });
+});
+
+test('Puppet finds the cluster ready, and may raise the version of its CIB', async () => {
+  const context = new VirtualContext();
+  expect(text(await run(context, 'crm_attribute', '-Gq', '-n', 'dc-version'))).toBe('2.1.5-systole');
+  expect(await run(context, 'cibadmin', '-M', '-X', '<cib admin_epoch="admin_epoch++"/>')).toMatchObject({ code: 0 });
+});

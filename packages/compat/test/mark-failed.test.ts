@@ -1,0 +1,33 @@
+import { routes } from '@systole/api';
+import { expect, test } from 'vitest';
+import { OneNode } from '../../daemon/test/http/one-node.ts';
+
+const netstrings = (...texts: readonly string[]): string => texts.map((text) => `${text.length}:${text},`).join('');
+
+test('crm_resource --fail makes the cluster recover what runs, and is refused for what does not', async () => {
+  const one = new OneNode();
+  const call = async (...argv: readonly string[]): Promise<string> => {
+    const body = netstrings('crm_resource', '', ...argv);
+    const answer = one.app.request(routes.agentCommand, { method: 'POST', body });
+    return (await answer).text();
+  };
+  const { body } = await one.get('/v1/cib');
+  const { version } = (body as { cib: { version: object } }).cib;
+  const agent = { class: 'ocf', provider: 'systole', type: 'dummy' };
+  const rest = { meta: [], parameters: [], utilization: [], operations: { list: [] } };
+  const fencing = { id: 'o', pairs: [{ id: 'o-1', name: 'fencing-enabled', value: 'false' }] };
+  const edits = [
+    { type: 'insert', path: ['configuration', 'options'], value: fencing },
+    { type: 'insert', path: ['configuration', 'resources'], value: { kind: 'primitive', id: 'web', agent, ...rest } },
+  ];
+  await one.post('/v1/cib/change', { change: { base: version, edits } });
+  one.run(1000);
+  const ran = (): readonly (string | undefined)[] => one.processes.map(({ argv }) => argv.at(-1));
+  expect(ran()).not.toContain('stop');
+
+  expect(await call('--fail', '-r', 'db')).toContain('db does not run on n1');
+  expect(await call('-F', '-r', 'web', '-N', 'n2')).toContain('web does not run on n2');
+  expect(await call('--fail', '--resource', 'web')).toContain('x 0');
+  one.run(1000);
+  expect(ran().at(-1)).toBe('stop');
+});

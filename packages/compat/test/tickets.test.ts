@@ -1,0 +1,135 @@
+import { parseTree } from '@systole/cib';
+import { describe, expect, test } from 'vitest';
+import { runAgentCommand } from '../src/run.ts';
+import { ticketAttributesMax, ticketsMax, ticketValueMax } from '../src/tickets.ts';
+import { VirtualContext } from './virtual-context.ts';
+
+const run = (context: VirtualContext, ...argv: readonly string[]) =>
+  runAgentCommand({ program: 'crm_ticket', instance: '', argv }, context);
+
+const words = (context: VirtualContext, line: string) => run(context, ...line.split(' '));
+
+const ticket = (context: VirtualContext, id: string) => context.cib.status.tickets.find((one) => one.id === id);
+
+const noon = Date.UTC(2026, 0, 1, 12) / 1000;
+
+function withConstraint(): VirtualContext {
+  const context = new VirtualContext();
+  const { configuration } = context.cib;
+  const constraint = { kind: 'ticket', id: 'web-in-T', ticket: 'T', resource: 'web', lossPolicy: 'stop' } as const;
+  context.cib = { ...context.cib, configuration: { ...configuration, constraints: [constraint] } };
+  return context;
+}
+
+describe('what boothd does', () => {
+  test('asks whether changes are made whole: the answer is 4, and nothing is written', async () => {
+    const context = new VirtualContext();
+    expect(await words(context, '-g -t any-ticket-name')).toMatchObject({ code: 4 });
+    expect(context.requests).toEqual([]);
+  });
+
+  test.each([
+    '-v4 -S expires -v1767268920 -S term -v0',
+    '--attr-value=4 -S expires --attr-value=1767268920 -S term -v 0',
+  ])('grants with owner, expiry and term in one change: -S owner %s', async (values) => {
+    const context = new VirtualContext();
+    expect(await words(context, `-t T -g --force -S owner ${values}`)).toMatchObject({ code: 0 });
+    expect(context.requests).toHaveLength(1);
+    expect(ticket(context, 'T')).toEqual({
+      id: 'T',
+      isGranted: true,
+      lastGranted: String(noon),
+      other: { owner: '4', expires: '1767268920', term: '0' },
+    });
+  });
+
+  test('revokes, and nobody is the owner', async () => {
+    const context = new VirtualContext();
+    await words(context, '-t gold -r --force -S owner --attr-value=-1 -S expires -v0');
+    expect(ticket(context, 'gold')).toEqual({ id: 'gold', isGranted: false, other: { owner: '-1', expires: '0' } });
+  });
+
+  test('reads a ticket back as XML after two lines', async () => {
+    const context = new VirtualContext();
+    await words(context, '-t T -g --force -S owner -v 4');
+    const { code, out } = await words(context, '-t T -q');
+    expect(code).toBe(0);
+    expect(out.slice(0, 2)).toEqual(['State XML:', '']);
+    expect(parseTree(out.slice(2).join('\n'))).toMatchObject({
+      ok: true,
+      value: { name: 'ticket_state', attributes: { id: 'T', granted: 'true', owner: '4' } },
+    });
+    expect(await words(context, '-t other -q')).toMatchObject({ code: 105 });
+  });
+});
+
+describe('what people do', () => {
+  test('standby and activate need no force; grant, revoke and cleanup do', async () => {
+    const context = new VirtualContext();
+    expect((await words(context, '--ticket gold --standby')).code).toBe(0);
+    expect(ticket(context, 'gold')).toEqual({ id: 'gold', isGranted: true, isStandby: true });
+    expect((await words(context, '--ticket gold --activate')).code).toBe(0);
+    for (const refused of ['-t gold -r', '-t gold -C', '-t gold -D granted', '-t gold -S granted -v false']) {
+      expect(await words(context, refused)).toMatchObject({ code: 4 });
+    }
+    expect(ticket(context, 'gold')).toMatchObject({ isGranted: true });
+    expect(await words(context, '-t gold -C --force')).toMatchObject({ code: 0, out: ['Cleaned up gold'] });
+    expect(ticket(context, 'gold')).toBeUndefined();
+    expect((await words(context, '-t gold -C')).code).toBe(105);
+  });
+
+  test('lists tickets, also those that only a constraint asks for', async () => {
+    const context = withConstraint();
+    await words(context, '-t gold -s -S owner -v 4');
+    expect((await words(context, '-l')).out).toEqual(['T\trevoked', 'gold\tgranted [standby]']);
+    expect((await words(context, '-t gold -L')).out).toEqual([
+      'gold\tgranted [standby] (granted=true, standby=true, owner=4)',
+    ]);
+    expect((await words(context, '-w')).out).toEqual(['T', 'gold']);
+    expect((await words(context, '-t T -c')).out.join('\n')).toMatch(/^Constraints XML:\n\n<rsc_ticket id="web-in-T"/);
+    expect((await words(context, '-t X -l')).code).toBe(105);
+  });
+
+  test('reads single attributes, or the default', async () => {
+    const context = new VirtualContext();
+    expect((await words(context, '-t gold -G granted')).out).toEqual(['true']);
+    expect((await words(context, '-t gold -G owner')).code).toBe(105);
+    expect((await words(context, '-t gold -G owner -d none')).out).toEqual(['none']);
+  });
+
+  test('a ticket whose time is over is not granted any more', async () => {
+    const context = new VirtualContext();
+    await words(context, `-t gold --force -S expires -v ${noon}`);
+    expect((await words(context, '-t gold -l')).out).toEqual(['gold\trevoked']);
+  });
+});
+
+describe('bad input is refused, and nothing is written', () => {
+  test.each([
+    ['-g', /which ticket/],
+    ['-t gold', /what is to be done/],
+    ['-t gold -S owner', /needs a value/],
+    ['-t gold -v 4', /needs a name/],
+    ['-t gold -S', /needs a value/],
+    ['-t gold -S 4x -v 1', /"4x" cannot be the name/],
+    ['-t gold -S id -v 1', /"id" cannot be the name/],
+    ['-t gold -S standby -v perhaps', /true or false/],
+    [`-t gold -S a -v ${'x'.repeat(ticketValueMax + 1)}`, /longer than 1024 bytes/],
+  ])('%s', async (line, message) => {
+    const context = new VirtualContext();
+    const { code, errors } = await words(context, line);
+    expect(code).toBe(64);
+    expect(errors.join()).toMatch(message);
+    expect(context.requests).toEqual([]);
+  });
+
+  test('more tickets, or attributes of one, than every member can hold', async () => {
+    const context = new VirtualContext();
+    const many = Array.from({ length: ticketAttributesMax + 1 }, (_, index) => ['-S', `a${index}`, '-v', '1']).flat();
+    expect(await run(context, '-t', 'gold', ...many)).toMatchObject({ code: 1 });
+    const tickets = Array.from({ length: ticketsMax }, (_, index) => ({ id: `t${index}` }));
+    context.cib = { ...context.cib, status: { ...context.cib.status, tickets } };
+    expect(await words(context, '-t T -s')).toMatchObject({ code: 1 });
+    expect(context.requests).toEqual([]);
+  });
+});

@@ -1,0 +1,52 @@
+/** Why something is where it is, with what would take an obstacle away. */
+import type { Cure, InstanceAnswer, Why } from '@systole/api';
+import { type Cib, withClusterFacts } from '@systole/cib';
+import { fail, ok, type Result } from '@systole/kernel';
+import { type Decision, schedule } from '@systole/pe';
+import { didYouMean } from '@systole/language/suggest';
+import { cleanUp, manage, start, takeBack } from '@systole/language/edits/cures';
+import { explainNode } from './explain-node.ts';
+import { explainResource } from './explain.ts';
+import type { Present } from './plan.ts';
+
+export interface WhyQuestion {
+  /** A resource or a node. */
+  readonly about: string;
+  /** Only this one is told of. */
+  readonly node?: string;
+}
+
+/** Fails where there is nothing of that name. */
+export function why(cib: Cib, { about, node }: WhyQuestion, { now, timeZone }: Present): Result<Why, string> {
+  const decision = schedule(withClusterFacts(cib), { now, timeZone, explains: true });
+  const nodes = decision.clusterState.nodes.map(({ name }) => name);
+  if (node !== undefined && !nodes.includes(node)) return fail(`there is no node "${node}"${didYouMean(node, nodes)}`);
+  const answers = explainResource(decision, about).map((answer) => {
+    const where = answer.where.filter((place) => node === undefined || place.node === node);
+    return { ...answer, where, ...curesOf(decision, cib, answer) };
+  });
+  if (answers.length > 0) return ok({ at: now, answers });
+  if (nodes.includes(about)) return ok({ at: now, answers: [], node: explainNode(decision, about) });
+  const names = [...decision.clusterState.instances.map(({ configId }) => configId), ...nodes];
+  return fail(`there is no resource and no node "${about}"${didYouMean(about, names)}`);
+}
+
+function curesOf(
+  { clusterState }: Decision,
+  { configuration }: Cib,
+  { resource }: InstanceAnswer,
+): Pick<InstanceAnswer, 'cures'> {
+  const instance = clusterState.instances.find(({ id }) => id === resource);
+  if (instance?.kind !== 'primitive') return {};
+  const name = instance.configId;
+  const leftover = configuration.constraints.find(
+    (one) => one.kind === 'location' && one.resource === name && /^cli-(?:ban|prefer)-/.test(one.id),
+  );
+  const cures: readonly Cure[] = [
+    ...(instance.isDisabled ? [start(name)] : []),
+    ...(instance.isManaged || instance.isBlocked || instance.isMaintenance ? [] : [manage(name)]),
+    ...(instance.isBlocked || instance.lastFailures.size > 0 ? [cleanUp(name)] : []),
+    ...(leftover === undefined ? [] : [takeBack(leftover.id.startsWith('cli-ban-') ? 'ban' : 'preference', name)]),
+  ];
+  return cures.length === 0 ? {} : { cures: cures.slice(0, 2) };
+}

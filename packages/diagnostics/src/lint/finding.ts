@@ -1,0 +1,34 @@
+/** What a check finds, and what several checks need. */
+import type { Finding } from '@systole/api';
+import { type AttributeSet, parseBoolean, type Primitive, unconditionalValues } from '@systole/cib';
+import type { Item } from '@systole/language/items';
+
+export type { Finding };
+
+interface Told {
+  readonly level: string;
+  readonly text: string;
+  readonly advice?: string;
+}
+
+/** What is wrong, and below it what to do. */
+export const findingInWords = ({ level, text, advice }: Told): string =>
+  `${level}: ${text}${advice === undefined ? '' : `\n  → ${advice}`}`;
+
+/** What was not found before. */
+export function addedFindings<T extends Finding>(before: readonly Finding[], after: readonly T[]): readonly T[] {
+  const known = new Set(before.map(({ text }) => text));
+  return after.filter(({ text }) => !known.has(text));
+}
+
+export const isNo = (text: string | undefined): boolean => parseBoolean(text ?? '') === false;
+export const isYes = (text: string | undefined): boolean => parseBoolean(text ?? '') === true;
+
+export const isDevice = (primitive: Primitive, items: readonly Item[]): boolean => {
+  const template = items.find((item) => item.kind === 'template' && item.id === primitive.template);
+  return (primitive.agent ?? (template?.kind === 'template' ? template.value.agent : undefined))?.class === 'stonith';
+};
+
+/** The value that always applies; failing that, the first that a rule gives. */
+export const values = (sets: readonly AttributeSet[], name: string): string | undefined =>
+  unconditionalValues(sets).get(name) ?? sets.flatMap((set) => set.pairs).find((pair) => pair.name === name)?.value;

@@ -1,0 +1,66 @@
+/** Tickets that move by themselves: the site that loses one must have stopped before another starts. */
+import {
+  clusterOptions,
+  type Configuration,
+  membersOf,
+  namedResources,
+  operationAttributes,
+  optionValue,
+  type Resource,
+  unconditionalValues,
+} from '@systole/cib';
+import { formatDuration, readDuration } from '@systole/kernel';
+import { clusterOptionsOf } from '@systole/language/cluster-options';
+import type { Item } from '@systole/language/items';
+import type { Finding } from './finding.ts';
+
+export function tickets(configuration: Configuration, items: readonly Item[]): readonly Finding[] {
+  const options = clusterOptionsOf(items);
+  const automatic = options
+    .get('ticket-auto')
+    .split(/[\s,]+/)
+    .filter((id) => id !== '');
+  const afterMs = options.get('ticket-acquire-after');
+  const written = options.written('ticket-acquire-after') ?? clusterOptions['ticket-acquire-after'].default;
+  const all = new Map(withMembers(configuration.resources).map((resource) => [resource.id, resource]));
+  const fallback = optionValue(
+    operationAttributes.timeout,
+    unconditionalValues(configuration.operationDefaults).get('timeout'),
+  );
+  return automatic.flatMap((id): readonly Finding[] => {
+    const asking = configuration.constraints.filter((one) => one.kind === 'ticket' && one.ticket === id);
+    if (asking.length === 0) {
+      const text = `ticket-auto names ${id}, and nothing asks for that ticket`;
+      return [{ level: 'warning', text, advice: `systole configure rsc_ticket ID ${id}: RESOURCE, or take it out` }];
+    }
+    const frozen = asking.find((one) => one.kind === 'ticket' && one.lossPolicy === 'freeze');
+    if (frozen !== undefined) {
+      const text = `ticket-auto cannot move ${id}: with loss-policy=freeze in ${frozen.id}, the ticket stays pinned to its site`;
+      return [{ level: 'warning', text, advice: 'use loss-policy=stop, demote or fence for automatic failover' }];
+    }
+    const [longest] = asking
+      .flatMap(namedResources)
+      .flatMap((name) => all.get(name) ?? [])
+      .map((resource) => ({ resource: resource.id, ms: stopMs(resource, fallback) }))
+      .toSorted((a, b) => b.ms - a.ms);
+    if (longest === undefined || longest.ms < afterMs) return [];
+    const { resource, ms } = longest;
+    const text = `another site starts what needs ${id} ${written} after this one has lost it, and ${resource} may take ${formatDuration(ms)} to stop here`;
+    const enough = formatDuration(ms + 15_000);
+    return [
+      { level: 'warning', text, advice: `at all sites: systole configure property ticket-acquire-after=${enough}` },
+    ];
+  });
+}
+
+const withMembers = (resources: readonly Resource[]): readonly Resource[] =>
+  resources.flatMap((resource) => [resource, ...withMembers(membersOf(resource))]);
+
+const msOf = (text: string | undefined): number | undefined => readDuration(text ?? '')?.ms;
+
+/** What is in a group stops one after the other. */
+function stopMs(resource: Resource, fallback: number): number {
+  if (resource.kind === 'primitive' || resource.kind === 'template')
+    return msOf(resource.operations.list.find(({ name }) => name === 'stop')?.timeout) ?? fallback;
+  return membersOf(resource).reduce((sum, member) => sum + stopMs(member, fallback), 0);
+}

@@ -1,0 +1,64 @@
+/** What forms are made of: the parameters that an agent takes, and the values that a resource has. */
+import type { AgentForm, PrimitiveValues } from '@systole/api';
+import { formatDuration, type Result, SystoleError } from '@systole/kernel';
+import { type AgentDescription, formatAgentName } from '@systole/ra';
+import type { Item } from '@systole/language/items';
+import { hidden, isSecretName, withoutSecrets } from '@systole/language/redaction';
+import { readValues } from '@systole/language/values';
+
+/** The agents of the machine that answers. */
+export interface AgentCatalog {
+  readonly names: () => readonly string[];
+  readonly describe: (name: string) => Result<AgentDescription, string>;
+}
+
+/** Of a resource that is added; its agent may advise others. */
+const usualOperations = ['start', 'stop', 'monitor'];
+const usualMs = 20_000;
+
+/** @throws SystoleError where the agent is not here, or does not describe itself. */
+export function agentForm(agents: AgentCatalog, agent: string): AgentForm {
+  const described = agents.describe(agent);
+  if (!described.ok) throw new SystoleError('notFound', described.error);
+  const { shortDescription, parameters, actions } = described.value;
+  return {
+    summary: shortDescription,
+    parameters: parameters
+      .filter(({ isDeprecated }) => !isDeprecated)
+      .map(({ name, type, options, isRequired, default: fallback = '', ...words }) => ({
+        name,
+        description: words.longDescription === '' ? words.shortDescription : words.longDescription,
+        options: type === 'boolean' ? ['true', 'false'] : options,
+        default: fallback,
+        isRequired: isRequired && fallback === '',
+        isSecret: isSecretName(name),
+      })),
+    operations: usualOperations.map((name) => {
+      const { intervalMs = usualMs, timeoutMs = usualMs } = actions.find((action) => action.name === name) ?? {};
+      return {
+        name,
+        interval: name === 'monitor' ? formatDuration(intervalMs) : '0',
+        timeout: formatDuration(timeoutMs),
+      };
+    }),
+  };
+}
+
+/** Undefined where a form could not show all that counts: values from templates, rules or other resources. */
+export function primitiveValues(item: Item, secrets: readonly string[]): PrimitiveValues | undefined {
+  if (item.kind !== 'primitive' || item.value.agent === undefined) return undefined;
+  const { agent, parameters, operations } = item.value;
+  const isPlain = parameters.every(
+    ({ rule, idRef, pairs }) =>
+      rule === undefined && idRef === undefined && pairs.every((pair) => pair.idRef === undefined),
+  );
+  if (!isPlain) return undefined;
+  return {
+    agent: formatAgentName(agent),
+    parameters: [...readValues(item, 'parameters')].map(([name, value]) => [
+      name,
+      isSecretName(name) ? hidden : withoutSecrets(value, secrets),
+    ]),
+    operations: operations.list.map(({ name, interval = '0', timeout = '' }) => ({ name, interval, timeout })),
+  };
+}

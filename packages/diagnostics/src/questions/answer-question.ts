@@ -1,0 +1,119 @@
+/** Questions that need the whole CIB and the policy engine: asked of a process of its own, so that they cost the daemon nothing. */
+import type { AgentForm, AgentNames, ConfigurationText, Draft, Why } from '@systole/api';
+import type { AclUser, Cib, Configuration } from '@systole/cib';
+import { type ErrorCode, SystoleError } from '@systole/kernel';
+import type { Present } from '../decision/plan.ts';
+import { diffItems } from '../decision/diff.ts';
+import { why, type WhyQuestion } from '../decision/why.ts';
+import { FENCING, fromConfiguration, kindWords } from '@systole/language/items';
+import { printItems } from '@systole/language/print';
+import { formatProblem, LanguageProblem, LanguageProblems } from '@systole/language/problem';
+import { secretsIn, withoutSecrets } from '@systole/language/redaction';
+import type { LintFacts } from '../lint/lint.ts';
+import { type AgentCatalog, agentForm, primitiveValues } from './agent-forms.ts';
+import { type DraftPlan, planDraft } from './plan-draft.ts';
+
+export type Question =
+  | ({ readonly type: 'why' } & WhyQuestion)
+  | {
+      readonly type: 'plan';
+      readonly draft: Draft;
+      readonly facts: LintFacts;
+      readonly earlier?: Configuration;
+      /** Agents may be run to describe themselves. */
+      readonly asksAgents: boolean;
+      readonly reader?: AclUser;
+    }
+  | { readonly type: 'agents'; readonly name: string | undefined }
+  | { readonly type: 'difference'; readonly before: Configuration; readonly after: Configuration }
+  | { readonly type: 'print' };
+
+interface Answers {
+  readonly why: Why;
+  readonly plan: DraftPlan;
+  readonly agents: AgentNames | AgentForm;
+  /** Without secrets. */
+  readonly difference: string;
+  readonly print: ConfigurationText['items'];
+}
+
+export type AnswerTo<Asked extends Question> = Answers[Asked['type']];
+
+/** As it travels between processes. */
+export type QuestionOutcome<T = unknown> =
+  | { readonly ok: true; readonly value: T }
+  | {
+      readonly ok: false;
+      readonly code: ErrorCode;
+      readonly message: string;
+      readonly details?: Readonly<Record<string, unknown>>;
+    };
+
+export function answerQuestion<Asked extends Question>(
+  question: Asked,
+  cib: Cib,
+  present: Present,
+  agents: AgentCatalog,
+): QuestionOutcome<AnswerTo<Asked>> {
+  try {
+    return { ok: true, value: answer(question, cib, present, agents) as AnswerTo<Asked> };
+  } catch (error) {
+    return refusal(error);
+  }
+}
+
+function answer(question: Question, cib: Cib, present: Present, agents: AgentCatalog): Answers[Question['type']] {
+  switch (question.type) {
+    case 'why': {
+      const found = why(cib, question, present);
+      if (found.ok) return found.value;
+      throw new SystoleError('notFound', found.error);
+    }
+    case 'plan': {
+      const { draft, asksAgents, ...more } = question;
+      return planDraft(draft, { cib, present, ...more, ...(asksAgents ? { agents } : {}) });
+    }
+    case 'agents':
+      return question.name === undefined ? { names: agents.names() } : agentForm(agents, question.name);
+    case 'difference': {
+      const { before, after } = question;
+      const difference = diffItems(fromConfiguration(before), fromConfiguration(after));
+      return withoutSecrets(difference, [...secretsIn(before), ...secretsIn(after)]);
+    }
+    case 'print': {
+      const items = fromConfiguration(cib.configuration);
+      const secrets = secretsIn(cib.configuration);
+      return items.map((item) => {
+        const values = primitiveValues(item, secrets);
+        return {
+          id: item.kind === 'fencing' ? FENCING : item.id,
+          kind: kindWords[item.kind],
+          text: withoutSecrets(printItems([item], items).trimEnd(), secrets),
+          ...(values === undefined ? {} : { values }),
+        };
+      });
+    }
+  }
+}
+
+/** @throws what is no fault of the question. */
+function refusal(error: unknown): Extract<QuestionOutcome, { ok: false }> {
+  if (error instanceof SystoleError)
+    return { ok: false, code: error.code, message: error.message, details: error.details };
+  const problems =
+    error instanceof LanguageProblem ? [error] : error instanceof LanguageProblems ? error.problems : undefined;
+  if (problems === undefined) throw error;
+  return {
+    ok: false,
+    code: problems.every(({ code }) => code === 'notFound') ? 'notFound' : 'invalid',
+    message: problems.map(({ message }) => message).join('; '),
+    details: {
+      problems: problems.map((problem) => ({
+        message: problem.message,
+        ...(problem.hint === undefined ? {} : { hint: problem.hint }),
+        ...(problem.place === undefined ? {} : { place: problem.place }),
+        text: formatProblem(problem),
+      })),
+    },
+  };
+}

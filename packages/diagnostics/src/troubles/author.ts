@@ -1,0 +1,42 @@
+/** Who gave a setting its present value, from the changes of the configuration that are kept. */
+import type { AttributeSet, Configuration, ReplicaState } from '@systole/cib';
+import { fromConfiguration } from '@systole/language/items';
+import { mapSets } from '@systole/language/walk';
+
+export interface Author {
+  readonly user: string;
+  /** Milliseconds since 1970. */
+  readonly at: number;
+  readonly command?: string;
+}
+
+/** `owner`: a resource or node; absent: the setting is one of the whole cluster. */
+export type AuthorOf = (owner: string | undefined, setting: string) => Author | undefined;
+
+export function authorsIn({ cib: { configuration }, records }: ReplicaState): AuthorOf {
+  return (owner, setting) => {
+    const ids = pairIds(configuration, owner, setting).map((id) => JSON.stringify(id));
+    const record = records.findLast(({ inverse }) =>
+      inverse.edits.some((edit) => {
+        const text = JSON.stringify(edit);
+        return ids.some((id) => text.includes(id));
+      }),
+    );
+    if (record === undefined) return undefined;
+    const { user, at, command } = record;
+    return { user, at: at * 1000, ...(command === undefined ? {} : { command }) };
+  };
+}
+
+/** Ids of the pairs with that name: a change that touches one names it. */
+function pairIds(configuration: Configuration, owner: string | undefined, setting: string): readonly string[] {
+  const found: string[] = [];
+  const look = (set: AttributeSet): AttributeSet => {
+    for (const { id, name } of set.pairs) if (name === setting && id !== undefined) found.push(id);
+    return set;
+  };
+  for (const item of fromConfiguration(configuration)) {
+    if (owner === undefined ? item.kind === 'options' : item.id === owner) mapSets(item, look);
+  }
+  return found;
+}

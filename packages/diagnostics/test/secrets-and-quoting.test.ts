@@ -1,0 +1,28 @@
+import { emptyConfiguration } from '@systole/cib';
+import { expect, test } from 'vitest';
+import { diffItems } from '../src/decision/diff.ts';
+import { cleanUp, manage, switchOn } from '../../language/src/edits/cures.ts';
+import { fromConfiguration } from '../../language/src/items.ts';
+import { withoutSecrets } from '../../language/src/redaction.ts';
+
+test('a difference marks a changed password without showing it', () => {
+  const withPassword = (value: string) =>
+    fromConfiguration({ ...emptyConfiguration, options: [{ id: 'o', pairs: [{ name: 'db_pass', value }] }] });
+  const lines = diffItems(withPassword('a b'), withPassword('c')).trimEnd().split('\n');
+  expect(lines.filter((line) => line.includes('db_pass')).map((line) => line.replace(/ .*db_pass/, ''))).toEqual([
+    '-=******',
+    '+=******',
+  ]);
+});
+
+test('a password with a space is removed whole from a command', () => {
+  expect(withoutSecrets('params passwd=two Zebra4 op monitor', ['two Zebra4'])).toBe('params passwd=****** op monitor');
+});
+
+test('commands offered for pasting quote names for the shell', () => {
+  expect([manage('b$(id)'), switchOn('a;id'), cleanUp('web', 'a b')].map(({ command }) => command)).toEqual([
+    `systole resource manage 'b$(id)'`,
+    `systole node fence 'a;id' on`,
+    `systole resource cleanup web 'a b'`,
+  ]);
+});

@@ -1,0 +1,368 @@
+/** Nodes with a lock manager each, an agreed order among them, and kernels that do as they are told. */
+import { LockManager } from '../src/lock-manager.ts';
+import type { FileLockNote, LocksEffect, LocksInput, LockspaceRecord } from '../src/contract.ts';
+
+type Start = Extract<LocksEffect, { type: 'startLocks' }>;
+
+interface Kernel {
+  /** Lockspaces that it has, with whom it shares them; undefined: it waits for the first start. */
+  readonly spaces: Map<string, { members?: readonly string[]; isStopped: boolean }>;
+  saved: Readonly<Record<string, LockspaceRecord>>;
+  notes: FileLockNote[];
+  lastStart: Start | undefined;
+  /** The kernel leaves a lockspace only after its file system is detached, so no program can open a file there. */
+  readonly unmounting: Set<string>;
+  /** Programs that hold a lock on the one file of a lockspace, or wait for it. */
+  readonly programs: Map<string, 'asks' | 'cancels' | 'granted while it cancels' | 'holds' | 'gives back'>;
+}
+
+/** Nodes that hear each other, and the messages under way among them. */
+interface Part {
+  members: readonly string[];
+  readonly queue: { readonly from: string; readonly message: unknown }[];
+}
+
+interface Node {
+  readonly name: string;
+  boots: number;
+  incarnation: number;
+  manager: LockManager;
+  kernel: Kernel;
+  isOn: boolean;
+}
+
+/** The names of those who take part from a start on. */
+export const sharersOf = ({ members }: Start): readonly string[] => members.map(({ node }) => node).toSorted();
+
+const noKernel = (): Kernel => ({
+  spaces: new Map(),
+  saved: {},
+  notes: [],
+  lastStart: undefined,
+  programs: new Map(),
+  unmounting: new Set(),
+});
+
+export class Cluster {
+  readonly #nodes = new Map<string, Node>();
+  #parts: readonly Part[] = [];
+  readonly resets: string[] = [];
+  #questions = 0;
+  /** Kernels that have been told to stop, and have not yet. */
+  #stopping: { readonly node: Node; readonly boots: number; readonly space: string; readonly change: number }[] = [];
+  /** Told of every start, before it counts. */
+  readonly #onStart: (node: string, start: Start) => void;
+
+  constructor(names: readonly string[], onStart: (node: string, start: Start) => void = () => undefined) {
+    this.#onStart = onStart;
+    for (const name of names) {
+      const manager = new LockManager({ self: name, boot: `${name} boot 1`, address: () => name });
+      this.#nodes.set(name, { name, boots: 1, incarnation: 1, manager, kernel: noKernel(), isOn: true });
+    }
+    this.split(names);
+  }
+
+  #node(name: string): Node {
+    const node = this.#nodes.get(name);
+    if (node === undefined) throw new Error(`no node ${name}`);
+    return node;
+  }
+
+  get names(): readonly string[] {
+    return [...this.#nodes.keys()];
+  }
+
+  isOn(name: string): boolean {
+    return this.#node(name).isOn;
+  }
+
+  // ---- what happens --------------------------------------------------------------------------------------------------
+
+  mount(name: string, space: string): void {
+    const { kernel, isOn } = this.#node(name);
+    if (!isOn || kernel.spaces.has(space)) return;
+    kernel.spaces.set(space, { isStopped: true });
+    this.#give(name, { type: 'wanted', space, want: 'join' });
+  }
+
+  unmount(name: string, space: string): void {
+    const { kernel, isOn } = this.#node(name);
+    // What is in use cannot be unmounted.
+    if (!isOn || kernel.spaces.get(space)?.members === undefined || kernel.programs.has(space)) return;
+    kernel.unmounting.add(space);
+    this.#give(name, { type: 'wanted', space, want: 'leave' });
+  }
+
+  /**
+   * The views change while messages are under way: those who go on together still get the same number of them, and others
+   * another.
+   */
+  splitAfter(counts: readonly number[], ...parts: readonly (readonly string[])[]): void {
+    for (const { members, queue } of this.#parts) {
+      const messages = queue.splice(0);
+      for (const [index, part] of parts.entries()) {
+        const group = members.filter((name) => part.includes(name));
+        this.#deliver({ members: group, queue: [] }, messages.slice(0, counts[index] ?? 0));
+      }
+    }
+    this.split(...parts);
+  }
+
+  /** The one program on this machine locks the one file of a lockspace for itself; it waits until it can. */
+  lockFile(name: string, space: string): void {
+    const { kernel, isOn } = this.#node(name);
+    if (!isOn || kernel.spaces.get(space)?.members === undefined || kernel.programs.has(space)) return;
+    if (kernel.unmounting.has(space)) return;
+    kernel.programs.set(space, 'asks');
+    this.#askFile(name, space, 'lock');
+  }
+
+  unlockFile(name: string, space: string): void {
+    const { kernel, isOn } = this.#node(name);
+    if (!isOn || kernel.programs.get(space) !== 'holds') return;
+    kernel.programs.set(space, 'gives back');
+    this.#askFile(name, space, 'unlock');
+  }
+
+  /** A signal reaches the program while it waits for the lock. */
+  interruptWait(name: string, space: string): void {
+    const { kernel, isOn } = this.#node(name);
+    if (!isOn || kernel.programs.get(space) !== 'asks') return;
+    kernel.programs.set(space, 'cancels');
+    this.#askFile(name, space, 'cancel');
+  }
+
+  /** Members whose reports look like those of a release without cancel requests. */
+  readonly earlierRelease = new Set<string>();
+
+  #askFile(name: string, space: string, what: 'lock' | 'unlock' | 'cancel'): void {
+    this.#questions += 1;
+    const part = { file: '1', owner: '1', pid: 1, start: '0', end: '9' };
+    const how = { isExclusive: true, isPatient: true, isClose: false };
+    this.#give(name, {
+      type: 'fileLock',
+      space,
+      id: `${what} ${space} ${this.#questions}`,
+      request: { what, ...part, ...how },
+    });
+  }
+
+  /** Machines with a program that holds the lock, or waits. */
+  programs(space: string): readonly string[] {
+    return [...this.#nodes.values()].flatMap(({ name, kernel }) => (kernel.programs.has(space) ? [name] : []));
+  }
+
+  /** Machines whose program holds the lock, or had not been told yet that it is given back. */
+  holders(space: string): readonly string[] {
+    return [...this.#nodes.values()].flatMap(({ name, kernel }) =>
+      kernel.programs.get(space) === 'holds' ? [name] : [],
+    );
+  }
+
+  /** Nodes that are on form these views; those that are named nowhere hear nobody. */
+  split(...parts: readonly (readonly string[])[]): void {
+    this.#parts = parts
+      .map((members) => ({ members: members.filter((name) => this.#node(name).isOn), queue: [] }))
+      .filter(({ members }) => members.length > 0);
+    for (const { members } of this.#parts) {
+      const view = members.map((name) => ({ name, incarnation: this.#node(name).incarnation }));
+      for (const name of members) {
+        this.#give(name, { type: 'view', members: view });
+        this.#tellFacts(name);
+      }
+    }
+  }
+
+  get parts(): readonly (readonly string[])[] {
+    return this.#parts.map(({ members }) => members);
+  }
+
+  #clean = new Set<string>();
+
+  #tellFacts(name: string): void {
+    const members = this.#parts.find((part) => part.members.includes(name))?.members ?? [];
+    const hasQuorum = members.length * 2 > this.names.length || this.names.length === 2;
+    const unproven = this.names.filter((other) => !members.includes(other) && !this.#clean.has(other));
+    this.#give(name, { type: 'facts', hasQuorum, unproven });
+  }
+
+  /** Its power is cut; then the others are told. */
+  fence(name: string): void {
+    this.powerOff(name);
+    this.sayFenced(name);
+  }
+
+  powerOff(name: string): void {
+    const node = this.#node(name);
+    node.isOn = false;
+    node.kernel = noKernel();
+    for (const part of this.#parts) part.members = part.members.filter((member) => member !== name);
+  }
+
+  /** A fence device says so, whether it is true or not; only where there is quorum. */
+  sayFenced(name: string): void {
+    const { incarnation } = this.#node(name);
+    this.#clean.add(name);
+    for (const { members, queue } of this.#parts) {
+      if (members.includes(name) || (members.length * 2 <= this.names.length && this.names.length !== 2)) continue;
+      queue.push({ from: '', message: { node: name, incarnation } });
+    }
+    this.settle(1);
+  }
+
+  boot(name: string): void {
+    const node = this.#node(name);
+    if (node.isOn) return;
+    node.isOn = true;
+    node.boots += 1;
+    node.incarnation += 1;
+    this.#clean.delete(name);
+    node.manager = new LockManager({ self: name, boot: `${name} boot ${node.boots}`, address: () => name });
+  }
+
+  /** The daemon begins anew; the machine, and what is mounted, go on. */
+  restart(name: string): void {
+    const node = this.#node(name);
+    if (!node.isOn) return;
+    node.incarnation += 1;
+    const { kernel } = node;
+    const { spaces, saved } = kernel;
+    const has = [...spaces].filter(([, { members }]) => members !== undefined).map(([space]) => space);
+    node.manager = new LockManager({
+      self: name,
+      boot: `${name} boot ${node.boots}`,
+      address: () => name,
+      saved,
+      has,
+      fileLocks: kernel.notes,
+    });
+    this.split(...this.#parts.map(({ members }) => members));
+    for (const [space, { members }] of spaces)
+      if (members === undefined) this.#give(name, { type: 'wanted', space, want: 'join' });
+    kernel.unmounting.clear();
+  }
+
+  // ---- how it goes on ------------------------------------------------------------------------------------------------
+
+  /** Delivers messages until none is under way, or so many in each part. */
+  settle(most = 10_000): void {
+    for (let count = 0; count < most; count += 1) {
+      const hasMessages = this.#parts.some(({ queue }) => queue.length > 0);
+      if (!hasMessages && this.#stopping.length === 0) return;
+      for (const part of this.#parts) this.#deliver(part, part.queue.splice(0, 1));
+      if (!hasMessages || count % 3 === 2) this.#stopNext();
+    }
+  }
+
+  #stopNext(): void {
+    const next = this.#stopping.shift();
+    if (next === undefined || next.boots !== next.node.boots || !next.node.isOn) return;
+    const { node, space, change } = next;
+    const held = node.kernel.spaces.get(space);
+    if (held !== undefined) held.isStopped = true;
+    this.#give(node.name, { type: 'locksStopped', space, change });
+  }
+
+  #deliver({ members }: Part, messages: Part['queue']): void {
+    for (const { from, message } of messages) {
+      for (const name of members) {
+        if (from === '') {
+          const { node, incarnation } = message as { node: string; incarnation: number };
+          this.#give(name, { type: 'fenced', node, incarnation });
+          this.#tellFacts(name);
+        } else this.#give(name, { type: 'delivered', from, message });
+      }
+    }
+  }
+
+  #give(name: string, input: LocksInput): void {
+    const node = this.#node(name);
+    if (!node.isOn) return;
+    for (const effect of node.manager.step(input)) this.#do(node, effect);
+  }
+
+  #do(node: Node, effect: LocksEffect): void {
+    const { name, kernel } = node;
+    switch (effect.type) {
+      case 'send': {
+        const message = this.earlierRelease.has(name) ? { ...effect.message, canCancel: undefined } : effect.message;
+        this.#parts.find(({ members }) => members.includes(name))?.queue.push({ from: name, message });
+        break;
+      }
+      case 'stopLocks': {
+        if (!kernel.spaces.has(effect.space)) throw new Error(`${name} has no ${effect.space} to stop`);
+        this.#stopping.push({ node, boots: node.boots, space: effect.space, change: effect.change });
+        break;
+      }
+      case 'startLocks':
+        this.#onStart(name, effect);
+        kernel.lastStart = effect;
+        kernel.spaces.set(effect.space, { members: sharersOf(effect), isStopped: false });
+        break;
+      case 'releaseLocks':
+        kernel.spaces.delete(effect.space);
+        kernel.programs.delete(effect.space);
+        kernel.unmounting.delete(effect.space);
+        // The host performs kernel operations in order: a stop cannot complete after a later release.
+        this.#stopping = this.#stopping.filter((one) => one.node !== node || one.space !== effect.space);
+        break;
+      case 'saveLocks':
+        kernel.saved = effect.spaces;
+        break;
+      case 'saveFileLocks':
+        if (effect.note.type === 'all') kernel.notes = [];
+        kernel.notes.push(structuredClone(effect.note));
+        break;
+      case 'answerFileLock': {
+        const [what, space = ''] = effect.id.split(' ');
+        if (!kernel.programs.has(space)) break; // answered before the daemon was restarted
+        const state = kernel.programs.get(space);
+        if (what === 'unlock' || effect.answer.type === 'cancelled') kernel.programs.delete(space);
+        else if (what === 'cancel') kernel.programs.set(space, state === 'cancels' ? 'asks' : 'holds');
+        else if (state === 'cancels') kernel.programs.set(space, 'granted while it cancels');
+        else if (kernel.programs.get(space) === 'asks') kernel.programs.set(space, 'holds');
+        const holders = this.holders(space);
+        if (holders.length > 1) throw new Error(`${holders.join(' and ')} have locked the same file`);
+        break;
+      }
+      case 'resetSelf':
+        if (!node.isOn) return;
+        this.resets.push(name);
+        this.powerOff(name);
+        break;
+      case 'report':
+        if (effect.level === 'error') throw new Error(effect.text);
+    }
+  }
+
+  // ---- what is seen --------------------------------------------------------------------------------------------------
+
+  status(name: string): LockManager['status'] {
+    return this.#node(name).manager.status;
+  }
+
+  lastStart(name: string): Start | undefined {
+    return this.#node(name).kernel.lastStart;
+  }
+
+  /** Kernels that have a lockspace, and with whom they share it. */
+  running(space: string): Readonly<Record<string, readonly string[]>> {
+    return Object.fromEntries(
+      [...this.#nodes.values()].flatMap(({ name, kernel }) => {
+        const members = kernel.spaces.get(space)?.members;
+        return members === undefined ? [] : [[name, members]];
+      }),
+    );
+  }
+
+  isStopped(name: string, space: string): boolean {
+    return this.#node(name).kernel.spaces.get(space)?.isStopped ?? true;
+  }
+
+  /** Mounts that have not come to their end. */
+  waiting(space: string): readonly string[] {
+    return [...this.#nodes.values()]
+      .filter(({ kernel }) => kernel.spaces.has(space) && kernel.spaces.get(space)?.members === undefined)
+      .map(({ name }) => name);
+  }
+}

@@ -1,0 +1,53 @@
+/** Things of a configuration by their names, as commands mean them. */
+import { isRemoteAgent } from '@systole/cib';
+import { SystoleError } from '@systole/kernel';
+import type { Draft } from '../draft.ts';
+import { type Item, type ItemOf, membersOf } from '../items.ts';
+import { didYouMean } from '../suggest.ts';
+
+export type Find = (draft: Draft, name: string) => Item;
+
+export const findNode: Find = (draft, name) => {
+  if (!draft.nodeNames.includes(name) && !isRemoteNode(draft, name))
+    throw new SystoleError(
+      'notFound',
+      `there is no node "${name}" in the configuration${didYouMean(name, draft.nodeNames)}`,
+    );
+  return nodeItem(draft, name);
+};
+
+export const findResource: Find = (draft, name) => {
+  const item = draft.need(name);
+  if (!['primitive', 'template', 'group', 'clone', 'bundle'].includes(item.kind))
+    throw new SystoleError('notFound', `"${name}" is not a resource`);
+  return item;
+};
+
+/** Each connection to a remote node is the node, too. */
+const isRemoteNode = (draft: Draft, name: string): boolean =>
+  draft.items.some((each) => each.kind === 'primitive' && each.id === name && isRemoteAgent(each.value.agent ?? {}));
+
+/** The node of the configuration; one that has joined, or is a remote node, and is not in it yet is added. */
+export function nodeItem(draft: Draft, name: string): ItemOf<'node'> {
+  const item = draft.items.find((each): each is ItemOf<'node'> => each.kind === 'node' && each.id === name);
+  const type = isRemoteNode(draft, name) ? ({ type: 'remote' } as const) : {};
+  const value = { id: name, name, ...type, attributes: [], utilization: [] };
+  return item ?? { kind: 'node', id: name, value, hasId: false };
+}
+
+/** With the resources of each tag in its place. */
+export function untagged(draft: Draft, ids: readonly string[]): readonly string[] {
+  const named = ids.flatMap((id) => {
+    const item = draft.find(id);
+    return item?.kind === 'tag' ? item.value.members : [id];
+  });
+  return [...new Set(named)];
+}
+
+/** The resources and all that is in them. */
+export function namesWithin(draft: Draft, ids: readonly string[]): readonly string[] {
+  return ids.flatMap((id) => {
+    const item = draft.find(id);
+    return item === undefined ? [id] : [id, ...namesWithin(draft, membersOf(item))];
+  });
+}

@@ -1,0 +1,69 @@
+/**
+ * Whether a change only operates what is configured: starts, stops, moves it, or has it left alone. Who can write a resource's
+ * definition can run programs as root on all nodes, so this is all that the console may do unless it is allowed more.
+ */
+import type { AttributeSet, Configuration } from '@systole/cib';
+import { fromConfiguration, type Item, keyOf } from '../items.ts';
+import { mapSets, type SetKind } from '../walk.ts';
+
+const free: Readonly<Partial<Record<SetKind, readonly string[]>>> = {
+  meta: ['target-role', 'is-managed', 'maintenance'],
+  attributes: ['standby', 'maintenance'],
+  options: ['maintenance-mode', 'stop-all-resources'],
+};
+
+/** The first thing that is more than that; undefined: nothing is. */
+export function beyondOperating(before: Configuration, after: Configuration): string | undefined {
+  const [old, now] = [before, after].map(definitions) as [Map<string, Definition>, Map<string, Definition>];
+  for (const [key, { id, text }] of now) if (old.get(key)?.text !== text) return id;
+  for (const [key, { id }] of old) if (!now.has(key)) return id;
+  return undefined;
+}
+
+interface Definition {
+  readonly id: string;
+  readonly text: string;
+}
+
+/** Everything that only who configures may touch. */
+const definitions = (configuration: Configuration): Map<string, Definition> =>
+  new Map(
+    fromConfiguration(configuration).flatMap((item) => {
+      if (item.kind === 'constraint' && /^cli-(?:ban|prefer)-/.test(item.id) && item.value.kind === 'location')
+        return [];
+      const text = JSON.stringify(withoutFree(item));
+      return text === undefined ? [] : [[keyOf(item.kind, item.id), { id: item.id, text }]];
+    }),
+  );
+
+/** Undefined: nothing is left. */
+function withoutFree(item: Item): unknown {
+  const isOperation = (owner: string): boolean => owner !== item.id && item.kind !== 'node';
+  const { value } = mapSets(item, (set, kind, owner) => {
+    const names = free[kind];
+    if (names === undefined || (kind === 'meta' && isOperation(owner))) return set;
+    const pairs = set.pairs.filter(({ name, idRef }) => idRef !== undefined || !names.includes(name ?? ''));
+    return pairs.length === set.pairs.length ? set : { ...set, pairs };
+  });
+  const rest = withoutEmptySets(value);
+  if (item.kind === 'options') return (rest as AttributeSet).pairs.length === 0 ? undefined : rest;
+  // A node that has joined and is not configured yet is entered with its first attribute.
+  if (item.kind === 'node') {
+    const { attributes, utilization, ...others } = rest as { attributes: unknown[]; utilization: unknown[] };
+    const isBare =
+      attributes.length + utilization.length === 0 && Object.keys(others).every((key) => /^(?:id|name)$/.test(key));
+    if (isBare) return undefined;
+  }
+  return rest;
+}
+
+function withoutEmptySets(value: unknown): unknown {
+  const fields = Object.entries(value as object).map(([name, field]: [string, unknown]) => {
+    if ((name !== 'meta' && name !== 'attributes') || !Array.isArray(field)) return [name, field] as const;
+    return [
+      name,
+      (field as AttributeSet[]).filter(({ pairs, idRef }) => pairs.length > 0 || idRef !== undefined),
+    ] as const;
+  });
+  return Object.fromEntries(fields);
+}

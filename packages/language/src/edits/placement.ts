@@ -1,0 +1,138 @@
+/** Where a resource is wanted for a while, as constraints: `resource move`, `ban` and `clear`. */
+import { type Constraint, INFINITY, optionValue, resourceMeta, type Rule } from '@systole/cib';
+import { SystoleError } from '@systole/kernel';
+import type { Draft } from '../draft.ts';
+import type { Item } from '../items.ts';
+import { readValue } from '../values.ts';
+import { findResource, namesWithin } from './find.ts';
+
+/** The same ids as other shells use, so that either clears what the other set. */
+export const preferId = (resource: string): string => `cli-prefer-${resource}`;
+export const banId = (resource: string, node: string): string => `cli-ban-${resource}-on-${node}`;
+
+interface Target {
+  /** Milliseconds since 1970; absent: until it is cleared. */
+  readonly until?: number;
+}
+
+/** To `node`, or without one away from where it is (`at`). Answers with the ids of the constraints that say so. */
+export function moveResource(
+  draft: Draft,
+  id: string,
+  { node, at, until }: Target & { readonly node?: string; readonly at: readonly string[] },
+): readonly string[] {
+  const item = subjectOf(draft, id);
+  for (const old of inTheWay(draft, item.id, node, at)) draft.remove([old]);
+  const constraints =
+    node === undefined ? at.map((each) => banOf(item, each, until)) : [preferenceOf(item, node, until)];
+  for (const constraint of constraints) draft.update({ kind: 'constraint', id: constraint.id, value: constraint });
+  return constraints.map((constraint) => constraint.id);
+}
+
+/** An earlier move, and a ban of where it is to go. Other bans stay, unless they leave it no node to go to. */
+function inTheWay(draft: Draft, id: string, node: string | undefined, at: readonly string[]): readonly string[] {
+  const earlier = temporary(draft, id);
+  const others = draft.items.filter((item) => item.kind === 'node' && !at.includes(item.id));
+  const hasNoNode = node === undefined && others.every((other) => earlier.includes(banId(id, other.id)));
+  return earlier.filter((old) => hasNoNode || old === preferId(id) || (node !== undefined && old === banId(id, node)));
+}
+
+export function banResource(draft: Draft, id: string, { node, until }: Target & { readonly node: string }): void {
+  const constraint = banOf(subjectOf(draft, id), node, until);
+  draft.update({ kind: 'constraint', id: constraint.id, value: constraint });
+}
+
+/** Takes back what move and ban have left; with a node, what is about that one. */
+export function clearPlacement(draft: Draft, id: string, node?: string): void {
+  findResource(draft, id);
+  const leftFor = (names: readonly string[]): readonly string[] =>
+    names.flatMap((name) =>
+      temporary(draft, name).filter(
+        (each) =>
+          node === undefined || each === banId(name, node) || (each === preferId(name) && nodeOf(draft, each) === node),
+      ),
+    );
+  // Other shells leave constraints on members; and what keeps a member somewhere may be its group's.
+  const own = leftFor(namesWithin(draft, [id]));
+  const ids = own.length > 0 ? own : leftFor(containersOf(draft, id));
+  if (ids.length > 0) draft.remove(ids);
+}
+
+function containersOf(draft: Draft, id: string): readonly string[] {
+  const outer = draft.containerOf(id);
+  return outer === undefined ? [] : [outer.id, ...containersOf(draft, outer.id)];
+}
+
+function nodeOf(draft: Draft, id: string): string | undefined {
+  const item = draft.find(id);
+  return item?.kind === 'constraint' ? nodeNamedBy(item.value) : undefined;
+}
+
+/** The node of a move or ban. */
+export function nodeNamedBy(constraint: Constraint): string | undefined {
+  if (constraint.kind !== 'location') return undefined;
+  const expression = constraint.rules[0]?.expressions.find((each) => each.type === 'attribute');
+  return constraint.node ?? (expression?.type === 'attribute' ? expression.value : undefined);
+}
+
+/** Constraints that move and ban made. */
+const temporary = (draft: Draft, resource: string): readonly string[] =>
+  draft.items.flatMap((item) =>
+    item.kind === 'constraint' && (item.id === preferId(resource) || item.id.startsWith(`cli-ban-${resource}-on-`))
+      ? [item.id]
+      : [],
+  );
+
+/** What is to be moved: a member of a group or clone moves with the whole. */
+function subjectOf(draft: Draft, id: string): Item {
+  const item = findResource(draft, id);
+  const container = draft.containerOf(id);
+  if (container !== undefined && container.kind !== 'bundle') {
+    throw new SystoleError('refused', `${id} is in ${container.id}, which moves as a whole: name ${container.id}`);
+  }
+  return item;
+}
+
+/** A promotable clone or bundle moves its promoted instance. */
+const roleOf = (item: Item): { readonly role?: 'Promoted' } =>
+  (item.kind === 'bundle' && Number(item.value.container['promoted-max'] ?? item.value.container['masters']) > 0) ||
+  (item.kind === 'clone' && optionValue(resourceMeta.promotable, readValue(item, 'meta', 'promotable')))
+    ? { role: 'Promoted' }
+    : {};
+
+const preferenceOf = (item: Item, node: string, until: number | undefined): Constraint =>
+  locationOf(preferId(item.id), item, node, INFINITY, until, roleOf(item));
+
+const banOf = (item: Item, node: string, until: number | undefined): Constraint =>
+  locationOf(banId(item.id, node), item, node, -INFINITY, until, roleOf(item));
+
+/** With an end the constraint holds until then, by a rule. */
+export function locationOf(
+  id: string,
+  item: Pick<Item, 'id'>,
+  node: string,
+  score: number,
+  until: number | undefined,
+  role: { readonly role?: 'Promoted' },
+): Constraint {
+  if (until === undefined) return { kind: 'location', id, resource: item.id, ...role, node, score, rules: [] };
+  const end = new Date(until).toISOString().replace(/\.\d+Z$/, 'Z');
+  const rule: Rule = {
+    id: `${id}-rule`,
+    score,
+    ...role,
+    booleanOp: 'and',
+    expressions: [
+      {
+        type: 'attribute',
+        id: `${id}-expression`,
+        attribute: '#uname',
+        operation: 'eq',
+        value: node,
+        valueType: 'string',
+      },
+      { type: 'date', id: `${id}-lifetime`, operation: 'lt', end },
+    ],
+  };
+  return { kind: 'location', id, resource: item.id, rules: [rule] };
+}

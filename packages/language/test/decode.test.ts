@@ -1,0 +1,67 @@
+import { describe, expect, test } from 'vitest';
+import { decodeText } from '../src/decode.ts';
+import { isUnfinished, readText } from '../src/words.ts';
+
+const text = 'primitive vip IPaddr2 \\\n\tparams description="Zürich"\n';
+const swapped = (bytes: Buffer): Buffer => Buffer.from(bytes).swap16();
+
+describe('a file', () => {
+  test.each([
+    ['UTF-8', Buffer.from(text)],
+    ['UTF-8 with a byte-order mark', Buffer.from(`\ufeff${text}`)],
+    ['UTF-16', Buffer.from(text, 'utf16le')],
+    ['UTF-16 with a mark', Buffer.from(`\ufeff${text}`, 'utf16le')],
+    ['UTF-16, the other way round', swapped(Buffer.from(`\ufeff${text}`, 'utf16le'))],
+    ['lines as Windows ends them', Buffer.from(text.replaceAll('\n', '\r\n'))],
+    ['lines as old Macs ended them', Buffer.from(text.replaceAll('\n', '\r'))],
+  ])('is read as it was meant: %s', (_, bytes) => {
+    expect(decodeText(bytes, 'f')).toBe(text);
+  });
+
+  test('of XML is read in the encoding that it declares, if that can be', () => {
+    const xml = (encoding: string): string =>
+      `<?xml version="1.0" encoding="${encoding}"?>\n<cib description="Zürich"/>\n`;
+    expect(decodeText(Buffer.from(xml('windows-1252'), 'latin1'), 'f')).toBe(xml('windows-1252'));
+    expect(decodeText(Buffer.from(xml('UTF-16')), 'f')).toBe(xml('UTF-16'));
+    expect(() => decodeText(Buffer.from(xml('klingon')), 'f.xml')).toThrow(
+      'f.xml: its encoding "klingon" is not known',
+    );
+  });
+
+  test('in another encoding is refused with the line', () => {
+    expect(() => decodeText(Buffer.from(text, 'latin1'), 'old.crm')).toThrow('old.crm:2: these bytes are no UTF-8');
+  });
+});
+
+describe('text from a web page', () => {
+  const words = (source: string): readonly string[] =>
+    readText(source).statements.flatMap((statement) => statement.words.map((word) => word.text));
+
+  test('has blanks that do not break lines, and marks that have no width', () => {
+    expect(words('primitive\u00a0vip\u2009ocf:\u200bheartbeat:\u00adIPaddr2\u00a0\\\n\u3000params x=1')).toEqual([
+      'primitive',
+      'vip',
+      'ocf:heartbeat:IPaddr2',
+      'params',
+      'x=1',
+    ]);
+  });
+
+  test('keeps all characters within quotes', () => {
+    expect(words('x="a\u00a0b" y="“so”" it’s')).toEqual(['x=a\u00a0b', 'y=“so”', 'it’s']);
+  });
+
+  test.each(['params ip=“10.0.0.1”', 'params ‘ip=10.0.0.1’'])('has quotes that quote nothing: %s', (source) => {
+    expect(() => readText(source)).toThrow('is a quote of printed text');
+    expect(isUnfinished(source)).toBe(false);
+  });
+});
+
+test('a control character is refused, with its code', () => {
+  expect(() => readText('primitive a\nprimitive b\u0007 Dummy')).toThrow(
+    expect.objectContaining({
+      message: 'a control character (U+0007) stands here; delete it',
+      place: expect.objectContaining({ line: 2, column: 12 }) as unknown,
+    }),
+  );
+});

@@ -1,0 +1,37 @@
+import { describe, expect, test } from 'vitest';
+import { secretsIn, withoutSecrets } from '../src/redaction.ts';
+import { configured } from '../../diagnostics/test/support.ts';
+
+describe('a report', () => {
+  test('has no secrets, in whatever form they are written', () => {
+    const text = [
+      '<nvpair id="x" name="password" value="hunter2"/>',
+      '<nvpair value="hunter2" id="x" name="snmp_community"/>',
+      'params username=admin passwd="hunter2 a\\"b" secret_token=hunter2 \\',
+      '{"name":"login_password","value":"hunter2"}',
+      '{"api_key": "hunter2"}',
+      'resource param db set passwd hunter2',
+      'configure set db.passwd hunter2',
+      '{"text":"CIB by root: configure primitive x params passwd=\\"hunter2\\" y=1"}',
+      '{"text":"{\\"name\\":\\"passwd\\",\\"value\\":\\"hunter2\\"}"}',
+      'AWS_ACCESS_KEY=hunter2',
+    ].join('\n');
+    expect(withoutSecrets(text)).not.toContain('hunter2');
+    expect(withoutSecrets(text)).toContain('username=admin');
+  });
+});
+
+test('a value that the configuration calls a secret is taken out wherever it stands', () => {
+  const configuration = configured('primitive x Dummy params passwd="hun ter2" user=root token=lrm://');
+  expect(secretsIn(configuration)).toEqual(['hun ter2']);
+  expect(withoutSecrets('login with hun ter2 failed; user=root', secretsIn(configuration))).toBe(
+    'login with ****** failed; user=root',
+  );
+});
+
+test('the address of a webhook is a secret: who knows it may write there', () => {
+  const configuration = configured(
+    'alert chat systole:webhook to https://chat.example.com/hooks/abc\nalert a /bin/a to me',
+  );
+  expect(secretsIn(configuration)).toEqual(['https://chat.example.com/hooks/abc']);
+});

@@ -1,0 +1,35 @@
+import { describe, expect, test } from 'vitest';
+import { fromConfiguration } from '../src/items.ts';
+import { upgradeItem } from '../src/upgrade.ts';
+import { configured } from '../../diagnostics/test/support.ts';
+
+const upgraded = (script: string) => fromConfiguration(configured(script)).map(upgradeItem);
+
+describe('old names of options', () => {
+  test('become those of today, and values stay', () => {
+    const [item] = upgraded('property stonith-enabled=false batch-limit=3');
+    expect(item?.changes).toEqual(['cib-bootstrap-options: stonith-enabled is called fencing-enabled now']);
+    expect(item?.item).toMatchObject({
+      value: { pairs: [{ name: 'fencing-enabled', value: 'false' }, { name: 'batch-limit' }] },
+    });
+  });
+
+  test('go where the name of today is there as well: that one counts already', () => {
+    const [item] = upgraded('property stonith-enabled=false fencing-enabled=true');
+    expect(item?.item).toMatchObject({ value: { pairs: [{ name: 'fencing-enabled', value: 'true' }] } });
+  });
+
+  test('are found in clones and in wanted roles', () => {
+    const items = upgraded(
+      'primitive p ocf:systole:stateful meta target-role=Master\nclone c p meta promotable=true master-max=2',
+    );
+    expect(items.flatMap(({ changes }) => changes)).toEqual(
+      expect.arrayContaining(['c: master-max is called promoted-max now']),
+    );
+  });
+
+  test('that are none are left alone', () => {
+    const items = upgraded('primitive p ocf:systole:dummy params stonith-enabled=1');
+    expect(items.flatMap(({ changes }) => changes)).toEqual([]);
+  });
+});

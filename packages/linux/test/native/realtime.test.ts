@@ -1,0 +1,22 @@
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+
+const realtime = join(import.meta.dirname, '../../src/native/realtime.ts');
+
+/** Run in a process of its own: this one's rank is not to change. Only root may take a better one. */
+const daemon = `
+  import { execFileSync } from 'node:child_process';
+  import os from 'node:os';
+  os.setPriority(-5);
+  const nicenessOfChild = () => execFileSync('nice', { encoding: 'utf8' }).trim();
+  const before = nicenessOfChild();
+  const { keepRank } = await import(${JSON.stringify(realtime)});
+  const isAgreed = await keepRank();
+  console.log(JSON.stringify({ isAgreed, before, after: nicenessOfChild(), own: os.getPriority() }));
+`;
+
+test.skipIf(process.getuid?.() !== 0)('agents do not inherit the better rank of the daemon', () => {
+  const said = execFileSync(process.execPath, ['--input-type=module', '-e', daemon], { encoding: 'utf8' });
+  expect(JSON.parse(said)).toEqual({ isAgreed: true, before: '-5', after: '0', own: -5 });
+});

@@ -1,0 +1,66 @@
+import { chmod, mkdtemp, readdir, rm, symlink, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { MemoryFolder } from '../../src/processes/memory-folder.ts';
+import { PreviousRun } from '../../src/processes/previous-run.ts';
+
+let folder: string;
+beforeEach(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'memory-'));
+});
+afterEach(() => rm(folder, { recursive: true }));
+
+const open = (): MemoryFolder => {
+  const memory = MemoryFolder.open('/etc/systole/systole.yaml', folder);
+  if (memory === undefined) throw new Error('it is not used');
+  return memory;
+};
+const saved = { resource: 'web', agent: { class: 'ocf', type: 'x' }, records: [], recurring: [], callId: 3 };
+
+describe('the second copy of what runs', () => {
+  test.each(['gone', 'damaged'])('stands in for a record that is %s', async (what) => {
+    const memory = open();
+    memory.rememberBoot();
+    const run = join(folder, 'run');
+    new PreviousRun(run, memory.path).saveResource('web', saved);
+    if (what === 'gone') await rm(run, { recursive: true });
+    else await writeFile(join(run, 'resources', 'web.json'), '{ half');
+
+    const next = open();
+    expect(next.isOfThisBoot).toBe(true);
+    const { resources, problems } = new PreviousRun(run, next.path).read();
+    expect(resources).toEqual([saved]);
+    expect(problems.at(-1)).toContain('its copy is used');
+    expect(new PreviousRun(run).read().resources).toEqual([saved]);
+  });
+
+  test('is void after a boot, and gone with the last record', async () => {
+    const before = open();
+    new PreviousRun(join(folder, 'run'), before.path).saveResource('web', saved);
+    await writeFile(join(before.path, 'boot-id'), 'another');
+    const after = open();
+    expect(after.isOfThisBoot).toBe(false);
+    expect(await readdir(after.path)).toEqual([]);
+
+    after.rememberBoot();
+    after.close();
+    expect(await readdir(folder)).toEqual(['run']);
+  });
+
+  test('may be gone before the daemon ends', async () => {
+    const memory = open();
+    await rm(memory.path, { recursive: true });
+    memory.close();
+    expect(await readdir(folder)).toEqual([]);
+  });
+
+  test('is not kept where another user may have prepared the place', async () => {
+    const { path } = open();
+    await chmod(path, 0o755);
+    expect(MemoryFolder.open('/etc/systole/systole.yaml', folder)).toBeUndefined();
+    await rm(path, { recursive: true });
+    await symlink(tmpdir(), path);
+    expect(MemoryFolder.open('/etc/systole/systole.yaml', folder)).toBeUndefined();
+  });
+});

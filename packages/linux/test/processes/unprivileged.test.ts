@@ -1,0 +1,30 @@
+import type { StartProcess } from '@systole/kernel';
+import { expect, test } from 'vitest';
+import { unprivileged } from '../../src/processes/unprivileged.ts';
+import { clusterUserIds } from '../../src/system/cluster-user.ts';
+
+const program: StartProcess = {
+  type: 'startProcess',
+  id: 'a',
+  argv: ['/bin/alert', 'x'],
+  environment: {},
+  stdin: '',
+  timeoutMs: 1,
+  killAfterMs: 1,
+  outputLimitBytes: 1,
+};
+
+test('programs that need no rights run as the cluster’s user, or as nobody', () => {
+  const wanted = { ...program, isUnprivileged: true } as const;
+  expect(unprivileged(program, true, () => undefined)).toBe(program);
+  expect(unprivileged(wanted, false, () => undefined)).toBe(wanted);
+  const known = unprivileged(wanted, true, () => ({ uid: 103, gid: 106 }));
+  expect(known.argv.slice(4)).toEqual(['--reuid=103', '--regid=106', '--init-groups', '--', '/bin/alert', 'x']);
+  expect(unprivileged(wanted, true, () => undefined).argv).toContain('--reuid=65534');
+});
+
+test('the cluster’s user is known by its whole name', () => {
+  const users = 'root:x:0:0:root:/root:/bin/sh\nhacluster2:x:7:8::/:/bin/sh\nhacluster:x:103:106::/var:/bin/false\n';
+  expect(clusterUserIds(users)).toEqual({ uid: 103, gid: 106 });
+  expect(clusterUserIds('root:x:0:0:root:/root:/bin/sh\n')).toBeUndefined();
+});

@@ -1,0 +1,43 @@
+/** All parts of one cluster member put together, without sockets, disks, processes or clocks: what the simulator runs. */
+export {
+  ArbiterConnection,
+  type ArbiterConnectionEffect,
+  type ArbiterConnectionOptions,
+} from './quorum/arbiter-connection.ts';
+export * from './context/contract.ts';
+export type * from './context/node-start.ts';
+export type { LockspaceReport } from './routing/locks-router.ts';
+export { allNames, checkVoters, messagingSetup } from './messaging/messaging-setup.ts';
+export { type Part, partCharactersMax, readClusterQuery } from './routing/cluster-query.ts';
+export { restored } from './storage/durable-cib.ts';
+export { WatchdogFeeder, feedEveryMs, type WatchdogFeederParts } from './quorum/watchdog-feeder.ts';
+export { fenceDevices } from './routing/fencer-settings.ts';
+export { replay } from './messaging/replay.ts';
+export { createNode, ClusterNode } from './node.ts';
+export {
+  type DiskAnswer,
+  type DiskRequest,
+  type HttpAnswer,
+  type HttpRequest,
+  WitnessConnection,
+  type WitnessConnectionEffect,
+  type WitnessCore,
+} from './quorum/witness-connection.ts';
+export { firstCibRecord, type Found, type KnownAtStart, knownAtStart } from './storage/known-at-start.ts';
+export {
+  decodeRecord,
+  decodeSlot,
+  encodeRecord,
+  encodeSlot,
+  laterRecordFormat,
+  newestRecord,
+  newestSlot,
+  recordFormat,
+  slotBytes,
+  type SlotsRead,
+} from './storage/records.ts';
+export { type AddressTable, NameCache, type NameProblem } from './names/name-cache.ts';
+export * from './routing/started-configurations.ts';
+export { FlightRecorder } from './messaging/flight-recorder.ts';
+export { siteTickets, ticketTimes, withTicketChange } from './sites/cib-tickets.ts';
+export { type DiskProbe, DiskVerdict } from './storage/disk-verdict.ts';

@@ -1,0 +1,63 @@
+/** What messaging must know of the cluster, made from the node's file and the configuration of the cluster. */
+import type { Cib } from '@systole/cib';
+import { fail, NodeIds, ok, type Result } from '@systole/kernel';
+import { bundlesProtocol, remoteNodesProtocol } from '@systole/messaging';
+import { quorumOptions } from '@systole/quorum';
+import { bundlesCibFormat, type CibFormat, cibFormat, remoteNodesCibFormat } from '../context/contract.ts';
+import type { MessagingSetup, NodeConfiguration } from '../context/node-start.ts';
+
+/** Expected nodes and those of the configuration, each once, in order of their names. */
+export function allNames({ nodes, self }: Pick<NodeConfiguration, 'nodes' | 'self'>, cib: Cib): readonly string[] {
+  const configured = cib.configuration.nodes
+    .filter(({ type }) => (type ?? 'member') === 'member')
+    .map(({ name }) => name);
+  return [...new Set([self, ...nodes, ...configured])].toSorted((a, b) => (a < b ? -1 : 1));
+}
+
+/** The protocol from which on a release reads each format. */
+const protocolOf: Readonly<Record<CibFormat, number>> = {
+  [cibFormat]: 1,
+  [remoteNodesCibFormat]: remoteNodesProtocol,
+  [bundlesCibFormat]: bundlesProtocol,
+};
+
+/**
+ * Fails where two names cannot live in one cluster, or options of quorum do not go together. `format`: of the stored CIB; a
+ * release that does not know it is not let in.
+ */
+export function messagingSetup(
+  configuration: NodeConfiguration,
+  names: readonly string[],
+  format: CibFormat = cibFormat,
+): Result<MessagingSetup, string> {
+  const checked = checkVoters(configuration.quorum, names);
+  if (!checked.ok) return checked;
+  const { ids, quorum } = checked.value;
+  const self = ids.id(configuration.self);
+  if (self === undefined) return fail(`${configuration.self} is not one of the nodes`);
+  const { protocol } = configuration.messaging;
+  const min = Math.max(protocol.min, protocolOf[format]);
+  return ok({
+    configuration: {
+      ...configuration.messaging,
+      protocol: { ...protocol, min },
+      self,
+      nodes: ids.all,
+      revision: 1,
+    },
+    quorum,
+    names: ids.names.map((name) => [ids.id(name) ?? 0, name] as const),
+  });
+}
+
+/** The part of the setup that can fail because of the settings; `systoled --check` runs it alone. */
+export function checkVoters(
+  { votes = {}, ...settings }: NodeConfiguration['quorum'],
+  names: readonly string[],
+): Result<{ readonly ids: NodeIds; readonly quorum: MessagingSetup['quorum'] }, string> {
+  const ids = NodeIds.of(names);
+  if (!ids.ok) return ids;
+  const voters = ids.value.names.map((name) => ({ node: ids.value.id(name) ?? 0, votes: votes[name] ?? 1 }));
+  const checked = quorumOptions({ ...settings, voters });
+  return checked.ok ? ok({ ids: ids.value, quorum: { ...settings, voters } }) : fail(checked.error.join('; '));
+}

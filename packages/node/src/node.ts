@@ -1,0 +1,604 @@
+/**
+ * One cluster member: messaging, the cluster resource manager, the local resource manager and the fencer put together.
+ * What one of them wants from another is handed over here; what none of them can do is an effect of the node.
+ *
+ * A step takes one input to the part it is for, and then goes round: each effect that is meant for another part becomes
+ * that part's next input, in the order in which they came, until all that is left is for the world. So an order that
+ * arrives in a datagram leads to the start of a process in the same step.
+ *
+ * Messaging comes first: after a pause of the whole node its view of quorum is brought up to date before anything else
+ * is looked at, so that nothing old is acted on.
+ */
+import { type Cib, clusterOption, emptyCib } from '@systole/cib';
+import { Controller, mayReceive, mayRun, remoteTerm } from '@systole/crm';
+import {
+  elapsed,
+  type Instant,
+  invariant,
+  later,
+  NodeIds,
+  type ProcessEnded,
+  type QueueUsage,
+  TimerTable,
+  unreachable,
+} from '@systole/kernel';
+import { LocalResourceManager } from '@systole/lrm';
+import {
+  type EngineStatus,
+  KeyRotation,
+  type KeyStatus,
+  messageBytesCeiling,
+  pendingBytes,
+  pendingEntries,
+  windowBytes,
+  windowEntries,
+} from '@systole/messaging';
+import { Fencer, type FencingEvent, historyLengthMax, targetOf } from '@systole/stonith';
+import { Alerts } from '@systole/alerts/alerts';
+import type { AlertResult } from '@systole/alerts/context';
+import type { NodeConfiguration, NodeStart, MessagingPort, SavedLocks } from './context/node-start.ts';
+import { cibFormat, type NodeEffect, type NodeInput, type ProcessOwner } from './context/contract.ts';
+import { ChangeGate } from './routing/change-gate.ts';
+import { CrmRouter } from './routing/crm-router.ts';
+import { LockManager } from '@systole/dlm/lock-manager';
+import { type LockspaceReport, LocksRouter } from './routing/locks-router.ts';
+import { restored } from './storage/durable-cib.ts';
+import { FencerRouter } from './routing/fencer-router.ts';
+import { routeAlertsEffect } from './routing/alerts-router.ts';
+import { routeLinksEffect } from './routing/links-router.ts';
+import { routeLrmEffect } from './routing/lrm-router.ts';
+import { RemoteLinks } from '@systole/remote/remote-links';
+import { MessagingRouter } from './routing/messaging-router.ts';
+import { allNames, messagingSetup } from './messaging/messaging-setup.ts';
+import { localMessaging } from './messaging/local-messaging.ts';
+import { MessagingSettings } from './routing/messaging-settings.ts';
+import { CleanDepartures } from './quorum/clean-departures.ts';
+import { Network, type NetworkSettings } from './network/network.ts';
+import type { NodeContext, RoutedInput } from './routing/node-context.ts';
+import { Persistence } from './routing/persistence.ts';
+import { RemoteNodesRequirement } from './routing/remote-nodes-requirement.ts';
+import { RequestRouter } from './routing/request-router.ts';
+import { QuorumGracePeriod } from './routing/quorum-grace-period.ts';
+import { StartedConfigurations } from './routing/started-configurations.ts';
+
+const nothingSaved = { cib: emptyCib, records: [] } as const;
+
+/** A gap between two steps longer than this is a pause of this node: messaging hears of it before anything else. */
+const pauseMs = 150;
+
+export class ClusterNode {
+  readonly startedConfigurations = new StartedConfigurations();
+  readonly #start: NodeStart;
+  /** Messaging runs in this thread, and learns of a pause from the first step after it. */
+  readonly #isLocal: boolean;
+  // The parts that decide.
+  readonly #engine: MessagingPort;
+  readonly #crm: Controller;
+  readonly #lrm: LocalResourceManager;
+  readonly #fencer: Fencer;
+  readonly #keys: KeyRotation;
+  readonly #network: Network;
+  readonly #alerts: Alerts;
+  readonly #links: RemoteLinks;
+  // Their places in the node.
+  readonly #messagingRouter: MessagingRouter;
+  readonly #crmRouter: CrmRouter;
+  readonly #fencerRouter: FencerRouter;
+  readonly #locks: LocksRouter;
+  readonly #gate: ChangeGate;
+  readonly #requests: RequestRouter;
+  readonly #settings: MessagingSettings;
+  readonly #persistence: Persistence;
+  readonly #quorumGrace: QuorumGracePeriod;
+  readonly #cleanDepartures: CleanDepartures;
+  readonly #timers = new TimerTable<() => void>();
+  /** Who is told of a process's end, by its id. */
+  readonly #processes: Map<string, ProcessOwner>;
+  #lastStep: Instant;
+  #isStopping = false;
+  #hasStopped = false;
+  #work: RoutedInput[] = [];
+  #effects: NodeEffect[] = [];
+  readonly #context: NodeContext = {
+    now: () => this.#lastStep,
+    enqueue: (work) => void this.#work.push(work),
+    emit: (effect) => void this.#effects.push(effect.type === 'answer' ? this.#gate.withWarnings(effect) : effect),
+    submit: (submission, view) => this.#messagingRouter.submit(submission, view),
+    startTimer: (id, delayMs, expired) => this.#timers.start(id, later(this.#lastStep, delayMs), expired),
+    stopTimer: (id) => this.#timers.stop(id),
+    startProcess: (owner, process) => {
+      this.#processes.set(process.id, owner);
+      this.#effects.push({ ...process, owner });
+    },
+    stop: (exitCode, reason, isKnown = false) => this.#stop(exitCode, reason, isKnown),
+    report: (subsystem, level, event, text, fields) =>
+      void this.#effects.push({ type: 'report', subsystem, level, event, text, fields }),
+  };
+
+  constructor(start: NodeStart) {
+    const { configuration, ports, saved, now } = start;
+    const { self, places, probesAtOnce, messaging, rotation } = configuration;
+    const { random, wallClock, timeZone = 'UTC', firstExisting } = ports;
+    this.#start = start;
+    this.#isLocal = ports.messaging === undefined;
+    this.#lastStep = now;
+    const fenceAgents = saved.survivors.filter((id) => targetOf(id) !== undefined);
+    const ofResources = saved.survivors.filter((id) => !fenceAgents.includes(id));
+    this.#processes = new Map([
+      ...ofResources.map((id) => [id, 'lrm'] as const),
+      ...fenceAgents.map((id) => [id, 'stonith'] as const),
+    ]);
+    const cib = restored(saved.cib);
+    const names = allNames(configuration, cib?.state.cib ?? emptyCib);
+    const ids = NodeIds.of(names);
+    invariant(ids.ok, ids.ok ? '' : ids.error);
+    const format = saved.cib?.format ?? cibFormat;
+    const setup = messagingSetup(configuration, names, format);
+    invariant(setup.ok, setup.ok ? '' : setup.error);
+
+    this.#engine = ports.messaging ?? localMessaging(setup.value, ports, saved.membership, now);
+    this.#crm = new Controller({
+      self,
+      incarnation: this.#engine.status(now).incarnation,
+      expectedNodes: configuration.nodes,
+      initialGraceMs: configuration.initialGraceMs,
+      random,
+      wallClock,
+      timeZone,
+      isQuorumHeldNow: () => this.#engine.isQuorumHeldNow(),
+      ...(configuration.watchdogMs === undefined ? {} : { watchdogMs: configuration.watchdogMs }),
+      isCopiedMachine: saved.isFromElsewhere === true,
+      ...(cib === undefined && saved.hasLostCib !== true
+        ? {}
+        : {
+            saved: {
+              state: cib?.state ?? nothingSaved,
+              lineage: cib?.lineage ?? 0,
+              hasLost: saved.hasLostCib === true,
+              lastCommit: saved.cib?.lastCommit,
+            },
+          }),
+      now,
+    });
+    this.#lrm = new LocalResourceManager({
+      node: self,
+      nodeId: self,
+      places,
+      probesAtOnce,
+      firstExisting,
+      refusalOf: (operation) => this.#crm.refusalOf(operation),
+      wallClock,
+    });
+    this.#fencer = new Fencer({ node: self, random, wallClock, places, firstExisting });
+    this.#network = new Network(self, names, messaging, (id) => this.#name(id));
+    this.#alerts = new Alerts({
+      self,
+      incarnation: this.#engine.status(now).incarnation,
+      clusterName: messaging.clusterName,
+      timeZone,
+      places,
+      wallClock,
+      cib: () => this.#crm.cib,
+      isDc: () => this.#crm.state.dc === self,
+      hasQuorum: () => this.#crm.state.quorum === 'held',
+      isLeaving: () => this.#crm.state.isLeaving,
+      isShared: () => this.#crm.sharesAlerts,
+    });
+    this.#links = new RemoteLinks(
+      {
+        self,
+        cib: () => this.#crm.cib,
+        termOf: (node) => remoteTerm(this.#crm.cib, node),
+        mayHold: () =>
+          this.#crm.state.quorum === 'held' ||
+          clusterOption(this.#crm.cib.configuration, 'no-quorum-policy') === 'ignore',
+      },
+      now,
+    );
+    this.#keys = new KeyRotation({
+      self,
+      clusterName: messaging.clusterName,
+      ring: { keys: messaging.keys, ...(rotation === undefined ? {} : { rotation }) },
+      nodes: names,
+      random,
+    });
+
+    this.#quorumGrace = new QuorumGracePeriod(this.#context);
+    this.#cleanDepartures = new CleanDepartures(self);
+    this.#persistence = new Persistence(this.#crm, this.#context);
+    this.#persistence.requireFormat(format);
+    const isTwoNode = configuration.quorum.twoNode === true;
+    this.#fencerRouter = new FencerRouter(
+      {
+        self,
+        isTwoNode,
+        wallClock,
+        timeZone,
+        watchdogMs: configuration.watchdogMs ?? 0,
+        outdatedQuorumMs: configuration.outdatedQuorumMs ?? 0,
+      },
+      this.#context,
+    );
+    this.#settings = new MessagingSettings(
+      {
+        configuration,
+        ids: ids.value,
+        engine: this.#engine,
+        keys: this.#keys,
+        network: this.#network,
+        persistence: this.#persistence,
+        format,
+        take: (effect) => this.#messagingRouter.take(effect),
+        viewNumber: () => this.#messagingRouter.view?.tag.number,
+      },
+      this.#context,
+    );
+    const shared = {
+      self,
+      engine: this.#engine,
+      crm: this.#crm,
+      fencerRouter: this.#fencerRouter,
+      persistence: this.#persistence,
+      settings: this.#settings,
+      quorumGrace: this.#quorumGrace,
+      cleanDepartures: this.#cleanDepartures,
+      nameOf: (id: number) => this.#name(id),
+    };
+    const members = (): readonly number[] => this.#messagingRouter.view?.members.map(({ node }) => node) ?? [];
+    const noLocks: SavedLocks = { boot: String(this.#engine.status(now).incarnation), has: [], spaces: {} };
+    const { spaces, ...locks } = saved.locks ?? noLocks;
+    this.#locks = new LocksRouter(
+      {
+        manager: new LockManager({ self, address: ports.ownAddress ?? (() => ''), saved: spaces, ...locks }),
+        crm: this.#crm,
+        members: () => members().map((id) => this.#name(id)),
+        observe: (effect) => ports.observe?.({ part: 'locks', effect }),
+      },
+      this.#context,
+    );
+    this.#gate = new ChangeGate(
+      { ports, places, messageBytesMax: messaging.messageBytesMax, cib: () => this.#crm.cib },
+      this.#context,
+    );
+    this.#requests = new RequestRouter({ ...shared, members, gate: this.#gate }, this.#context);
+    this.#messagingRouter = new MessagingRouter(
+      {
+        ...shared,
+        isLocal: this.#isLocal,
+        wallClock,
+        requests: this.#requests,
+        observe: (effect) => ports.observe?.({ part: 'messaging', effect }),
+      },
+      this.#context,
+    );
+    const remoteNodes = new RemoteNodesRequirement(
+      { ...shared, view: () => this.#messagingRouter.view, format },
+      this.#context,
+    );
+    this.#crmRouter = new CrmRouter(
+      { ...shared, messaging: this.#messagingRouter, remoteNodes, wallClock },
+      this.#context,
+    );
+
+    const { resources, hasRebooted, fencing } = saved;
+    if (fencing !== undefined) this.#work.push({ for: 'stonith', input: { type: 'restoreHistory', events: fencing } });
+    this.#work.push({ for: 'stonith', input: { type: 'restoreAgents', processes: fenceAgents } });
+    this.#work.push({ for: 'lrm', input: { type: 'restore', saved: resources, survivors: ofResources, hasRebooted } });
+    this.#fencerRouter.configurationChanged(emptyCib, this.#crm.cib, { isWhole: true });
+  }
+
+  // ---- what others may look at ------------------------------------------------------------------------------------
+
+  get self(): string {
+    return this.#start.configuration.self;
+  }
+
+  get cib(): Cib {
+    return this.#crm.cib;
+  }
+
+  get controller(): Controller {
+    return this.#crm;
+  }
+
+  get fencingHistory(): readonly FencingEvent[] {
+    return this.#fencerRouter.history;
+  }
+
+  /** How alerts from this node were received last. */
+  get alertResults(): readonly AlertResult[] {
+    return this.#alerts.results;
+  }
+
+  /** Remote nodes that are connected through this one. */
+  get heldRemotes(): readonly string[] {
+    return this.#links.held;
+  }
+
+  /** Locks that kernels share, and for whom they wait. */
+  lockspaces(now: Instant): readonly LockspaceReport[] {
+    return this.#locks.report(now);
+  }
+
+  /** The local resource manager has nothing queued or in flight. */
+  get isLocallyIdle(): boolean {
+    return this.#lrm.isIdle();
+  }
+
+  /** As this node's file has them. */
+  get quorumSettings(): NodeConfiguration['quorum'] {
+    return this.#start.configuration.quorum;
+  }
+
+  /** The size limit of one message, and of the CIB. */
+  get messageBytesMax(): number {
+    return this.#start.configuration.messaging.messageBytesMax;
+  }
+
+  messagingStatus(now: Instant): EngineStatus {
+    return this.#engine.status(now);
+  }
+
+  /** Which cluster keys this node has, and how far a change of them has come. Without the keys. */
+  get keyStatus(): KeyStatus {
+    return this.#keys.status();
+  }
+
+  /** What is in force of the links and the timing. */
+  get network(): NetworkSettings {
+    return this.#network.settings;
+  }
+
+  /** How full each bounded queue is. */
+  queueUsage(now: Instant): readonly QueueUsage[] {
+    const { logEntries, logBytes, pendingEntries: entries, pendingBytes: bytes } = this.#engine.status(now).order;
+    return [
+      // What is not stable: the sequencer waits at the window, and a whole message may be under way when it fills.
+      { queue: 'messaging log entries', count: logEntries, max: 2 * windowEntries },
+      { queue: 'messaging log bytes', count: logBytes, max: windowBytes + messageBytesCeiling },
+      { queue: 'messaging submissions', count: entries, max: pendingEntries },
+      { queue: 'messaging submitted bytes', count: bytes, max: pendingBytes + messageBytesCeiling },
+      ...this.#crm.queueUsage,
+      ...this.#lrm.queueUsage,
+      ...this.#messagingRouter.queueUsage,
+      ...this.#alerts.queueUsage,
+      { queue: 'fencing history', count: this.#fencerRouter.history.length, max: historyLengthMax },
+    ];
+  }
+
+  nodeName(id: number): string | undefined {
+    return this.#settings.ids.name(id);
+  }
+
+  /**
+   * Whether the watchdog may be fed: this node may act, or what it must stop is stopped. A node that has lost quorum
+   * and cannot stop its services in time is reset with them.
+   */
+  get mayFeedWatchdog(): boolean {
+    return this.#quorumGrace.mayAct(this.#crm.state.quorum === 'lost') || !this.isWatchdogReliedOn;
+  }
+
+  /** Something runs here, or may begin to, that others might start once they take this machine's silence for its reset. */
+  get isWatchdogReliedOn(): boolean {
+    return !this.isEmpty && this.#cleanDepartures.isWatchdogReliedOn(this.#crm.cib);
+  }
+
+  /** Nothing runs here, and nothing is on the way. */
+  get isEmpty(): boolean {
+    return (
+      !this.#lrm.hasUnseen &&
+      !this.#lrm.history().some(mayRun) &&
+      this.#lrm.isIdle() &&
+      !this.#locks.isSharing &&
+      !this.#mayReceive
+    );
+  }
+
+  /** A virtual machine may arrive here. What was sent before this machine started does not. */
+  get #mayReceive(): boolean {
+    const { configuration, saved } = this.#start;
+    return (this.#quorumGrace.hasEverHeld || !saved.hasRebooted) && mayReceive(this.#crm.cib, configuration.self);
+  }
+
+  /** Whether this partition has quorum and no other can have it: with `two_node` one that is alone is not the only one. */
+  get isQuorumExclusive(): boolean {
+    const isAlone = (this.#messagingRouter.view?.members.length ?? 0) < 2;
+    const { quorum, outdatedQuorumMs = 0 } = this.#start.configuration;
+    return this.#crm.state.quorum === 'held' && outdatedQuorumMs === 0 && !(quorum.twoNode === true && isAlone);
+  }
+
+  /** Members have ordered the fencing of this node lately, and may soon take it for reset. */
+  get isBeingFenced(): boolean {
+    return this.#fencer.isTarget;
+  }
+
+  // ---- stepping ---------------------------------------------------------------------------------------------------
+
+  /** When `step({ type: 'tick' })` is due at the latest. */
+  wakeAt(): Instant {
+    if (this.#hasStopped) return Number.MAX_SAFE_INTEGER as Instant; // nothing is due any more (simulator, seed 6027)
+    const timer = this.#timers.next();
+    const engine = this.#engine.wakeAt();
+    return timer === undefined || engine < timer ? engine : timer;
+  }
+
+  /** A tick at this time needs none of the datagrams that can wait. */
+  isHeartbeatPrepared(now: Instant): boolean {
+    return this.#engine.isHeartbeatPrepared(now);
+  }
+
+  step(input: NodeInput, now: Instant): readonly NodeEffect[] {
+    if (this.#hasStopped) return [];
+    this.#effects = [];
+    const hasPaused = elapsed(this.#lastStep, now) > pauseMs;
+    this.#lastStep = now;
+    if (hasPaused && input.type !== 'datagram' && input.type !== 'tick' && this.#isLocal) {
+      this.#work.push({ for: 'messaging', input: { type: 'tick' } });
+      this.#routeInputs(now);
+    }
+    this.#take(input, now);
+    this.#routeInputs(now);
+    return this.#effects;
+  }
+
+  #take(input: NodeInput, now: Instant): void {
+    switch (input.type) {
+      case 'tick':
+        this.#work.push({ for: 'messaging', input });
+        this.#routeInputs(now);
+        for (let expired = this.#timers.takeDue(now); expired !== undefined; expired = this.#timers.takeDue(now)) {
+          expired();
+          this.#routeInputs(now);
+        }
+        break;
+      case 'datagram':
+      case 'linkChanged':
+      case 'sendFailed':
+      case 'gone':
+      case 'clockStepped':
+      case 'wallClock':
+      case 'backlog':
+      case 'readmit':
+      case 'deviceVerdict':
+        this.#work.push({ for: 'messaging', input });
+        break;
+      case 'messaging':
+        for (const effect of input.effects) this.#messagingRouter.take(effect);
+        break;
+      case 'saved':
+        this.#persistence.saved(input);
+        break;
+      case 'processEnded':
+        this.#processEnded(input);
+        break;
+      case 'processGone':
+      case 'secretsRead':
+      case 'agentsChanged':
+      case 'hint':
+        this.#work.push({ for: 'lrm', input });
+        break;
+      case 'remoteOpened':
+      case 'remoteReceived':
+      case 'remoteClosed':
+      case 'said':
+        this.#work.push({ for: 'links', input });
+        break;
+      case 'wanted':
+      case 'locksStopped':
+      case 'fileLock':
+        this.#work.push({ for: 'locks', input });
+        break;
+      case 'arbiters':
+        this.#work.push({ for: 'keys', input });
+        break;
+      case 'fileChanged':
+        this.#work.push({ for: 'network', input });
+        break;
+      case 'collected':
+        this.#requests.collected(input);
+        break;
+      case 'scheduled':
+        this.#work.push({ for: 'crm', input });
+        break;
+      case 'request':
+        this.#requests.take(input.requestId, input.request);
+        break;
+      case 'shutDown':
+        if (this.#isStopping) this.#leaveAtOnce();
+        this.#isStopping = true;
+        this.#work.push({ for: 'crm', input });
+        break;
+      default:
+        unreachable(input);
+    }
+  }
+
+  #routeInputs(now: Instant): void {
+    for (let work = this.#work.shift(); work !== undefined; work = this.#work.shift()) {
+      switch (work.for) {
+        case 'messaging':
+          this.#messagingRouter.step(work.input, work.view);
+          break;
+        case 'crm':
+          for (const effect of this.#crm.step(work.input, now)) {
+            this.#start.ports.observe?.({ part: 'crm', effect });
+            this.startedConfigurations.see(effect, this.self, this.cib.configuration);
+            if (work.unconfirmedAt !== undefined && effect.type === 'answer' && effect.answer.ok)
+              this.#persistence.unconfirmed.hold(effect, work.unconfirmedAt);
+            else this.#crmRouter.take(effect);
+          }
+          if (work.input.type === 'delivered') this.#persistence.delivered(work.input.position);
+          break;
+        case 'lrm':
+          for (const effect of this.#lrm.step(work.input, now)) {
+            this.#start.ports.observe?.({ part: 'lrm', effect });
+            routeLrmEffect(effect, this.#context);
+          }
+          break;
+        case 'stonith':
+          for (const effect of this.#fencer.step(work.input, now)) {
+            this.#start.ports.observe?.({ part: 'stonith', effect });
+            this.#fencerRouter.take(effect);
+          }
+          break;
+        case 'alerts':
+          for (const effect of this.#alerts.step(work.input, now)) routeAlertsEffect(effect, this.#context);
+          break;
+        case 'links':
+          for (const effect of this.#links.step(work.input, now)) routeLinksEffect(effect, this.#context);
+          break;
+        case 'keys':
+          for (const effect of this.#keys.step(work.input)) this.#settings.fromKeys(effect);
+          break;
+        case 'network':
+          for (const effect of this.#network.step(work.input, this.#engine.status(now), now))
+            this.#settings.fromNetwork(effect);
+          break;
+        case 'locks':
+          if (work.input === undefined) this.#locks.factsChanged();
+          else this.#locks.step(work.input);
+          break;
+        default:
+          unreachable(work);
+      }
+    }
+  }
+
+  #processEnded(input: ProcessEnded): void {
+    const owner = this.#processes.get(input.id);
+    this.#processes.delete(input.id);
+    if (owner === 'admission') this.#gate.processEnded(input);
+    else if (owner !== undefined) this.#work.push({ for: owner, input });
+  }
+
+  // ---- the end ----------------------------------------------------------------------------------------------------
+
+  /**
+   * The operator does not want to wait. With services running here, leaving in order would let the others start second copies:
+   * then this node stops without leaving, and is fenced like any that is lost.
+   */
+  #leaveAtOnce(): void {
+    if (this.isEmpty)
+      this.#work.push({ for: 'messaging', input: { type: 'leave', reason: 'second stop signal: leaving at once' } });
+    else
+      this.#context.stop(
+        1,
+        'second stop signal while resources run here: stopping now; the other nodes will fence this one',
+      );
+  }
+
+  #stop(exitCode: number, reason: string, isKnown: boolean): void {
+    const needsWatchdog = this.isWatchdogReliedOn && !(isKnown && this.mayFeedWatchdog);
+    for (const effect of this.#alerts.step({ type: 'stopping' }, this.#lastStep))
+      routeAlertsEffect(effect, this.#context);
+    this.#hasStopped = true;
+    this.#work = [];
+    this.#effects.push({ type: 'stop', exitCode, reason, needsWatchdog });
+  }
+
+  #name(id: number): string {
+    return this.nodeName(id) ?? `#${id}`;
+  }
+}
+
+export const createNode = (start: NodeStart): ClusterNode => new ClusterNode(start);

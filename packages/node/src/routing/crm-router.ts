@@ -1,0 +1,147 @@
+/**
+ * Routes what the controller wants: its orders for this node go to the local resource manager, its fencing to the fencer, its messages
+ * into the agreed order, and a changed CIB to all parts that act by it.
+ */
+import type { Cib } from '@systole/cib';
+import { type Controller, type CrmEffect, mayLeaveServices, nodesGoneDown } from '@systole/crm';
+import { type Epoch, nodeIdOf, unreachable } from '@systole/kernel';
+import { sameGuards } from './fencer-settings.ts';
+import type { FencerRouter } from './fencer-router.ts';
+import type { MessagingRouter } from './messaging-router.ts';
+import type { MessagingSettings } from './messaging-settings.ts';
+import type { NodeContext } from './node-context.ts';
+import type { Persistence } from './persistence.ts';
+import type { RemoteNodesRequirement } from './remote-nodes-requirement.ts';
+
+interface CrmRouterParts {
+  readonly crm: Controller;
+  readonly fencerRouter: FencerRouter;
+  readonly messaging: MessagingRouter;
+  readonly settings: MessagingSettings;
+  readonly persistence: Persistence;
+  readonly remoteNodes: RemoteNodesRequirement;
+  readonly wallClock: () => Epoch;
+}
+
+export class CrmRouter {
+  readonly #parts: CrmRouterParts;
+  readonly #context: NodeContext;
+
+  constructor(parts: CrmRouterParts, context: NodeContext) {
+    this.#parts = parts;
+    this.#context = context;
+  }
+
+  take(effect: CrmEffect): void {
+    const { enqueue, emit, submit, startTimer, stopTimer, stop } = this.#context;
+    switch (effect.type) {
+      case 'send': {
+        const { message, service, messageId } = effect;
+        const view = this.#parts.crm.state.viewNumber ?? 0;
+        submit({ envelope: { to: 'crm', message }, service, crmId: messageId }, view);
+        break;
+      }
+      case 'execute':
+      case 'cancel':
+      case 'markFailed':
+      case 'expectArrival':
+        enqueue({ for: 'lrm', input: effect });
+        break;
+      case 'forget':
+        enqueue({ for: 'lrm', input: { ...effect, looksAfterwards: true } });
+        break;
+      case 'fence':
+      case 'confirmDown':
+      case 'memberJoined':
+      case 'watchPower':
+        enqueue({ for: 'stonith', input: effect });
+        break;
+      case 'relay': {
+        const { order } = effect;
+        const whole = order.type === 'forget' ? { ...order, looksAfterwards: true } : order;
+        enqueue({ for: 'links', input: { ...effect, order: whole } });
+        break;
+      }
+      case 'acknowledge':
+      case 'releaseRemotes':
+        enqueue({ for: 'links', input: effect });
+        break;
+      case 'readmit':
+        enqueue({ for: 'messaging', input: { type: 'readmit', node: nodeIdOf(effect.node) } });
+        break;
+      case 'expectReturn':
+        enqueue({ for: 'messaging', input: { ...effect, node: nodeIdOf(effect.node) } });
+        break;
+      case 'cibChanged':
+        this.#cibChanged(effect);
+        break;
+      case 'integrated':
+        this.#parts.persistence.agreed(effect.number);
+        enqueue({ for: 'stonith', input: { type: 'cibAgreed' } });
+        break;
+      case 'confirmed':
+        this.#parts.remoteNodes.look();
+        this.#parts.persistence.confirmed();
+        break;
+      case 'schedule':
+      case 'keepInput':
+      case 'answer':
+      case 'resetSelf':
+        emit(effect);
+        break;
+      case 'leave':
+        if (effect.isClean) enqueue({ for: 'messaging', input: { type: 'leave', reason: effect.reason } });
+        else stop(1, effect.reason);
+        break;
+      case 'alert':
+        enqueue({
+          for: 'alerts',
+          input: { type: 'happened', event: effect.event, at: this.#parts.wallClock() },
+        });
+        break;
+      case 'alerted':
+        enqueue({ for: 'alerts', input: effect });
+        break;
+      case 'report':
+        emit({ ...effect, subsystem: 'crm' });
+        break;
+      case 'startTimer':
+        startTimer(effect.id, effect.delayMs, () =>
+          enqueue({ for: 'crm', input: { type: 'timerExpired', id: effect.id } }),
+        );
+        break;
+      case 'stopTimer':
+        stopTimer(effect.id);
+        break;
+      default:
+        unreachable(effect);
+    }
+  }
+
+  #cibChanged({ before, after, isConfiguration, isWhole }: Extract<CrmEffect, { type: 'cibChanged' }>): void {
+    const { fencerRouter, messaging, persistence, remoteNodes, settings } = this.#parts;
+    remoteNodes.look();
+    this.#context.emit({ type: 'cibChanged', cib: after, isConfiguration });
+    this.#context.enqueue({ for: 'links', input: { type: 'lookAround' } });
+    this.#context.enqueue({ for: 'locks' });
+    for (const name of nodesGoneDown(before, after)) {
+      this.#context.enqueue({ for: 'messaging', input: { type: 'nodeDown', node: nodeIdOf(name) } });
+    }
+    if (!isConfiguration) {
+      if (messaging.view !== undefined && !sameGuards(before, after)) messaging.tellFencer();
+      // Who comes while services may be left behind may still do so when this node has gone.
+      if (hasNewMember(before, after) && mayLeaveServices(after.configuration)) persistence.save();
+      return;
+    }
+    const isNews = fencerRouter.configurationChanged(before, after, { isWhole });
+    if (isNews && messaging.view !== undefined) messaging.tellFencer();
+    settings.knowNodes(after);
+  }
+}
+
+const hasNewMember = ({ status: before }: Cib, { status: after }: Cib): boolean =>
+  before.nodes !== after.nodes &&
+  after.nodes.some(
+    ({ id, inCluster }) =>
+      inCluster === 'true' && !before.nodes.some((earlier) => earlier.id === id && earlier.inCluster === 'true'),
+  );

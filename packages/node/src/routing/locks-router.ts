@@ -1,0 +1,134 @@
+/**
+ * Tells the lock manager what it goes by, beside its own messages: who holds quorum, who is away and may still run something, and
+ * who was proven to be off. What it wants done goes to the kernel, by way of the host.
+ */
+import { type Cib, clusterOption } from '@systole/cib';
+import { type Controller, hasHistory, nodeState } from '@systole/crm';
+import { elapsed, type Instant, unreachable } from '@systole/kernel';
+import type { LocksEffect, LocksInput, LockspaceStatus } from '@systole/dlm/contract';
+import type { LockManager } from '@systole/dlm/lock-manager';
+import type { NodeContext } from './node-context.ts';
+
+interface LocksRouterParts {
+  readonly manager: LockManager;
+  readonly crm: Controller;
+  /** Names of the nodes in the present view. */
+  readonly members: () => readonly string[];
+  readonly observe: (effect: LocksEffect) => void;
+}
+
+/** A lockspace, and since when it has waited for the same. */
+export interface LockspaceReport extends LockspaceStatus {
+  readonly waitsMs?: number;
+}
+
+export class LocksRouter {
+  readonly #parts: LocksRouterParts;
+  readonly #context: NodeContext;
+  readonly #waits = new Map<string, { readonly why: string; readonly since: Instant }>();
+  #told = '';
+
+  constructor(parts: LocksRouterParts, context: NodeContext) {
+    this.#parts = parts;
+    this.#context = context;
+  }
+
+  /** Of each lockspace that is known here. */
+  report(now: Instant): readonly LockspaceReport[] {
+    return this.#parts.manager.status.map((space) => {
+      const wait = this.#waits.get(space.name);
+      return wait === undefined ? space : { ...space, waitsMs: elapsed(wait.since, now) };
+    });
+  }
+
+  /** This machine's kernel has locks in common with others: something is mounted. */
+  get isSharing(): boolean {
+    return this.#parts.manager.isSharing;
+  }
+
+  /** Quorum, or what is known of the nodes, may have changed. */
+  factsChanged(): void {
+    if (this.#parts.manager.isInUse) this.#tellFacts();
+  }
+
+  step(input: LocksInput): void {
+    this.#tellFacts();
+    this.#step(input);
+  }
+
+  #tellFacts(): void {
+    const { crm, members } = this.#parts;
+    const hasQuorum = crm.state.quorum === 'held';
+    const facts = { type: 'facts', hasQuorum, unproven: unprovenNodes(crm.cib, members()) } as const;
+    const text = JSON.stringify(facts);
+    if (text === this.#told) return;
+    this.#told = text;
+    this.#step(facts);
+  }
+
+  #step(input: LocksInput): void {
+    const { manager, observe } = this.#parts;
+    for (const effect of manager.step(input)) {
+      observe(effect);
+      this.#take(effect);
+    }
+    if (manager.isInUse || this.#waits.size > 0) this.#noteWaits();
+  }
+
+  #take(effect: LocksEffect): void {
+    const { emit, submit, report } = this.#context;
+    switch (effect.type) {
+      case 'send':
+        submit({ envelope: { to: 'locks', message: effect.message }, service: 'agreed' });
+        break;
+      case 'report':
+        report('node', effect.level, effect.event, effect.text, effect.fields);
+        break;
+      case 'resetSelf':
+      case 'stopLocks':
+      case 'startLocks':
+      case 'releaseLocks':
+      case 'saveLocks':
+      case 'answerFileLock':
+      case 'saveFileLocks':
+        emit(effect);
+        break;
+      default:
+        unreachable(effect);
+    }
+  }
+
+  #noteWaits(): void {
+    const now = this.#context.now();
+    const waiting = new Map(
+      this.#parts.manager.status.flatMap(({ name, waitsFor }) =>
+        waitsFor === undefined ? [] : [[name, `${waitsFor.what} ${waitsFor.nodes.join(' ')}`] as const],
+      ),
+    );
+    for (const name of this.#waits.keys()) if (!waiting.has(name)) this.#waits.delete(name);
+    for (const [name, why] of waiting)
+      if (this.#waits.get(name)?.why !== why) this.#waits.set(name, { why, since: now });
+  }
+}
+
+/**
+ * Nodes that are away and may still run something: lost and not fenced, never seen, or gone in order with services left behind.
+ * With fencing switched off nothing is proven by itself.
+ */
+function unprovenNodes(cib: Cib, members: readonly string[]): readonly string[] {
+  const fencesAtStart = clusterOption(cib.configuration, 'startup-fencing');
+  return cib.configuration.nodes.flatMap(({ name, type }) => {
+    if ((type ?? 'member') !== 'member' || members.includes(name)) return [];
+    const state = nodeState(cib, name);
+    const isOff = state === undefined ? !fencesAtStart : state.expected === 'down' && !hasHistory(state);
+    return isOff ? [] : [name];
+  });
+}
+
+/** Whether a message of controllers says that a node has been off: its name, and the run that it was in when that was ordered. */
+export function fencedBy(message: unknown): Extract<LocksInput, { type: 'fenced' }> | undefined {
+  if (typeof message !== 'object' || message === null) return undefined;
+  const { type, target, action, incarnation } = message as Readonly<Record<string, unknown>>;
+  if (type !== 'fenced' || action === 'on' || typeof target !== 'string') return undefined;
+  return { type, node: target, incarnation: typeof incarnation === 'number' ? incarnation : 0 };
+}

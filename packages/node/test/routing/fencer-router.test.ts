@@ -1,0 +1,57 @@
+/** What the fencer is told of its devices, where dates in rules decide on their parameters. */
+import { type Cib, importCib } from '@systole/cib';
+import { epoch } from '@systole/kernel';
+import { expect, test } from 'vitest';
+import type { NodeContext } from '../../src/routing/node-context.ts';
+import { FencerRouter } from '../../src/routing/fencer-router.ts';
+
+const evening = '2026-07-01T18:00:00';
+
+function cibWithDevice(): Cib {
+  const imported = importCib(`<cib><configuration><crm_config/><nodes/><resources>
+    <primitive id="power" class="stonith" type="fence_x">
+      <instance_attributes id="night" score="1"><rule id="r" score="0">
+        <date_expression id="e" operation="gt" start="${evening}"/></rule><nvpair id="a" name="ip" value="10.0.0.2"/></instance_attributes>
+      <instance_attributes id="day"><nvpair id="b" name="ip" value="10.0.0.1"/></instance_attributes>
+    </primitive></resources><constraints/></configuration></cib>`);
+  if (!imported.ok) throw new Error(imported.error.message);
+  return imported.value.cib;
+}
+
+test('a device under a date rule changes when the date comes, in local time', () => {
+  const before = Date.UTC(2026, 6, 1, 15, 50);
+  let now = before;
+  const addresses: unknown[] = [];
+  const timers: (readonly [delayMs: number, expired: () => void])[] = [];
+  const context = {
+    enqueue: ({
+      input,
+    }: {
+      readonly input: { readonly type: string; readonly devices?: readonly { parameters: object }[] };
+    }) => {
+      if (input.type === 'devicesChanged') addresses.push(input.devices?.[0]?.parameters);
+    },
+    startTimer: (_: string, delayMs: number, expired: () => void) => void timers.push([delayMs, expired]),
+    stopTimer: () => {},
+  } as unknown as NodeContext;
+  const options = {
+    self: 'n1',
+    isTwoNode: false,
+    wallClock: () => epoch(now),
+    timeZone: 'Europe/Berlin',
+    watchdogMs: 0,
+    outdatedQuorumMs: 0,
+  };
+  const router = new FencerRouter(options, context);
+  const cib = cibWithDevice();
+
+  router.configurationChanged(cib, cib, { isWhole: true });
+  expect(addresses).toEqual([{ ip: '10.0.0.1' }]);
+  const [delayMs = 0, expired] = timers[0] ?? [];
+  expect(delayMs).toBe(Date.parse(`${evening}+02:00`) + 1000 - before);
+
+  now += delayMs;
+  expired?.();
+  expect(addresses.at(-1)).toEqual({ ip: '10.0.0.2' });
+  expect(timers).toHaveLength(1);
+});

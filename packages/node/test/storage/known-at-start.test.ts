@@ -1,0 +1,54 @@
+/** What a node's records say of each other when it starts. */
+import { describe, expect, test } from 'vitest';
+import { firstCibRecord, knownAtStart } from '../../src/index.ts';
+import type { FoundRecords } from '../../src/storage/known-at-start.ts';
+
+const quorum = { base: { generation: 0, revision: 0, voters: [], deviceVotes: 0 }, lineage: 7 } as never;
+const membership = { type: 'present', content: { incarnation: 5, highestNumber: 8, quorum } } as const;
+const cib = { type: 'present', content: { ...firstCibRecord, lineage: 7 } } as const;
+const missing = { type: 'missing' } as const;
+const damaged = { type: 'damaged' } as const;
+const all: FoundRecords = { cib, membership, wasMember: true };
+
+describe('a node that starts', () => {
+  test('has forgotten nothing with all its records', () => {
+    expect(knownAtStart(all)).toEqual({ cib: cib.content, membership: membership.content, losses: [] });
+  });
+
+  test('for the first time has forgotten nothing', () => {
+    expect(knownAtStart({ cib: missing, membership: missing, wasMember: false })).toEqual({ losses: [] });
+  });
+
+  test('again, before it was ever in a quorate view, has forgotten nothing', () => {
+    const content = { ...membership.content, quorum: { ...(quorum as object), lineage: 0 } as never };
+    const found = { cib: missing, membership: { type: 'present', content }, wasMember: false } as const;
+    expect(knownAtStart(found)).toEqual({ membership: content, losses: [] });
+  });
+
+  test.for([
+    ['its CIB is damaged', { ...all, cib: damaged }, true],
+    ['its CIB is gone', { ...all, cib: missing, wasMember: false }, true],
+    ['its membership record is damaged', { ...all, membership: damaged }, false],
+    ['its membership record is gone', { ...all, membership: missing, wasMember: false }, false],
+    ['all is gone but the note beside its file', { cib: missing, membership: missing, wasMember: true }, true],
+    ['all is from another machine', { ...all, isFromElsewhere: true }, false],
+    ['all is damaged', { cib: damaged, membership: damaged, wasMember: false }, true],
+  ] as const)('says that it has forgotten where %s', ([, found, hasLostCib]) => {
+    const known = knownAtStart(found);
+    expect(known.membership?.hasForgotten).toBe(true);
+    expect(known.hasLostCib ?? false).toBe(hasLostCib);
+    expect(known.losses.length).toBeGreaterThan(0);
+  });
+
+  test('without its membership record counts its views on from the last one that its CIB knows', () => {
+    const content = { ...cib.content, entries: [{ view: 9, sequence: 1, message: undefined }] };
+    expect(knownAtStart({ ...all, membership: missing }).membership?.highestNumber).toBe(7);
+    const withEntry = knownAtStart({ ...all, cib: { type: 'present', content }, membership: damaged });
+    expect(withEntry.membership?.highestNumber).toBe(9);
+  });
+
+  test('keeps the record before the lost one, as a last resort', () => {
+    const found = { ...all, cib: { type: 'damaged', previous: cib.content } } as const;
+    expect(knownAtStart(found)).toMatchObject({ cib: cib.content, hasLostCib: true });
+  });
+});

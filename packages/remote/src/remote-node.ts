@@ -1,0 +1,419 @@
+/**
+ * The executor of a remote node: the local resource manager of a machine that is no member, and the member that it obeys.
+ * It decides nothing about services. Without a member its services go on, unless its own file says otherwise (`onLost`).
+ *
+ * What it tells is numbered, and kept until a member has acknowledged it: the next holder is told what the last one was not.
+ */
+import {
+  elapsed,
+  type Instant,
+  type KillProcess,
+  later,
+  type ProcessEnded,
+  type ProcessGone,
+  type StartProcess,
+  TimerTable,
+  unreachable,
+} from '@systole/kernel';
+import type { Report } from '@systole/crm';
+import {
+  type Hint,
+  LocalResourceManager,
+  type LrmEffect,
+  type LrmInput,
+  type LrmOptions,
+  type SavedResource,
+  type SecretsRead,
+  type WatchResource,
+} from '@systole/lrm';
+import {
+  checkFromMember,
+  type FromMember,
+  type FromRemote,
+  type NumberedTold,
+  pingEveryMs,
+  remoteProtocol,
+  silenceMs,
+  type Told,
+} from './protocol.ts';
+import { Obedience, type ObeyedTerm } from './obedience.ts';
+
+export interface RemoteRecord {
+  readonly incarnation: number;
+  readonly obeyed?: ObeyedTerm;
+}
+
+export type RemoteInput =
+  | { readonly type: 'connected'; readonly link: number }
+  | { readonly type: 'received'; readonly link: number; readonly message: unknown }
+  | { readonly type: 'disconnected'; readonly link: number }
+  /** What `saveObeyed` asked for is on disk, or could not be written. */
+  | { readonly type: 'obeyedSaved'; readonly isOk: boolean }
+  /** A helper program of an agent wants something of the cluster. Answered with `said`. */
+  | { readonly type: 'ask'; readonly id: string; readonly call: unknown }
+  | { readonly type: 'tick' }
+  | { readonly type: 'agentsChanged' }
+  | ProcessEnded
+  | ProcessGone
+  | SecretsRead
+  | Hint;
+
+export type RemoteEffect =
+  | { readonly type: 'send'; readonly link: number; readonly message: FromRemote }
+  | { readonly type: 'close'; readonly link: number; readonly reason: string }
+  /** Whom it obeys from now on. Answer with `obeyedSaved`. */
+  | { readonly type: 'saveObeyed'; readonly record: RemoteRecord }
+  | { readonly type: 'said'; readonly id: string; readonly answer: unknown }
+  | { readonly type: 'saveResource'; readonly resource: string; readonly saved?: SavedResource }
+  | StartProcess
+  | KillProcess
+  | { readonly type: 'readSecrets'; readonly id: string; readonly resource: string; readonly names: readonly string[] }
+  | WatchResource
+  | { readonly type: 'resetSelf'; readonly reason: string }
+  | Report;
+
+export interface RemoteStart {
+  readonly node: string;
+  readonly lrm: Omit<LrmOptions, 'node' | 'nodeId' | 'refusalOf'>;
+  /** Of the run before. */
+  readonly record: RemoteRecord | undefined;
+  readonly resources: readonly SavedResource[];
+  readonly survivors: readonly string[];
+  readonly hasRebooted: boolean;
+  /** What becomes of its services when no member has been heard for `lostAfterMs`. */
+  readonly onLost: 'keep' | 'stop' | 'reset';
+  readonly lostAfterMs: number;
+  readonly now: Instant;
+}
+
+/** So much is kept for members that cannot be reached; then monitors' results go first. */
+export const untoldMax = 10_000;
+
+/** Who has connected must say who he is within this time. */
+const greetingMs = 3000;
+
+export class RemoteNode {
+  readonly #start: RemoteStart;
+  readonly #lrm: LocalResourceManager;
+  readonly #obedience: Obedience;
+  readonly #incarnation: number;
+  readonly #timers = new TimerTable<() => void>();
+  readonly #untold = new Map<number, Told>();
+  #number = 0;
+  #now: Instant;
+  #effects: RemoteEffect[] = [];
+  /** What runs here is known. */
+  #isReady = false;
+  /** The link to the holder, once it is welcome. */
+  #holder: number | undefined;
+  /** Who will be welcome as soon as that is on disk, and what runs here is known. */
+  #next: { readonly link: number; isSaved: boolean } | undefined;
+  #lastHeardAt: Instant;
+  #isLost = false;
+  readonly #asked = new Set<string>();
+
+  constructor(start: RemoteStart) {
+    this.#start = start;
+    this.#now = start.now;
+    this.#lastHeardAt = start.now;
+    this.#obedience = new Obedience(start.record?.obeyed);
+    this.#incarnation = Math.max((start.record?.incarnation ?? 0) + 1, start.lrm.wallClock());
+    this.#lrm = new LocalResourceManager({ ...start.lrm, node: start.node, nodeId: start.node });
+    this.#timers.start('beat', later(start.now, pingEveryMs), () => this.#beat());
+  }
+
+  /** The first step. */
+  begin(now: Instant): readonly RemoteEffect[] {
+    const { resources: saved, survivors, hasRebooted } = this.#start;
+    return this.#step(now, () => this.#give({ type: 'restore', saved, survivors, hasRebooted }));
+  }
+
+  wakeAt(): Instant {
+    return this.#timers.next() ?? (Number.MAX_SAFE_INTEGER as Instant);
+  }
+
+  /** Who gives the orders, if anybody does now. */
+  get holder(): string | undefined {
+    return this.#holder === undefined ? undefined : this.#obedience.obeyed?.by;
+  }
+
+  get isIdle(): boolean {
+    return this.#lrm.isIdle();
+  }
+
+  step(input: RemoteInput, now: Instant): readonly RemoteEffect[] {
+    return this.#step(now, () => this.#take(input));
+  }
+
+  #step(now: Instant, act: () => void): readonly RemoteEffect[] {
+    this.#effects = [];
+    this.#now = now;
+    act();
+    return this.#effects;
+  }
+
+  #take(input: RemoteInput): void {
+    switch (input.type) {
+      case 'tick':
+        for (
+          let expired = this.#timers.takeDue(this.#now);
+          expired !== undefined;
+          expired = this.#timers.takeDue(this.#now)
+        )
+          expired();
+        break;
+      case 'connected': {
+        const { link } = input;
+        this.#timers.start(`greeting/${link}`, later(this.#now, greetingMs), () =>
+          this.#close(link, 'it says nothing'),
+        );
+        break;
+      }
+      case 'disconnected':
+        this.#gone(input.link);
+        break;
+      case 'received':
+        this.#received(input.link, input.message);
+        break;
+      case 'obeyedSaved':
+        if (this.#next === undefined) break;
+        if (input.isOk) {
+          this.#next.isSaved = true;
+          this.#welcome();
+        } else this.#close(this.#next.link, 'the disk refuses to keep whom this node obeys');
+        break;
+      case 'ask':
+        if (this.#holder === undefined) this.#effects.push({ type: 'said', id: input.id, answer: undefined });
+        else {
+          this.#asked.add(input.id);
+          this.#send(this.#holder, { type: 'ask', id: input.id, call: input.call });
+        }
+        break;
+      case 'processEnded':
+      case 'processGone':
+      case 'secretsRead':
+      case 'hint':
+      case 'agentsChanged':
+        this.#give(input);
+        break;
+      default:
+        unreachable(input);
+    }
+  }
+
+  // ---- links ------------------------------------------------------------------------------------------------------
+
+  #received(link: number, raw: unknown): void {
+    const checked = checkFromMember(raw);
+    if (!checked.ok) {
+      this.#report('warn', 'link.refused', `a member makes no sense: ${checked.error}`);
+      this.#close(link, checked.error);
+      return;
+    }
+    const message = checked.value;
+    if (message.type === 'hello' || message.type === 'look') {
+      this.#timers.stop(`greeting/${link}`);
+      if (message.node !== this.#start.node) this.#close(link, `this is ${this.#start.node}, not ${message.node}`);
+      else if (message.type === 'look') this.#refuse(link);
+      else this.#hello(link, message);
+      return;
+    }
+    if (link !== this.#holder) return; // it has been told so, or will be
+    this.#obedience.heard(this.#now);
+    this.#lastHeardAt = this.#now;
+    switch (message.type) {
+      case 'order':
+        this.#give(message.order);
+        break;
+      case 'ack':
+        for (const number of this.#untold.keys()) if (number <= message.number) this.#untold.delete(number);
+        break;
+      case 'said':
+        if (this.#asked.delete(message.id))
+          this.#effects.push({ type: 'said', id: message.id, answer: message.answer });
+        break;
+      case 'bye':
+        this.#close(link, message.reason);
+        break;
+      case 'ping':
+        break;
+      default:
+        unreachable(message);
+    }
+  }
+
+  #hello(link: number, hello: Extract<FromMember, { type: 'hello' }>): void {
+    const verdict = this.#obedience.judge(hello, this.#now);
+    if (verdict === 'refused') {
+      this.#refuse(link);
+      this.#report(
+        'info',
+        'link.refused',
+        `${hello.by} is refused: ${this.#start.node} obeys ${this.#obedience.obeyed?.by}`,
+      );
+      return;
+    }
+    for (const before of [this.#holder, this.#next?.link])
+      if (before !== undefined && before !== link) this.#close(before, `${hello.by} has taken over`);
+    const { by, term } = hello;
+    const obeyed = { by, term };
+    this.#obedience.obey(obeyed, this.#now);
+    this.#lastHeardAt = this.#now;
+    if (verdict === 'new') this.#give({ type: 'cancelQueued' });
+    this.#next = { link, isSaved: false };
+    this.#effects.push({ type: 'saveObeyed', record: { incarnation: this.#incarnation, obeyed } });
+  }
+
+  #welcome(): void {
+    if (this.#next?.isSaved !== true || !this.#isReady) return;
+    const { link } = this.#next;
+    this.#next = undefined;
+    this.#holder = link;
+    this.#isLost = false;
+    const untold = [...this.#untold].map(([number, message]): NumberedTold => ({ number, message }));
+    this.#send(link, {
+      type: 'welcome',
+      protocol: remoteProtocol,
+      incarnation: this.#incarnation,
+      number: this.#number,
+      history: [...this.#lrm.history()],
+      attributes: {},
+      underWay: [...this.#lrm.underWay],
+      untold,
+    });
+    this.#report('info', 'link.taken', `${this.#obedience.obeyed?.by} gives the orders`);
+  }
+
+  /** Who only looked, or is refused, has no more to say here. */
+  #refuse(link: number): void {
+    this.#timers.start(`greeting/${link}`, later(this.#now, greetingMs), () => this.#close(link, 'it has its answer'));
+    this.#send(link, this.#held());
+  }
+
+  #held(): FromRemote {
+    const { by = '', term = '0.0' } = this.#obedience.obeyed ?? {};
+    return { type: 'held', by, term, heardMs: this.#obedience.heardMs(this.#now) ?? -1 };
+  }
+
+  #send(link: number, message: FromRemote): void {
+    this.#effects.push({ type: 'send', link, message });
+  }
+
+  #close(link: number, reason: string): void {
+    this.#effects.push({ type: 'close', link, reason });
+    this.#gone(link);
+  }
+
+  #gone(link: number): void {
+    this.#timers.stop(`greeting/${link}`);
+    if (this.#next?.link === link) this.#next = undefined;
+    if (this.#holder !== link) return;
+    this.#holder = undefined;
+    for (const id of this.#asked) this.#effects.push({ type: 'said', id, answer: undefined });
+    this.#asked.clear();
+  }
+
+  #beat(): void {
+    this.#timers.start('beat', later(this.#now, pingEveryMs), () => this.#beat());
+    if (this.#holder !== undefined) {
+      if ((this.#obedience.heardMs(this.#now) ?? 0) >= silenceMs) this.#close(this.#holder, 'nothing is heard of it');
+      else this.#send(this.#holder, { type: 'ping' });
+    }
+    const { onLost, lostAfterMs } = this.#start;
+    if (this.#isLost || onLost === 'keep' || this.#holder !== undefined) return;
+    if (elapsed(this.#lastHeardAt, this.#now) < lostAfterMs || this.#obedience.obeyed === undefined) return;
+    this.#isLost = true;
+    const reason = `no member has been heard for ${lostAfterMs / 1000} s, and on_lost is ${onLost}`;
+    this.#report('error', 'node.lost', reason);
+    if (onLost === 'stop') this.#give({ type: 'stopAll' });
+    else this.#effects.push({ type: 'resetSelf', reason });
+  }
+
+  // ---- operations -------------------------------------------------------------------------------------------------
+
+  #give(input: LrmInput): void {
+    for (const effect of this.#lrm.step(input, this.#now)) this.#carryOut(effect);
+  }
+
+  #carryOut(effect: LrmEffect): void {
+    switch (effect.type) {
+      case 'startProcess':
+      case 'killProcess':
+      case 'readSecrets':
+      case 'watchResource':
+        this.#effects.push(effect);
+        break;
+      case 'startTimer': {
+        const { id } = effect;
+        this.#timers.start(id, later(this.#now, effect.delayMs), () => this.#give({ type: 'timerExpired', id }));
+        break;
+      }
+      case 'stopTimer':
+        this.#timers.stop(effect.id);
+        break;
+      case 'saveHistory': {
+        const { resource, saved } = effect;
+        this.#effects.push({ type: 'saveResource', resource, ...(saved === undefined ? {} : { saved }) });
+        break;
+      }
+      case 'operationEnded': {
+        const { operationId, resource, agent, record, alsoChanged, removed, hasSucceeded, expectedExitCode } = effect;
+        const result = { operationId, resource, agent, record, alsoChanged, removed, hasSucceeded, expectedExitCode };
+        this.#tell({ type: 'result', ...result });
+        break;
+      }
+      case 'operationCancelled': {
+        const { operationId, resource, removed } = effect;
+        if (operationId !== undefined || removed.length > 0)
+          this.#tell({ type: 'cancelled', operationId: operationId ?? '', resource, removed });
+        break;
+      }
+      case 'historyForgotten': {
+        const { operationId, resource, records } = effect;
+        if (operationId !== undefined)
+          this.#tell({ type: 'forgotten', operationId, resource, ...(records === undefined ? {} : { records }) });
+        break;
+      }
+      case 'ready':
+        this.#isReady = true;
+        this.#welcome();
+        break;
+      case 'askDevice':
+        this.#give({
+          type: 'deviceAnswered',
+          requestId: effect.requestId,
+          isOk: false,
+          reason: 'a remote node fences nobody',
+        });
+        break;
+      case 'askConnection': {
+        const result = { status: 4, exitCode: 3, exitReason: 'a remote node connects to no other' };
+        this.#give({ type: 'connectionAnswered', requestId: effect.requestId, result });
+        break;
+      }
+      case 'operationPending':
+        break;
+      case 'rejected':
+        this.#report('error', 'input.rejected', effect.reason);
+        break;
+      default:
+        unreachable(effect);
+    }
+  }
+
+  #tell(message: Told): void {
+    this.#number += 1;
+    this.#untold.set(this.#number, message);
+    if (this.#untold.size > untoldMax) {
+      const entries = [...this.#untold];
+      const [oldest] =
+        entries.find(([, one]) => one.type === 'result' && one.record.intervalMs > 0) ?? entries[0] ?? [];
+      if (oldest !== undefined) this.#untold.delete(oldest);
+    }
+    if (this.#holder !== undefined) this.#send(this.#holder, { type: 'told', number: this.#number, message });
+  }
+
+  #report(level: Report['level'], event: string, text: string): void {
+    this.#effects.push({ type: 'report', level, event, text, fields: {} });
+  }
+}

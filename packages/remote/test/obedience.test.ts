@@ -1,0 +1,34 @@
+import { instant } from '@systole/kernel';
+import { expect, test } from 'vitest';
+import { Obedience } from '../src/obedience.ts';
+import { compareTerms } from '../src/protocol.ts';
+
+const hello = (by: string, term: string, previous?: string) =>
+  ({ type: 'hello', protocol: 1, node: 'r1', by, term, ...(previous === undefined ? {} : { previous }) }) as const;
+const at = (ms: number) => instant(100_000 + ms);
+
+test('terms are places in an order, not texts', () => {
+  expect(['10.2', '9.30', '9.4'].toSorted(compareTerms)).toEqual(['9.4', '9.30', '10.2']);
+});
+
+test('a node that has obeyed nobody takes whoever comes first', () => {
+  expect(new Obedience(undefined).judge(hello('n1', '1.1'), at(0))).toBe('new');
+});
+
+test('a higher term takes the node over from a holder that is heard only if it knows that one', () => {
+  const obedience = new Obedience(undefined);
+  obedience.obey({ by: 'n1', term: '4.10' }, at(0));
+
+  expect(obedience.judge(hello('n2', '5.1', '4.10'), at(100))).toBe('new');
+  expect(obedience.judge(hello('n2', '5.1', '3.7'), at(100))).toBe('refused');
+  expect(obedience.judge(hello('n2', '5.1'), at(4999))).toBe('refused');
+  expect(obedience.judge(hello('n2', '5.1'), at(5000))).toBe('new');
+});
+
+test('an older term is refused, however long nobody was heard', () => {
+  const obedience = new Obedience({ by: 'n1', term: '4.10' });
+
+  expect(obedience.judge(hello('n2', '4.9', '4.10'), at(1_000_000))).toBe('refused');
+  expect(obedience.judge(hello('n2', '4.10'), at(1_000_000))).toBe('refused');
+  expect(obedience.judge(hello('n1', '4.10'), at(0))).toBe('again');
+});

@@ -1,0 +1,26 @@
+/** Corrects the rows of the policy engine where it assumes what it does not know. */
+import { ticketRisks } from '@systole/diagnostics/troubles/ticket-risks';
+import type { StatusReport } from '@systole/api';
+import type { Cib } from '@systole/cib';
+import { absenceCause, observedRows } from '@systole/crm';
+import type { ClusterState, ResourceStatusRow } from '@systole/pe';
+
+interface Reading {
+  readonly clusterState: ClusterState;
+  readonly cib: Cib;
+  /** Milliseconds since 1970. */
+  readonly at: number;
+}
+
+export const ticketMessages = ({ clusterState, cib, at }: Reading): StatusReport['messages'] =>
+  ticketRisks(cib, clusterState, at / 1000).map(({ level, text }) => ({ level, text }));
+
+export const asObserved = (
+  { clusterState, cib, at }: Reading,
+  rows: { readonly nodes: StatusReport['nodes']; readonly resources: readonly ResourceStatusRow[] },
+): Pick<StatusReport, 'nodes' | 'resources'> => ({
+  nodes: rows.nodes.map((row) =>
+    row.unclean === true && row.state !== 'online' ? { ...row, uncleanReason: absenceCause(cib, row.name) } : row,
+  ),
+  resources: observedRows(rows.resources, { clusterState, cib, now: at / 1000 }),
+});

@@ -1,0 +1,75 @@
+/** What this node knows of troubles beside the status: who ordered them, which devices could help, which links do not carry. */
+import { cibSize, sizeViolation } from '@systole/diagnostics/admission/size';
+import { configurationViolations } from '@systole/diagnostics/lint/rules';
+import { type AuthorOf, authorsIn } from '@systole/diagnostics/troubles/author';
+import type { Leftover, TroubleFacts } from '@systole/diagnostics/troubles/facts';
+import { type Configuration, isFenceHost, type ReplicaState } from '@systole/cib';
+import { epoch } from '@systole/kernel';
+import type { EngineStatus } from '@systole/messaging';
+import { fenceDevices } from '@systole/node';
+import type { StatusSources } from './status-sources.ts';
+
+type ConfigurationFacts = Pick<TroubleFacts, 'authorOf' | 'devicesFor' | 'leftovers' | 'violations' | 'cibSize'>;
+
+/** Made anew only when the configuration has changed, or what a date in a rule makes of it. */
+export class ConfigurationReader {
+  #records: ReplicaState['records'] | undefined;
+  #facts: ConfigurationFacts | undefined;
+  /** Milliseconds since 1970. */
+  #until = Infinity;
+
+  read({ node, wall, timeZone }: Pick<StatusSources, 'node' | 'wall' | 'timeZone'>): ConfigurationFacts {
+    const { state } = node.controller.replica;
+    if (this.#facts === undefined || this.#records !== state.records || wall() >= this.#until) {
+      const { devices, changeAt } = fenceDevices(state.cib, node.self, { at: epoch(wall()), timeZone });
+      this.#records = state.records;
+      this.#until = changeAt ?? Infinity;
+      const size = sizeViolation(cibSize(state.cib), node.messageBytesMax);
+      this.#facts = {
+        violations: configurationViolations(state.cib.configuration).filter(({ level }) => level === 'error'),
+        ...(size === undefined ? {} : { cibSize: size }),
+        authorOf: remembered(authorsIn(state)),
+        devicesFor: (target) => devices.filter(({ parameters }) => isFenceHost(parameters, target)).map(({ id }) => id),
+        leftovers: leftoversIn(state.cib.configuration),
+      };
+    }
+    return this.#facts;
+  }
+}
+
+function remembered(authorOf: AuthorOf): AuthorOf {
+  const known = new Map<string, ReturnType<AuthorOf>>();
+  return (owner, setting) => {
+    const key = `${setting} ${owner ?? ''}`;
+    if (!known.has(key)) known.set(key, authorOf(owner, setting));
+    return known.get(key);
+  };
+}
+
+/** By the names that `resource move` and `resource ban` give them. */
+const leftoversIn = ({ constraints }: Configuration): readonly Leftover[] =>
+  constraints.flatMap((constraint) => {
+    const word = /^cli-(prefer|ban)-/.exec(constraint.id)?.[1];
+    if (word === undefined || constraint.kind !== 'location' || constraint.resource === undefined) return [];
+    const { id, resource, node } = constraint;
+    return [{ id, resource, ...(node === undefined ? {} : { node }), isBan: word === 'ban' }];
+  });
+
+/** Of the members: links on which one is not heard that is heard on another one, and how their clocks go. */
+export function memberFacts(
+  { peers, view }: EngineStatus,
+  nameOf: (id: number) => string | undefined,
+): Pick<TroubleFacts, 'downLinks' | 'clocks'> {
+  const members = peers.flatMap((peer) => {
+    const name = nameOf(peer.node);
+    return name !== undefined && view.members.some(({ node }) => node === peer.node) ? [{ ...peer, name }] : [];
+  });
+  return {
+    downLinks: members.flatMap(({ name, links }) =>
+      links.some(({ up }) => up) ? links.filter(({ up }) => !up).map(({ link }) => ({ link, peer: name })) : [],
+    ),
+    clocks: members.flatMap(({ name, clockSkewMs }) =>
+      clockSkewMs === undefined ? [] : [{ peer: name, aheadMs: clockSkewMs }],
+    ),
+  };
+}

@@ -1,0 +1,62 @@
+/** Much changes, and many ask: what the status then costs, and what nobody is told. */
+import type { StatusReport } from '@systole/api';
+import type { Cib } from '@systole/cib';
+import { instant } from '@systole/kernel';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { SharedStatus } from '../src/shared-status.ts';
+import { largeCib, withCib } from '../../daemon/test/http/large-cluster.ts';
+import { OneNode } from '../../daemon/test/http/one-node.ts';
+
+/** What reading the CIB is taken to cost. */
+const costMs = 100;
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }));
+afterEach(() => void vi.useRealTimers());
+
+/** A node that has this CIB, and a clock that only reading it moves. */
+function busy() {
+  const one = new OneNode();
+  const state = { cib: largeCib(12, 2), clock: 1_900_000_000_000 };
+  const node = withCib(one.node, () => state.cib);
+  const sources = { ...one.backend, node, now: () => instant(state.clock), wall: () => (state.clock += costMs) };
+  return { state, status: new SharedStatus(sources, one.events) };
+}
+
+/** The same, and this service is gone from everywhere. */
+const without = ({ status, ...rest }: Cib, id: string): Cib => ({
+  ...rest,
+  status: {
+    ...status,
+    nodes: status.nodes.map((node) => ({ ...node, history: node.history.filter((one) => one.id !== id) })),
+  },
+});
+
+const isThere = ({ resources }: Pick<StatusReport, 'resources'>, id: string): boolean =>
+  resources.some((row) => row.id === id && row.nodes.length > 0);
+
+test('who asks meanwhile waits, is given one status with the others, and never what was before his question', async () => {
+  const { state, status } = busy();
+  expect(isThere(await status.current(), 'service-0')).toBe(true);
+  state.cib = without(state.cib, 'service-0');
+  const answers = Array.from({ length: 5 }, () => status.current());
+  state.cib = without(state.cib, 'service-1');
+  let isAnswered = false;
+  void Promise.race(answers).then(() => (isAnswered = true));
+  await vi.advanceTimersByTimeAsync(costMs);
+  expect(isAnswered).toBe(false);
+  await vi.advanceTimersByTimeAsync(10 * costMs);
+  const reports = await Promise.all(answers);
+  expect(new Set(reports.map(({ resources }) => resources)).size).toBe(1);
+  expect(reports.map((report) => ['service-0', 'service-1', 'service-2'].map((id) => isThere(report, id)))).toEqual(
+    reports.map(() => [false, false, true]),
+  );
+});
+
+test('a load balancer is told at once what is so now', async () => {
+  const { state, status } = busy();
+  await status.current();
+  expect(isThere(await status.placesOf('service-0'), 'service-0')).toBe(true);
+  state.cib = without(state.cib, 'service-0');
+  expect(isThere(await status.placesOf('service-0'), 'service-0')).toBe(false);
+  expect(isThere(await status.placesOf('service-2'), 'service-2')).toBe(true);
+});

@@ -1,0 +1,54 @@
+import { expect, test } from 'vitest';
+import { diskProblemAttribute, quorumOn, whyNotKept } from '../src/disk-problems.ts';
+import { OneNode } from '../../daemon/test/http/one-node.ts';
+
+const full = 'the disk under /state is full';
+
+test('a change that no disk can keep is refused at once, and the status says why', async () => {
+  const client = new OneNode().client('tester');
+  const change = async () => {
+    const { version } = await client.cib();
+    const value = { id: `set-${version.epoch}`, pairs: [] };
+    return client.change({ base: version, edits: [{ type: 'insert', path: ['configuration', 'options'], value }] });
+  };
+  const tell = (problem: string | null) =>
+    client.setAttributes({ node: 'n1', values: { [diskProblemAttribute]: problem } });
+
+  await tell(full);
+  await expect(change()).rejects.toMatchObject({ code: 'refused', message: expect.stringContaining(`n1: ${full}`) });
+  expect(await client.status()).toMatchObject({
+    changesRefused: `too few disks can keep a change: n1: ${full}`,
+    nodes: [{ name: 'n1', diskProblem: full }],
+  });
+  await tell(null);
+  await change();
+  expect((await client.status()).changesRefused).toBeUndefined();
+});
+
+test('what a quorum of disks can keep is kept, whoever asks', () => {
+  const { node } = new OneNode();
+  const cib = (...failing: readonly string[]) => ({
+    ...node.cib,
+    status: {
+      ...node.cib.status,
+      nodes: ['a', 'b', 'c'].map((name) => ({
+        id: name,
+        name,
+        history: [],
+        transientAttributes: failing.includes(name) ? [{ pairs: [{ name: diskProblemAttribute, value: full }] }] : [],
+      })),
+    },
+  });
+  const isMajority = (nodes: readonly string[]): boolean => nodes.length >= 2;
+  expect(whyNotKept(cib('a'), ['a', 'b', 'c'], isMajority)).toBeUndefined();
+  expect(whyNotKept(cib('a', 'b'), ['a', 'b', 'c'], isMajority)).toContain(`a: ${full}; b: ${full}`);
+  // What is not there can keep nothing either.
+  expect(whyNotKept(cib('a'), ['a', 'b'], isMajority)).toContain('a:');
+});
+
+test('a quorum is counted by the votes in force', () => {
+  const one = new OneNode();
+  const isQuorum = quorumOn(one.node, { quorum: { voters: [{ node: 1, votes: 1 }] } } as never, () => 3000 as never);
+  expect(isQuorum(['n1'])).toBe(true);
+  expect(isQuorum([])).toBe(false);
+});

@@ -1,0 +1,69 @@
+/** What two policy engines are asked about one cluster: as it is, with each node lost, and with each node in standby. */
+import type { Cib, Configuration } from '@systole/cib';
+import { inject, schedule } from '@systole/pe';
+import { withMaintenance } from './adoption.ts';
+import { type PlannedAction, actionsOfTransition } from './planned-actions.ts';
+import { explainResource } from '@systole/diagnostics/decision/explain';
+
+export type Question = { readonly type: 'now' } | { readonly type: 'lost' | 'standby'; readonly node: string };
+
+export const questionText = (question: Question): string => {
+  switch (question.type) {
+    case 'now':
+      return 'when maintenance ends';
+    case 'lost':
+      return `when ${question.node} is lost`;
+    case 'standby':
+      return `when ${question.node} goes to standby`;
+  }
+};
+
+/** Only members that are there are lost or sent to standby. */
+export function questionsFor({ configuration, status }: Cib): readonly Question[] {
+  const online = new Set(
+    status.nodes.filter(({ inCluster }) => !/^(?:false|0)?$/.test(inCluster ?? '')).map(({ id }) => id),
+  );
+  const nodes = configuration.nodes.filter(({ id, type = 'member' }) => type === 'member' && online.has(id));
+  return [
+    { type: 'now' },
+    ...nodes.map(({ name }) => ({ type: 'lost' as const, node: name })),
+    ...nodes.map(({ name }) => ({ type: 'standby' as const, node: name })),
+  ];
+}
+
+const inStandby = (configuration: Configuration, name: string): Configuration => ({
+  ...configuration,
+  nodes: configuration.nodes.map((node) => {
+    if (node.name !== name) return node;
+    const others = node.attributes.map((set) => ({ ...set, pairs: set.pairs.filter((one) => one.name !== 'standby') }));
+    const id = `takeover-standby-${node.id}`;
+    return { ...node, attributes: [{ id, pairs: [{ id: `${id}-on`, name: 'standby', value: 'on' }] }, ...others] };
+  }),
+});
+
+export interface Plan {
+  readonly actions: readonly PlannedAction[];
+  /** Why a resource will be where it will be, or why a node is fenced. */
+  readonly why: (subject: string) => string | undefined;
+}
+
+/** Our answer. `now`: milliseconds since 1970. */
+export function planOf(cib: Cib, question: Question, now: number, timeZone: string): Plan {
+  const awake = withMaintenance(cib.configuration, false);
+  const configuration = question.type === 'standby' ? inStandby(awake, question.node) : awake;
+  const asked = inject(
+    { ...cib, configuration },
+    question.type === 'lost' ? { nodesFailed: [question.node] } : {},
+    now,
+  );
+  if (!asked.ok) throw new Error(asked.error.join('; '));
+  const decision = schedule(asked.value, { now, timeZone, explains: true });
+  return {
+    actions: actionsOfTransition(decision.transition),
+    why: (subject) => {
+      const fencing = decision.transition.actions.find(({ kind, node }) => kind === 'fence' && node === subject);
+      const sentences = explainResource(decision, subject).map(({ sentence }) => sentence);
+      return fencing?.reason ?? sentences.find((sentence) => sentence !== '');
+    },
+  };
+}

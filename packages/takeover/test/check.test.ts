@@ -1,0 +1,157 @@
+import { type Cib, importCib } from '@systole/cib';
+import { describe, expect, test } from 'vitest';
+import { adoptionOf, withoutAttributes } from '../src/adoption.ts';
+import { leaseMs, otherLeaseHolder } from '../src/lease.ts';
+import { checkCib } from '../src/check-cib.ts';
+import { compareEngines, restless } from '../src/compare-engines.ts';
+import { compareActions, type PlannedAction, actionsOfGraph } from '../src/planned-actions.ts';
+import { planOf, questionsFor } from '../src/questions.ts';
+
+const now = 1_800_000_000_000;
+const digest = 'f2317cad3d54cec5d7d7aa7d0bf35cf8'; // of no parameters
+
+const record = (rsc: string, type: string, operation: string, code: number, status: number): string =>
+  `<lrm_resource id="${rsc}" class="ocf" provider="heartbeat" type="${type}"><lrm_rsc_op id="${rsc}_last_0" operation_key="${rsc}_${operation}_0" operation="${operation}" interval="0" call-id="5" rc-code="${code}" op-status="${status}" op-digest="${digest}" transition-key="1:1:0:a" transition-magic="${status}:${code};1:1:0:a"/></lrm_resource>`;
+
+const state = (id: string, name: string, history = '', attributes = ''): string =>
+  `<node_state id="${id}" uname="${name}" in_ccm="true" crmd="online" join="member" expected="member">
+    <transient_attributes id="${id}"><instance_attributes id="s-${id}">${attributes}</instance_attributes></transient_attributes>
+    <lrm id="${id}"><lrm_resources>${history}</lrm_resources></lrm></node_state>`;
+
+function cibOf(resources: string, states: string, more = ''): Cib {
+  const result = importCib(`<cib validate-with="pacemaker-3.9" have-quorum="1"><configuration>
+    <crm_config><cluster_property_set id="o"><nvpair id="o-s" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
+    <nodes><node id="1" uname="n1"/><node id="2" uname="n2"/></nodes><resources>${resources}</resources>${more}</configuration>
+    <status>${states}</status></cib>`);
+  if (!result.ok) throw new Error(result.error.message);
+  return result.value.cib;
+}
+
+const web = '<primitive id="web" class="ocf" provider="heartbeat" type="apache"/>';
+const atRest = cibOf(web, state('1', 'n1', record('web', 'apache', 'start', 0, 0)) + state('2', 'n2'));
+
+const action = (operation: string, subject: string, node: string): PlannedAction => ({ operation, subject, node });
+
+describe('what a CIB tells about a takeover', () => {
+  test('is nothing for a cluster at rest', () => {
+    expect(checkCib(atRest, now)).toEqual([]);
+  });
+
+  test('names what would be lost, with what to do', () => {
+    const remote = '<primitive id="far" class="ocf" provider="pacemaker" type="remote"/>';
+    const pending = state('1', 'n1', record('web', 'apache', 'start', 193, -1));
+    const found = checkCib(cibOf(web + remote, pending + state('2', 'n2')), now);
+    expect(found).toMatchObject([
+      { head: 'lost', about: 'far', text: expect.stringContaining('pacemaker-remoted does not understand') as string },
+      { head: 'lost', about: 'web', text: 'start of web on n1 has not ended: nobody could tell what becomes of it' },
+    ]);
+    expect(found.every(({ cure }) => cure !== '')).toBe(true);
+  });
+
+  test('names a bundle whose containers run with the executor of Pacemaker, until it is stopped', () => {
+    const bundle = `<bundle id="site"><podman image="x"/><network control-port="3122"/>${web}</bundle>`;
+    const after = (operation: string) =>
+      checkCib(
+        cibOf(bundle, state('1', 'n1', record('site-podman-0', 'podman', operation, 0, 0)) + state('2', 'n2')),
+        now,
+      );
+    expect(after('start')).toMatchObject([{ head: 'lost', about: 'site' }]);
+    expect(after('stop')).toEqual([]);
+  });
+
+  test('is in the way while a ticket of booth is about to expire', () => {
+    const heads = (leftS: number): readonly string[] => {
+      const ticket = `<tickets><ticket_state id="T" granted="true" owner="1" expires="${now / 1000 + leftS}"/></tickets>`;
+      return checkCib(cibOf(web, ticket), now).map(({ head }) => head);
+    };
+    expect([heads(60), heads(500)]).toEqual([['lost', 'known'], ['known']]);
+  });
+
+  test('names what will be different, and what is good to know, once', () => {
+    const attributes =
+      '<nvpair id="a" name="pingd" value="100"/><nvpair id="b" name="fail-count-web#monitor_10000" value="2"/>';
+    const rule = (id: string): string =>
+      `<rsc_location id="${id}" rsc="web"><rule id="${id}-r" score="-INFINITY"><expression id="${id}-e" attribute="pingd" operation="lt" value="1"/></rule></rsc_location>`;
+    const more =
+      `<constraints>${rule('net')}<rsc_location id="cli-ban-web-on-n2" rsc="web" node="n2" score="-INFINITY"/></constraints>` +
+      '<alerts><alert id="pager" path="/usr/local/bin/pager"/></alerts>';
+    const disk = '<primitive id="disk" class="stonith" type="external/sbd"/>';
+    const found = checkCib(cibOf(web + disk, state('1', 'n1', '', attributes) + state('2', 'n2'), more), now);
+    expect(found.map(({ head, about }) => `${head} ${about}`)).toEqual([
+      'different disk',
+      'different pager',
+      'known cli-ban-web-on-n2',
+      'known web',
+      'known net',
+    ]);
+    expect(found[1]?.text).toContain('calls /usr/local/bin/pager as before');
+  });
+});
+
+describe('two policy engines', () => {
+  const graph = `<transition_graph transition_id="0"><synapse id="0"><action_set>
+      <rsc_op id="1" operation="start" operation_key="web_start_0" on_node="n2"><primitive id="web" class="ocf"/></rsc_op></action_set>
+      <inputs><trigger><rsc_op id="2" operation="stop" operation_key="web_stop_0" on_node="n1"/></trigger></inputs></synapse>
+    <synapse id="1"><action_set><rsc_op id="3" operation="monitor" operation_key="web_monitor_0" on_node="n2"><primitive id="web"/></rsc_op></action_set><inputs/></synapse>
+    <synapse id="2"><action_set><crm_event id="4" operation="stonith" on_node="n1"><attributes CRM_meta_stonith_action="reboot"/></crm_event></action_set><inputs/></synapse>
+    </transition_graph>`;
+
+  test('are compared by what they do, not by monitors or by what an action waits for', () => {
+    expect(actionsOfGraph(graph)).toEqual({
+      ok: true,
+      value: [action('fence', 'n1', 'n1'), action('start', 'web', 'n2')],
+    });
+    expect(actionsOfGraph('<cib/>')).toEqual({ ok: false, error: 'it begins with <cib>' });
+    expect(actionsOfGraph('').ok).toBe(false);
+  });
+
+  test('are asked about the cluster as it is, with each node lost, and with each in standby', () => {
+    const plans = questionsFor(atRest).map((question) => planOf(atRest, question, now, 'UTC').actions);
+    expect(plans).toEqual([
+      [],
+      [action('start', 'web', 'n2')],
+      [],
+      [action('start', 'web', 'n2'), action('stop', 'web', 'n1')],
+      [],
+    ]);
+  });
+
+  test('a difference is told once, with our reason', () => {
+    const answers = questionsFor(atRest).map((question) => ({
+      question,
+      there: [],
+      here: planOf(atRest, question, now, 'UTC'),
+    }));
+    expect(compareEngines(answers)).toEqual([
+      {
+        head: 'different',
+        about: 'web',
+        text: expect.stringMatching(
+          /^when n1 is lost, Pacemaker would: nothing; Systole: start web on n2 \(web will run on n2.*\); it differs in 1 other case as well$/u,
+        ) as string,
+        cure: expect.any(String) as string,
+      },
+    ]);
+    expect(compareActions([action('stop', 'a', 'n1')], [action('stop', 'a', 'n1')])).toEqual([]);
+  });
+
+  test('what both would do at once shows a cluster that is not at rest', () => {
+    const here = { actions: [action('start', 'web', 'n1')], why: () => undefined };
+    const question = { type: 'now' } as const;
+    expect(restless({ question, there: here.actions, here })).toMatchObject([{ head: 'lost' }]);
+    expect(restless({ question, there: [], here })).toEqual([]);
+  });
+});
+
+test('the lease of another shell is in the way until it has expired, and is not carried over', () => {
+  const cib = cibOf(web, state('2', 'n2', '', `<nvpair id="l" name="systole-takeover-a" value="${now}"/>`));
+  expect(otherLeaseHolder(cib, 'systole-takeover-b', now)).toBe('n2');
+  expect(otherLeaseHolder(cib, 'systole-takeover-a', now)).toBeUndefined();
+  expect(otherLeaseHolder(cib, 'systole-takeover-b', now + leaseMs)).toBeUndefined();
+  expect(adoptionOf(cib).attributes.size).toBe(0);
+});
+
+test('the promotion score of a machine that has rebooted is left behind', () => {
+  const states = ['1', '2'].map((id) => state(id, `n${id}`, '', `<nvpair id="m${id}" name="master-db" value="9"/>`));
+  expect([...adoptionOf(withoutAttributes(cibOf(web, states.join('')), ['n1'])).attributes.keys()]).toEqual(['n2']);
+});

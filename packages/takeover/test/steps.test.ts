@@ -1,0 +1,261 @@
+/** A switch of managers on virtual machines, on which each act fails once, or whose node is lost. */
+import type { TakeoverAct, TakeoverFacts } from '@systole/api';
+import { describe, expect, test } from 'vitest';
+import { drive, type Port, switchOver } from '../src/drive.ts';
+import { nextOfBack, nextOfSwitch, type World } from '../src/steps.ts';
+
+const nodes = ['n1', 'n2', 'n3'];
+
+interface Fault {
+  /** At the act with this number, counted over all machines and clusters. */
+  readonly at: number;
+  readonly kind: 'fails' | 'node is lost';
+}
+
+type Facts = { -readonly [Key in keyof TakeoverFacts]: TakeoverFacts[Key] };
+
+/** Units take a look to start or stop. Breaks off with an error if both managers could act on services. */
+class VirtualCluster implements Port {
+  readonly machines = new Map<string, Facts | undefined>(
+    nodes.map((name) => [
+      name,
+      {
+        isOpen: true,
+        boot: 'pacemaker',
+        units: { corosync: 'running', 'corosync-qdevice': 'stopped', pacemaker: 'running' },
+      },
+    ]),
+  );
+  isFrozen = false;
+  isAdopted = false;
+  isRestored = true;
+  acts = 0;
+  readonly done: string[] = [];
+  #time = 0;
+  readonly #fault: Fault | undefined;
+
+  constructor(fault?: Fault) {
+    this.#fault = fault;
+  }
+
+  get runsPacemaker(): boolean {
+    return [...this.machines.values()].some((facts) => facts?.units.pacemaker === 'running');
+  }
+
+  /** Counts an act on `node`; throws if it is the one that fails. */
+  #act(what: string, node: string): void {
+    const number = this.acts;
+    this.acts += 1;
+    if (number === this.#fault?.at) {
+      if (this.#fault.kind === 'fails') throw new Error(`${what} fails`);
+      if (node !== 'n1') this.machines.set(node, undefined); // on n1 is who asks
+    }
+    this.done.push(what);
+    // The law: Pacemaker acts on services only while this cluster has none, and this one is in maintenance all the time.
+    if (this.runsPacemaker && !this.isFrozen && this.isAdopted) throw new Error(`two managers after ${what}`);
+  }
+
+  look(orders: readonly { readonly node: string; readonly act: TakeoverAct }[]): Promise<World> {
+    for (const facts of this.machines.values()) {
+      if (facts === undefined) continue;
+      delete facts.problem;
+      for (const unit of ['corosync', 'pacemaker'] as const)
+        if (facts.units[unit] === 'moving') facts.units = { ...facts.units, [unit]: this.#aims.get(facts)?.[unit] };
+    }
+    for (const { node, act } of orders) {
+      const facts = this.machines.get(node);
+      if (facts === undefined) continue;
+      try {
+        this.#act(`${node} ${act.type}`, node);
+        this.#carryOut(facts, act);
+      } catch (error) {
+        facts.problem = (error as Error).message;
+      }
+    }
+    const old = this.runsPacemaker ? { old: { isInMaintenance: this.isFrozen, isRestored: this.isRestored } } : {};
+    return Promise.resolve({ machines: new Map(this.machines), isAdopted: this.isAdopted, ...old });
+  }
+
+  readonly #aims = new Map<Facts, Record<string, 'running' | 'stopped'>>();
+
+  #carryOut(facts: Facts, act: TakeoverAct): void {
+    if (act.type === 'save')
+      facts.saved = { run: act.run, at: 0, wasInMaintenance: act.wasInMaintenance, enabled: [], file: '' };
+    else if (act.type === 'boot') facts.boot = act.manager;
+    else if (act.type === 'close') delete facts.saved;
+    else if (act.type === 'unit') {
+      if (act.unit === 'corosync' && act.to === 'stopped' && this.runsPacemaker) throw new Error('quorum is lost');
+      if (act.unit === 'pacemaker' && act.to === 'stopped') this.isRestored = false;
+      this.#aims.set(facts, { ...this.#aims.get(facts), [act.unit]: act.to });
+      facts.units = { ...facts.units, [act.unit]: 'moving' };
+    }
+  }
+
+  freeze(isOn: boolean): Promise<void> {
+    return this.#action(`freeze ${isOn}`, () => (this.isFrozen = isOn));
+  }
+  adopt(): Promise<void> {
+    return this.#action('adopt', () => (this.isAdopted = true));
+  }
+  release(): Promise<void> {
+    return this.#action('release', () => (this.isAdopted = false));
+  }
+  restore(): Promise<void> {
+    return this.#action('restore', () => {
+      this.isRestored = true;
+      this.isFrozen = false;
+    });
+  }
+  async #action(what: string, carryOut: () => void): Promise<void> {
+    this.#act(what, 'n1');
+    carryOut();
+    await Promise.resolve();
+  }
+
+  now(): number {
+    return this.#time;
+  }
+  sleep(ms: number): Promise<void> {
+    this.#time += ms;
+    return Promise.resolve();
+  }
+  tell(): void {
+    // Nobody reads it.
+  }
+}
+
+/** For a few looks in a row the daemons of some machines do not answer: they were killed and come back, or the view changes. */
+class Interrupted extends VirtualCluster {
+  silentLooks = 3;
+  #looks = 0;
+  readonly #at: number;
+  readonly #hidden: readonly string[];
+
+  constructor(at: number, hidden: readonly string[]) {
+    super();
+    this.#at = at;
+    this.#hidden = hidden;
+  }
+
+  override async look(orders: Parameters<VirtualCluster['look']>[0]): Promise<World> {
+    const isHidden = this.#looks >= this.#at && this.#looks < this.#at + this.silentLooks;
+    this.#looks += 1;
+    // What a machine is asked for meanwhile does not reach it.
+    const world = await super.look(isHidden ? orders.filter(({ node }) => !this.#hidden.includes(node)) : orders);
+    if (!isHidden) return world;
+    return {
+      ...world,
+      hasStrayController: this.runsPacemaker,
+      machines: new Map(
+        [...world.machines].map(([name, facts]) => [name, this.#hidden.includes(name) ? undefined : facts]),
+      ),
+    };
+  }
+}
+
+const attempt = { run: 'first', wasInMaintenance: false };
+
+const unitsOf = (cluster: VirtualCluster): readonly string[] => [
+  ...new Set([...cluster.machines.values()].flatMap((facts) => (facts === undefined ? [] : [facts.units.pacemaker]))),
+];
+
+describe('a daemon that does not answer for a moment', () => {
+  const moments = Array.from({ length: 14 }, (_, at) => at);
+  test.for([['n2'], nodes])('%s: nothing is left undone on its machine', async (hidden) => {
+    for (const at of moments) {
+      const cluster = new Interrupted(at, hidden);
+      expect([at, await switchOver(cluster, attempt)]).toEqual([at, { type: 'done' }]);
+      expect(cluster.machines.get('n2')).toMatchObject({ boot: 'systole', units: { corosync: 'stopped' } });
+      const returning = new Interrupted(at, hidden);
+      await switchOver(returning, attempt);
+      expect([at, await drive(nextOfBack, returning)]).toEqual([at, { type: 'done' }]);
+      expect(unitsOf(returning)).toEqual(['running']);
+    }
+  });
+});
+
+test('Corosync is not stopped while Pacemaker runs on a machine whose daemon is dead', async () => {
+  const cluster = Object.assign(new Interrupted(3, ['n2']), { silentLooks: Infinity });
+  expect(await switchOver(cluster, attempt)).toMatchObject({
+    end: 'back',
+    reason: 'Pacemaker still runs where systoled does not answer: n2, after 180 s',
+  });
+  expect(unitsOf(cluster)).toEqual(['running']);
+});
+
+describe('a switch of managers', () => {
+  test('freezes, keeps the CIB, stops Pacemaker before Corosync, adopts, and only then changes what starts at boot', async () => {
+    const cluster = new VirtualCluster();
+    expect(await switchOver(cluster, attempt)).toEqual({ type: 'done' });
+    const order = ['freeze true', 'n1 save', 'n2 save', 'n3 save', 'n1 unit', 'n2 unit', 'n3 unit'];
+    expect(cluster.done).toEqual([...order, ...order.slice(4), 'adopt', 'n1 boot', 'n2 boot', 'n3 boot']);
+    expect(unitsOf(cluster)).toEqual(['stopped']);
+
+    const acts = cluster.acts;
+    expect(await switchOver(cluster, attempt)).toEqual({ type: 'done' });
+    expect(cluster.acts).toBe(acts); // given again, it has nothing to do
+  });
+
+  test('goes back: this cluster forgets the configuration before Pacemaker starts, which gets its attributes first', async () => {
+    const cluster = new VirtualCluster();
+    await switchOver(cluster, attempt);
+    cluster.done.length = 0;
+    expect(await drive(nextOfBack, cluster)).toEqual({ type: 'done' });
+    expect([cluster.done[0], ...cluster.done.slice(-4)]).toEqual([
+      'release',
+      'restore',
+      ...nodes.map((node) => `${node} close`),
+    ]);
+    expect(cluster).toMatchObject({ isFrozen: false, isAdopted: false, isRestored: true });
+    expect(unitsOf(cluster)).toEqual(['running']);
+  });
+
+  const whole = new VirtualCluster();
+  const counted = switchOver(whole, attempt).then(() => whole.acts);
+
+  test.for(['fails', 'node is lost'] as const)(
+    'ends with the old manager, the new one, or maintenance, whichever act it is where something %s',
+    async (kind) => {
+      const ends = new Set<string>();
+      for (let at = 0; at < (await counted); at += 1) {
+        const cluster = new VirtualCluster({ at, kind });
+        const outcome = await switchOver(cluster, attempt);
+        const end = outcome.type === 'done' ? 'new' : outcome.end;
+        ends.add(end);
+        const { isFrozen, isAdopted, isRestored } = cluster;
+        const found = { at, end, isFrozen, isAdopted, units: unitsOf(cluster) };
+        if (end === 'new') expect(found).toMatchObject({ isAdopted: true, units: ['stopped'] });
+        else if (end === 'maintenance') expect(found).toMatchObject({ isFrozen: true });
+        else
+          expect({ ...found, isRestored }).toMatchObject({
+            isFrozen: false,
+            isAdopted: false,
+            isRestored: true,
+            units: ['running'],
+          });
+      }
+      expect([...ends].toSorted()).toEqual(
+        kind === 'fails' ? ['back', 'maintenance', 'unchanged'] : ['new', 'unchanged'],
+      );
+    },
+  );
+
+  test('touches nothing where Pacemaker does not run on all machines, or is at work for too long', async () => {
+    const half = new VirtualCluster();
+    const facts = half.machines.get('n2');
+    if (facts !== undefined) facts.units = { ...facts.units, pacemaker: 'stopped' };
+    expect(await switchOver(half, attempt)).toMatchObject({
+      end: 'unchanged',
+      reason: expect.stringContaining('n2') as string,
+    });
+
+    const world = await new VirtualCluster().look([]);
+    const busy = { ...world, old: { isInMaintenance: true, waitsFor: 'start of db on n2' } };
+    expect(nextOfSwitch(busy, attempt)).toEqual({ type: 'wait', phase: 'freeze', reason: 'start of db on n2' });
+    const port = Object.assign(new VirtualCluster(), { look: () => Promise.resolve(busy) });
+    expect(await switchOver(port, attempt)).toMatchObject({
+      end: 'unchanged',
+      reason: 'start of db on n2, after 60 s',
+    });
+  });
+});
