@@ -1,10 +1,8 @@
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { digestOfPairs, md5 } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
-import { Lab } from '../lab/cluster.ts';
 import { until } from '../lab/command.ts';
-import { KernelMachine } from '../lab/kernel-machine.ts';
-import type { Machine } from '../lab/namespaces.ts';
+import { ScsiLab } from '../lab/scsi-lab.ts';
 import { notHere } from './cluster.ts';
 
 const missing = [
@@ -16,42 +14,6 @@ const missing = [
 ].find((path) => !existsSync(path));
 const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
 
-const users = ['n1', 'n2'];
-const serverAddress = '10.77.0.50';
-const name = 'iqn.2026-01.lab:disk';
-
-/** Puts a file out as a disk that keeps SCSI-3 reservations, by the kernel's own target. */
-const serveDisk = `set -e
-modprobe -a target_core_mod target_core_file iscsi_target_mod
-mount -t configfs configfs /sys/kernel/config
-cd /sys/kernel/config/target
-portal=iscsi/${name}/tpgt_1
-mkdir -p /var/target/pr
-truncate -s 64M /disk.img
-mkfs.ext4 -q /disk.img
-mkdir -p core/fileio_0/disk
-echo fd_dev_name=/disk.img,fd_dev_size=67108864 >core/fileio_0/disk/control
-echo 1 >core/fileio_0/disk/enable
-mkdir -p $portal/lun/lun_0 $portal/np/${serverAddress}:3260
-ln -s /sys/kernel/config/target/core/fileio_0/disk $portal/lun/lun_0/disk
-cd $portal/attrib
-echo 0 >authentication
-echo 1 >generate_node_acls
-echo 0 >demo_mode_write_protect
-echo 1 >cache_dynamic_acls
-echo 1 >../enable`;
-
-const reachDisk = (node: string): string => `set -e
-modprobe -a iscsi_tcp sd_mod sg
-mkdir -p /run/lock/iscsi /run/cluster
-echo InitiatorName=iqn.2026-01.lab:${node} >/etc/iscsi/initiatorname.iscsi
-iscsid
-iscsiadm -m discovery -t st -p ${serverAddress}
-iscsiadm -m node -l
-for _ in $(seq 100); do [ ! -b /dev/sda ] || exit 0; sleep 0.1; done
-exit 1`;
-
-/** The third member has a vote, and no way to the disk. */
 const configuration = `
 primitive disks stonith:fence_scsi params devices=/dev/sda pcmk_host_list="n1 n2" meta provides=unfencing op monitor interval=60s timeout=60s
 primitive data ocf:heartbeat:Filesystem params device=/dev/sda directory=/srv fstype=ext4 \\
@@ -63,97 +25,109 @@ rsc_defaults resource-stickiness=100
 property fencing-enabled=true fencing-action=off fencing-timeout=120s
 `;
 
-/** A machine beside the cluster, in its network. The first node that needs the disk switches it on. */
-class DiskServer {
-  readonly #lab: Lab;
-  #machine: Promise<Machine> | undefined;
+/** `fence_scsi` forms a key from the hash of the cluster name and a node number. */
+const keyOf = (number: number | string): string => md5('lab').slice(0, 4) + String(number).padStart(4, '0');
 
-  constructor(lab: Lab) {
-    this.#lab = lab;
-  }
+/** The order of the node list differs from the order of both the ids and the names. */
+const nodelist = [
+  { name: 'n2', id: 2 },
+  { name: 'n1', id: 1 },
+  { name: 'vote', id: 3 },
+];
 
-  boot(): Promise<Machine> {
-    return (this.#machine ??= this.#boot());
-  }
-
-  async #boot(): Promise<Machine> {
-    const { network, folder } = this.#lab;
-    const machine = new KernelMachine('disk', { networks: [network], folder: join(folder, 'disk'), number: 3 });
-    await machine.boot();
-    await network.connect(machine, `${serverAddress}/24`);
-    await machine.run('sh', '-c', serveDisk);
-    return machine;
-  }
-
-  async powerOff(): Promise<void> {
-    await (await this.#machine)?.powerOff();
-  }
+const corosyncConf = `nodelist {
+${nodelist.map(({ name, id }) => `  node {\n    name: ${name}\n    nodeid: ${id}\n  }`).join('\n')}
 }
+`;
 
-const minutes = 60_000;
+const deviceDigest = digestOfPairs(new Map(Object.entries({ devices: '/dev/sda', pcmk_host_list: 'n1 n2' })));
+
+/** The status of a node that Pacemaker has unfenced with the device's current parameters. */
+const unfencedNode = ({ name, id }: (typeof nodelist)[number]): string => `
+  <node_state id="${id}" uname="${name}" in_ccm="true" crmd="online" join="member" expected="member">
+    <transient_attributes id="${id}"><instance_attributes id="status-${id}">
+      <nvpair id="status-${id}-unfenced" name="#node-unfenced" value="1700000000"/>
+      <nvpair id="status-${id}-all" name="#digests-all" value="disks:fence_scsi:${deviceDigest},"/>
+      <nvpair id="status-${id}-secure" name="#digests-secure" value="disks:fence_scsi:${deviceDigest},"/>
+    </instance_attributes></transient_attributes>
+  </node_state>`;
+
+const pacemakerCib = `<cib admin_epoch="0" epoch="1" num_updates="0" validate-with="pacemaker-3.8" have-quorum="1">
+<configuration>
+  <crm_config><cluster_property_set id="options">
+    <nvpair id="options-action" name="stonith-action" value="off"/>
+    <nvpair id="options-timeout" name="stonith-timeout" value="120s"/>
+  </cluster_property_set></crm_config>
+  <nodes>${nodelist.map(({ name, id }) => `<node id="${id}" uname="${name}"/>`).join('')}</nodes>
+  <resources>
+    <primitive id="disks" class="stonith" type="fence_scsi">
+      <instance_attributes id="disks-params">
+        <nvpair id="disks-devices" name="devices" value="/dev/sda"/>
+        <nvpair id="disks-hosts" name="pcmk_host_list" value="n1 n2"/>
+      </instance_attributes>
+      <meta_attributes id="disks-meta"><nvpair id="disks-provides" name="provides" value="unfencing"/></meta_attributes>
+    </primitive>
+  </resources>
+  <constraints>
+    <rsc_location id="disks-not-on-vote" rsc="disks" node="vote" score="-INFINITY"/>
+    <rsc_location id="disks-prefer-n1" rsc="disks" node="n1" score="50"/>
+  </constraints>
+</configuration>
+<status>${nodelist.map(unfencedNode).join('')}</status>
+</cib>`;
+
+const timeout = 8 * 60_000;
 
 describe.skipIf(reason !== undefined)('fence_scsi', () => {
-  test(
-    'takes the disk from a node that hangs, and gives it back when the node has booted',
-    { timeout: 8 * minutes },
+  test('revokes the key of a hung node, and registers it again after the node has rebooted', { timeout }, async () => {
+    await using scsi = await ScsiLab.open();
+    const { lab } = scsi;
+    await lab.systole('vote', 'configure', 'load', 'update', await lab.file('cluster.crm', configuration));
+    await scsi.runsOn('data', 'n1');
+    expect([await scsi.canWrite('n1'), await scsi.canWrite('n2')]).toEqual([true, true]);
+    // Existing clusters have these keys on their disks, so the node ids must never change.
+    expect(await scsi.keys('n2')).toEqual([keyOf(52_368), keyOf(35604)].toSorted());
+
+    await lab.signalDaemon('n1', 'STOP');
+    await scsi.runsOn('data', 'n2');
+    expect([await scsi.canWrite('n1'), await scsi.canWrite('n2')]).toEqual([false, true]);
+
+    await lab.powerOff('n1');
+    await lab.boot('n1');
+    await scsi.settled();
+    await until('n1 can write again', () => scsi.canWrite('n1'), 60_000, 1000);
+    await lab.systole('vote', 'resource', 'move', 'data', 'n1');
+    await scsi.runsOn('data', 'n1');
+  });
+
+  // Takes about a minute, so it runs only with LAB_STORAGE=1.
+  test.skipIf(process.env['LAB_STORAGE'] === undefined)(
+    'revokes the key that Pacemaker registered, after a takeover',
+    { timeout },
     async () => {
-      let server: DiskServer | undefined;
-      const lab = await Lab.open({
-        nodes: [...users, 'vote'],
-        timing: { profile: 'wan' },
-        agents: ['/usr/lib/ocf'],
-        build: (node, of) => {
-          server ??= new DiskServer(of);
-          const number = users.indexOf(node) + 1;
-          return number === 0
-            ? undefined
-            : new KernelMachine(node, { networks: [of.network], folder: join(of.folder, node), number });
-        },
-        wire: async (machine) => {
-          if (!users.includes(machine.name)) return;
-          await server?.boot();
-          await machine.run('sh', '-c', reachDisk(machine.name));
-        },
-      });
-      try {
-        const nodes = ['vote', ...users];
-        await Promise.all(nodes.map((node) => lab.startDaemon(node)));
-        await lab.settled(nodes, 120_000);
-        await lab.systole('vote', 'configure', 'load', 'update', await lab.file('cluster.crm', configuration));
-        const runsOn = (node: string): Promise<unknown> =>
-          lab.until(
-            `the data are on ${node}`,
-            async () => {
-              const status = await lab.status('vote');
-              const row = status?.resources.find(({ id, rsc }) => (id ?? rsc) === 'data');
-              return status?.transition.state === 'idle' && row?.role === 'Started' && row.nodes[0] === node;
-            },
-            150_000,
-            500,
-          );
-        const write = (node: string): Promise<number | null> =>
-          lab
-            .machine(node)
-            .tryRun(['dd', 'if=/dev/zero', 'of=/dev/sda', 'bs=4096', 'count=1', 'seek=16000', 'oflag=direct'])
-            .then(({ code }) => code);
-        await runsOn('n1');
-        expect([await write('n1'), await write('n2')]).toEqual([0, 0]);
+      await using scsi = await ScsiLab.open();
+      const { lab } = scsi;
+      await lab.machine('n2').run('fence_scsi', '--action=on', '--devices=/dev/sda', `--key=${keyOf(0)}`);
+      const n1 = lab.machine('n1');
+      await n1.run('fence_scsi', '--action=on', '--devices=/dev/sda', `--key=${keyOf(1)}`);
+      await n1.tryRun(['sh', '-c', 'mkdir -p /etc/corosync && cat >/etc/corosync/corosync.conf'], { input: corosyncConf });
+      await n1.tryRun(['sh', '-c', 'cat >/run/cib.xml'], { input: pacemakerCib });
+      await lab.systole('n1', '--force', 'cib', 'import', '--adopt', '/run/cib.xml');
+      await lab.systole('vote', '--force', 'maintenance', 'off');
+      await scsi.runsOn('disks', 'n1');
+      expect(await scsi.keys('n2')).toEqual([keyOf(0), keyOf(1)]);
+      expect(await lab.systole('vote', 'stonith', 'history')).not.toContain('n1');
 
-        await lab.signalDaemon('n1', 'STOP');
-        await runsOn('n2');
-        expect(await write('n1')).not.toBe(0);
-        expect(await write('n2')).toBe(0);
+      await lab.signalDaemon('n1', 'STOP');
+      await scsi.runsOn('disks', 'n2');
+      expect(await scsi.keys('n2')).toEqual([keyOf(0)]);
+      expect([await scsi.canWrite('n1'), await scsi.canWrite('n2')]).toEqual([false, true]);
 
-        await lab.powerOff('n1');
-        await lab.boot('n1');
-        await lab.settled(nodes, 120_000);
-        await until('n1 may write again', async () => (await write('n1')) === 0, 60_000, 1000);
-        await lab.systole('vote', 'resource', 'move', 'data', 'n1');
-        await runsOn('n1');
-      } finally {
-        await server?.powerOff();
-        await lab.close();
-      }
+      await lab.powerOff('n1');
+      await lab.boot('n1');
+      await scsi.settled();
+      await until('n1 can write again', () => scsi.canWrite('n1'), 60_000, 1000);
+      expect(await scsi.keys('n2')).toEqual([keyOf(0), keyOf(1)]);
     },
   );
 });
