@@ -45,7 +45,7 @@ describe.skipIf(reason !== undefined)('with a real systemd', () => {
       'a unit that Pacemaker has left running': {
         probe: '0 0',
         restart: 'no',
-        before: ['systoled.service'],
+        before: ['systole-remote.service', 'systoled.service'],
         isSame: true,
         files: ['50-systole.conf'],
       },
