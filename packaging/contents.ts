@@ -1,10 +1,10 @@
 /**
- * What a package puts on a machine, whatever its format: all that a node needs, Node included, since distributions' own are
- * too old. Made from the built programs for the architecture that this runs on.
+ * The files of a package, independent of its format. They are taken from the build for the current architecture, and
+ * include Node.js because distributions ship versions that are too old.
  *
- * The programs stay in one folder, /usr/lib/systole, where they find their threads, their agents and Node; what people and
- * systemd look for elsewhere are links and small files. `crm` is no such link: crmsh has a program of that name, so the
- * scripts that run after an installation offer ours only where there is none (packaging/command-crm).
+ * All programs live in /usr/lib/systole, where they find their threads, agents and Node.js by relative paths. Other
+ * locations get only symbolic links and small files. `crm` is not linked, because crmsh has a command of that name;
+ * packaging/command-crm registers it at installation time if the name is free.
  */
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -17,7 +17,7 @@ const dist = join(root, 'dist');
 const home = '/usr/lib/systole';
 const linked = ['systole', 'systoled', 'systole-arbiter', 'systole-console', 'systole-remote'];
 const commands = [...linked, 'crm'];
-/** Packages' names of the architectures that Node has official builds for. */
+/** Package architecture names, for the architectures that have official Node.js builds. */
 const architectures = {
   x64: { debian: 'amd64', rpm: 'x86_64' },
   arm64: { debian: 'arm64', rpm: 'aarch64' },
@@ -28,37 +28,39 @@ export const { version } = JSON.parse(readFileSync(join(root, 'package.json'), '
 export const description = {
   summary: 'high-availability cluster manager',
   text: [
-    'Keeps services alive on a cluster of machines: when one dies, hangs or is cut off,',
-    'the others make sure that it can do no harm and start its services elsewhere.',
-    'Reads the configurations of Pacemaker and runs its agents.',
+    'Keeps services running on a cluster of machines. When a node fails, hangs or becomes',
+    'unreachable, the other nodes fence it and start its services elsewhere.',
+    'Compatible with Pacemaker configurations, resource agents and fence agents.',
   ],
   homepage: 'https://github.com/systole/systole',
 };
 
-/** Where distributions differ. */
-export interface Places {
+/** Installation directories that differ between distributions. */
+export interface InstallDirectories {
   readonly units: string;
   readonly zsh: string;
 }
 
 export interface Contents {
-  /** The folder that holds what will be / on the machine. */
+  /** The staging directory, which corresponds to / on the target machine. */
   readonly tree: string;
   readonly version: string;
   readonly architecture: { readonly debian: string; readonly rpm: string };
   readonly write: (path: string, text: string, mode?: number) => void;
 }
 
-/** Lays out the files, has them packed, and removes them again. @returns what `pack` returns. */
-export function withContents<Result>(places: Places, pack: (contents: Contents) => Result): Result {
+/**
+ * Stages the files in a temporary directory, calls `pack`, and removes the directory. @returns the result of `pack`.
+ */
+export function withContents<Result>(directories: InstallDirectories, pack: (contents: Contents) => Result): Result {
   const architecture = architectures[process.arch as keyof typeof architectures];
-  if (architecture === undefined) throw new Error(`no packages are made for ${process.arch}`);
-  if (!existsSync(join(dist, 'bin', 'systoled'))) throw new Error('dist/ is not there: npm run build');
+  if (architecture === undefined) throw new Error(`packages cannot be built for the architecture ${process.arch}`);
+  if (!existsSync(join(dist, 'bin', 'systoled'))) throw new Error('dist/ does not exist; run "npm run build" first');
   const tree = mkdtempSync(join(tmpdir(), 'systole-package-'));
   try {
     const write = writerTo(tree);
-    programs(tree, places);
-    completions(write, places);
+    programs(tree, directories);
+    completions(write, directories);
     copy(tree, 'packaging/monitoring', '/usr/share/systole/monitoring');
     documents(tree, write);
     return pack({ tree, version, architecture, write });
@@ -81,7 +83,7 @@ const writerTo =
 const copy = (tree: string, from: string, to: string): void =>
   cpSync(join(root, from), at(tree, to), { recursive: true });
 
-function programs(tree: string, { units }: Places): void {
+function programs(tree: string, { units }: InstallDirectories): void {
   copy(tree, 'dist/packages', `${home}/packages`);
   copy(tree, 'dist/package.json', `${home}/package.json`);
   cpSync(process.execPath, at(tree, `${home}/bin/node`));
@@ -92,7 +94,7 @@ function programs(tree: string, { units }: Places): void {
   }
   for (const name of linked) symlinkSync(`../lib/systole/bin/${name}`, at(tree, `/usr/bin/${name}`));
   copy(tree, 'packaging/command-crm', `${home}/command-crm`);
-  // Native, and so in no bundle: real-time scheduling and quick starts of agents go through it.
+  // koffi is a native module and cannot be bundled. Real-time scheduling and fast agent start depend on it.
   for (const name of ['koffi', `@koromix/koffi-linux-${process.arch}`]) {
     copy(tree, `node_modules/${name}`, `${home}/node_modules/${name}`);
   }
@@ -107,7 +109,7 @@ function programs(tree: string, { units }: Places): void {
   }
 }
 
-function completions(write: Contents['write'], { zsh }: Places): void {
+function completions(write: Contents['write'], { zsh }: InstallDirectories): void {
   const script = (shell: string): string =>
     execFileSync(process.execPath, [join(dist, 'bin', 'systole'), 'completion', shell], { encoding: 'utf8' });
   write('/usr/share/bash-completion/completions/systole', script('bash'));
@@ -116,28 +118,28 @@ function completions(write: Contents['write'], { zsh }: Places): void {
 }
 
 function documents(tree: string, write: Contents['write']): void {
-  const folder = '/usr/share/doc/systole';
-  for (const path of ['README.md', 'CHANGELOG.md', 'docs', 'examples']) copy(tree, path, `${folder}/${path}`);
-  write(`${folder}/copyright`, licences());
+  const directory = '/usr/share/doc/systole';
+  for (const path of ['README.md', 'CHANGELOG.md', 'docs', 'examples']) copy(tree, path, `${directory}/${path}`);
+  write(`${directory}/copyright`, licences());
 }
 
-/** Ours, Node's, and that of everything in the bundles. */
+/** The licence texts of Systole, Node.js and every bundled dependency. */
 function licences(): string {
   const listed = execFileSync('npm', ['ls', '--omit=dev', '--all', '--parseable'], { cwd: root, encoding: 'utf8' });
-  const folders = listed
+  const directories = listed
     .trim()
     .split('\n')
-    .map((folder) => relative(root, folder))
-    .filter((folder) => folder.includes('node_modules') && !folder.includes('@systole'));
-  const texts = [...new Set(folders)].toSorted().flatMap((folder) => {
+    .map((directory) => relative(root, directory))
+    .filter((directory) => directory.includes('node_modules') && !directory.includes('@systole'));
+  const texts = [...new Set(directories)].toSorted().flatMap((directory) => {
     const file = ['LICENSE', 'LICENSE.md', 'LICENSE.txt', 'license']
-      .map((name) => join(root, folder, name))
+      .map((name) => join(root, directory, name))
       .find(existsSync);
     return file === undefined
       ? []
-      : [`---- ${folder.replace(/^.*node_modules\//u, '')}\n\n${readFileSync(file, 'utf8')}`];
+      : [`---- ${directory.replace(/^.*node_modules\//u, '')}\n\n${readFileSync(file, 'utf8')}`];
   });
   const node = join(dirname(dirname(process.execPath)), 'LICENSE');
   if (existsSync(node)) texts.push(`---- Node.js\n\n${readFileSync(node, 'utf8')}`);
-  return [readFileSync(join(root, 'LICENSE'), 'utf8'), 'The package also holds:\n', ...texts].join('\n');
+  return [readFileSync(join(root, 'LICENSE'), 'utf8'), 'This package also contains:\n', ...texts].join('\n');
 }

@@ -1,9 +1,9 @@
 /**
- * `npm run package`: one Debian package with all that a node needs.
+ * `npm run package`: builds the Debian package and prints its path.
  *
- *   node packaging/debian.ts [--out FOLDER] [--quick]     --quick: not compressed, for tests
+ *   node packaging/debian.ts [--out DIRECTORY] [--quick]
  *
- * Prints the package's path.
+ * --quick skips compression, for tests.
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -14,8 +14,8 @@ import { type Contents, description, withContents } from './contents.ts';
 
 const { values } = parseArgs({ options: { out: { type: 'string' }, quick: { type: 'boolean', default: false } } });
 
-const places = { units: '/lib/systemd/system', zsh: '/usr/share/zsh/vendor-completions' };
-const file = withContents(places, (contents) => {
+const directories = { units: '/lib/systemd/system', zsh: '/usr/share/zsh/vendor-completions' };
+const file = withContents(directories, (contents) => {
   control(contents);
   const { tree, version, architecture } = contents;
   const out = values.out ?? join(import.meta.dirname, '..', 'dist');

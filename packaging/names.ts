@@ -1,11 +1,12 @@
 /**
- * The package `systole-pacemaker-names`: the names of Pacemaker's and Corosync's programs, for people, scripts and monitoring that
- * call them by their names or as `/usr/sbin/crm_mon`. The package systole itself has them in a folder of its own, for agents.
+ * Builds the package `systole-pacemaker-names` and prints its path. The package provides Pacemaker's and Corosync's
+ * commands in /usr/sbin for operators, scripts and monitoring. The main package has them only in a private directory,
+ * for agents.
  *
- *   node packaging/names.ts debian|rpm [--out FOLDER]
+ *   node packaging/names.ts debian|rpm [--out DIRECTORY]
  *
- * It owns no file outside a folder of its own, so it goes beside Pacemaker: `packaging/names/offer-names` makes the links. Prints
- * the package's path.
+ * The package owns no file outside its own directory, so it can be installed alongside Pacemaker.
+ * `packaging/names/offer-names` creates the links.
  */
 import { execFileSync } from 'node:child_process';
 import { chmodSync, cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -21,21 +22,22 @@ const helpers = 'packages/ra/helpers';
 const home = '/usr/lib/systole-pacemaker-names';
 const offer = `${home}/offer-names`;
 const name = 'systole-pacemaker-names';
-const summary = "names of Pacemaker's programs for systole";
+const summary = 'Pacemaker-compatible commands for Systole';
 const text = [
-  'With it, crm_mon, crm_resource, corosync-quorumtool and others answer for a cluster',
-  'of systole, for scripts and monitoring. Where Pacemaker is installed, its programs',
-  'keep their names.',
+  'Provides crm_mon, crm_resource, corosync-quorumtool and related commands for a Systole',
+  'cluster, so that existing scripts and monitoring keep working. Commands that an',
+  'installed Pacemaker provides are not replaced.',
 ];
 
-/** What others call; links and what only the helpers use stay where they are. */
+/** The public commands. Symbolic links and internal scripts are not exported. */
 const programs = readdirSync(join(root, helpers), { withFileTypes: true })
   .filter((entry) => entry.isFile() && !/^(?:ask-daemon\.sh|socket-ask)$/.test(entry.name))
   .map((entry) => entry.name);
 
 const { values, positionals } = parseArgs({ options: { out: { type: 'string' } }, allowPositionals: true });
 const [format] = positionals;
-if (format !== 'debian' && format !== 'rpm') throw new Error('which format? node packaging/names.ts debian|rpm');
+if (format !== 'debian' && format !== 'rpm')
+  throw new Error('usage: node packaging/names.ts debian|rpm [--out DIRECTORY]');
 const out = values.out ?? join(root, 'dist');
 
 const work = mkdtempSync(join(tmpdir(), 'systole-names-'));
@@ -43,11 +45,11 @@ try {
   const tree = join(work, 'tree');
   mkdirSync(join(tree, home, 'sbin'), { recursive: true });
   for (const program of programs) {
-    // A helper finds what it needs beside it, so it is started where it lies.
+    // A helper program finds its supporting scripts relative to $0, so it must be run by its real path.
     const wrapper = `#!/bin/sh\nexec /usr/lib/systole/${helpers}/${program} "$@"\n`;
     writeFileSync(join(tree, home, 'sbin', program), wrapper, { mode: 0o755 });
   }
-  // Puppet calls crmsh by its path.
+  // Puppet runs crmsh by its absolute path.
   writeFileSync(join(tree, home, 'sbin', 'crm'), '#!/bin/sh\nexec /usr/lib/systole/bin/crm "$@"\n', { mode: 0o755 });
   cpSync(join(import.meta.dirname, 'names', 'offer-names'), join(tree, offer));
   chmodSync(join(tree, offer), 0o755);
@@ -73,7 +75,7 @@ function asDebian(tree: string): string {
     `Description: ${summary}`,
     ...text.map((line) => ` ${line}`),
   ]);
-  // Called again when any package adds or removes something there.
+  // The trigger runs postinst again whenever another package adds or removes a file in /usr/sbin.
   write('triggers', ['interest-noawait /usr/sbin']);
   write('postinst', ['#!/bin/sh', `exec "$DPKG_ROOT${offer}" offer`], 0o755);
   write('prerm', ['#!/bin/sh', `exec "$DPKG_ROOT${offer}" withdraw`], 0o755);

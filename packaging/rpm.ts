@@ -1,11 +1,11 @@
 /**
- * `npm run package:rpm`: the same node as an RPM, for Fedora, RHEL and SUSE. Needs rpmbuild.
+ * `npm run package:rpm`: builds the RPM for Fedora, RHEL and SUSE, and prints its path. Requires rpmbuild.
  *
- *   node packaging/rpm.ts [--out FOLDER] [--quick]     --quick: not compressed, for tests
+ *   node packaging/rpm.ts [--out DIRECTORY] [--quick]
  *
- * Prints the package's path.
+ * --quick skips compression, for tests.
  */
-import { readFileSync } from 'node:fs';
+import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
 import { parseArgs } from 'node:util';
@@ -15,9 +15,10 @@ import { buildRpm } from './rpmbuild.ts';
 const { values } = parseArgs({ options: { out: { type: 'string' }, quick: { type: 'boolean', default: false } } });
 const release = '1';
 
-const places = { units: '/usr/lib/systemd/system', zsh: '/usr/share/zsh/site-functions' };
-const file = withContents(places, (contents) => {
+const directories = { units: '/usr/lib/systemd/system', zsh: '/usr/share/zsh/site-functions' };
+const file = withContents(directories, (contents) => {
   const { tree, version, architecture } = contents;
+  cpSync(join(import.meta.dirname, 'selinux'), join(tree, 'usr/lib/systole/selinux'), { recursive: true });
   const out = values.out ?? join(import.meta.dirname, '..', 'dist');
   buildRpm(tree, specification(contents), out, ['--target', `${architecture.rpm}-linux`]);
   return join(out, `systole-${version}-${release}.${architecture.rpm}.rpm`);
@@ -32,7 +33,7 @@ Release: ${release}
 Summary: ${description.summary}
 License: Apache-2.0
 URL: ${description.homepage}
-# What is packed brings its own Node and modules: nothing is to be derived from them, or changed in them.
+# Node.js and its modules are bundled: do not derive dependencies from them, and do not strip them.
 AutoReqProv: no
 Requires: libc.so.6(GLIBC_2.28)(64bit), libstdc++.so.6()(64bit), (iproute or iproute2)
 Recommends: resource-agents, fence-agents, openssl
@@ -60,6 +61,8 @@ cp -a "$SYSTOLE_TREE"/. %{buildroot}/
 
 %post
 ${script('post')}
+%triggerin -- selinux-policy-targeted
+/usr/lib/systole/selinux/module install || :
 %preun
 ${script('preun')}
 %postun

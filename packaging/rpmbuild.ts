@@ -1,4 +1,4 @@
-/** Has `rpmbuild` pack a folder that holds what will be / on the machine. Its script finds that folder as SYSTOLE_TREE. */
+/** Runs `rpmbuild` on a staging directory. The spec file's %install script finds that directory in $SYSTOLE_TREE. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,7 +12,7 @@ export function buildRpm(tree: string, spec: string, out: string, options: reado
     writeFileSync(file, spec);
     const macros = { _topdir: work, _rpmdir: out, _build_name_fmt: '%%{NAME}-%%{VERSION}-%%{RELEASE}.%%{ARCH}.rpm' };
     const defines = Object.entries(macros).flatMap(([name, value]) => ['--define', `${name} ${value}`]);
-    // rpmbuild empties its own build root first, so the files are moved in by %install.
+    // rpmbuild empties its build root first, so %install has to copy the files into it.
     execFileSync('rpmbuild', ['-bb', '--quiet', ...options, ...defines, file], {
       stdio: ['ignore', 'ignore', 'pipe'],
       env: { ...process.env, SYSTOLE_TREE: tree },

@@ -1,7 +1,7 @@
-# Alert rules for Prometheus. Copy them beside prometheus.yml and name them in its `rule_files`.
+# Alert rules for Prometheus. Copy this file next to prometheus.yml and add it to `rule_files`.
 #
-# What is true of the whole cluster comes from the node that leads, so each alert is there once, whatever node dies. Codes
-# of SystoleError are explained in the manual, under "Something is wrong".
+# Only the DC exports cluster-wide metrics, so each alert fires once, whichever node fails. The manual's troubleshooting
+# page explains the codes of SystoleError.
 groups:
   - name: systole
     rules:
@@ -11,7 +11,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'Cluster {{ $labels.cluster }} has no quorum: its services are stopped'
-          description: 'On a node: systole quorum status says who is missing'
+          description: 'Run "systole quorum status" on a node to see which nodes are missing'
 
       - alert: SystoleResourceDown
         expr: >-
@@ -20,8 +20,8 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.resource }} runs on no node of cluster {{ $labels.cluster }}'
-          description: 'On a node: systole explain {{ $labels.resource }}'
+          summary: '{{ $labels.resource }} is not running in cluster {{ $labels.cluster }}'
+          description: 'Run "systole explain {{ $labels.resource }}" on a node'
 
       - alert: SystoleError
         expr: max by (cluster, code, resource, node) (systole_trouble{level="error"}) == 1
@@ -29,29 +29,29 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'Cluster {{ $labels.cluster }}: {{ $labels.code }} {{ $labels.resource }} {{ $labels.node }}'
-          description: 'On a node: systole status says what it is, and what to do'
+          description: 'Run "systole status" on a node for the cause and the remedy'
 
       - alert: SystoleNodeSilent
         expr: up{job="systole"} == 0
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} does not answer monitoring'
-          description: 'The machine is off or cut off, its daemon does not run, or systole-console does not'
+          summary: '{{ $labels.instance }} is not responding to scrapes'
+          description: 'The machine is down or unreachable, or systoled or systole-console is not running'
 
       - alert: SystoleFencingFailed
         expr: increase(systole_fencing_total{outcome!="ok"}[10m]) > 0
         labels: { severity: critical }
         annotations:
-          summary: 'Cluster {{ $labels.cluster }} could not fence a node: what ran there cannot be recovered'
-          description: 'On a node: systole fence history'
+          summary: 'Cluster {{ $labels.cluster }} could not fence a node: its resources cannot be recovered'
+          description: 'Run "systole fence history" on a node'
 
       - alert: SystoleStateDisk
         expr: systole_state_disk_problem == 1
         labels: { severity: warning }
         annotations:
           summary: 'The state disk of {{ $labels.instance }} is {{ $labels.state }}'
-          description: 'On a node: systole status shows the error and what to do'
+          description: 'Run "systole status" on that node for the error and the remedy'
 
       - alert: SystoleLinkDown
         expr: systole_link_up == 0 or systole_own_link_up == 0
@@ -59,19 +59,19 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Link {{ $labels.link }} of {{ $labels.instance }}{{ with $labels.peer }} to {{ . }}{{ end }} is down'
-          description: 'On a node: systole net link show'
+          description: 'Run "systole net link show" on a node'
 
       - alert: SystoleUnrest
         expr: changes(systole_view[15m]) > 6
         labels: { severity: warning }
         annotations:
-          summary: 'Nodes of cluster {{ $labels.cluster }} come and go, as {{ $labels.instance }} sees it'
-          description: 'On a node: systole history events 1h'
+          summary: 'Membership of cluster {{ $labels.cluster }} is flapping, as seen from {{ $labels.instance }}'
+          description: 'Run "systole history events 1h" on a node'
 
       - alert: SystoleCertificate
         expr: systole_certificate_seconds_left < 14 * 86400
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: 'The certificate of {{ $labels.instance }} ends in {{ humanizeDuration $value }}'
-          description: 'Renew the files that console.certificate and console.key name in the file of that node'
+          summary: 'The certificate of {{ $labels.instance }} expires in {{ humanizeDuration $value }}'
+          description: 'Renew the files named by console.certificate and console.key in systole.yaml on that node'

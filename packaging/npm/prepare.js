@@ -10,8 +10,8 @@ const npm = (...words) =>
   execFileSync('npm', words, { cwd: root, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] }).trim();
 
 /**
- * For `npm install --global` of a git URL npm prepares a clone, and tells the npm that it starts there to work globally, too.
- * So what building needs is not installed, and the clone, which will be removed, is linked where the package is to be unpacked.
+ * For `npm install --global GIT_URL`, npm prepares a temporary clone with a nested npm that inherits --global. As a result the build
+ * dependencies are not installed, and a link to the temporary clone occupies the package's final location. Undo both.
  */
 if (process.env.npm_config_global === 'true') {
   const linked = join(npm('root', '--global'), 'systole');
@@ -22,7 +22,7 @@ if (process.env.npm_config_global === 'true') {
   process.env.npm_config_global = 'false';
 }
 if (!existsSync(join(root, 'node_modules', '.bin', 'rolldown'))) {
-  // Not the scripts of this package, of which this is one; the build runs under the Node that one of the others brings.
+  // --ignore-scripts prevents this script from running itself. The build needs the Node.js that the `node` package's script installs.
   npm('install', '--no-save', '--no-audit', '--no-fund', '--loglevel=error', '--ignore-scripts');
   npm('rebuild', 'node', '--loglevel=error');
 }

@@ -56,6 +56,7 @@ test.skipIf(reason !== undefined)('the RPM installs into an empty root, and its 
     'systole.slice',
     'systoled.service',
   ]);
+  expect(readdirSync(join(root, 'usr/lib/systole/selinux')).toSorted()).toEqual(['module', 'systole.cil']);
   await run(['rpm', '--root', root, '--erase', 'systole']);
   expect(existsSync(join(root, 'usr/lib/systole'))).toBe(false);
 });

@@ -110,7 +110,9 @@ describe.skipIf(reason !== undefined)('fence_scsi', () => {
       await lab.machine('n2').run('fence_scsi', '--action=on', '--devices=/dev/sda', `--key=${keyOf(0)}`);
       const n1 = lab.machine('n1');
       await n1.run('fence_scsi', '--action=on', '--devices=/dev/sda', `--key=${keyOf(1)}`);
-      await n1.tryRun(['sh', '-c', 'mkdir -p /etc/corosync && cat >/etc/corosync/corosync.conf'], { input: corosyncConf });
+      await n1.tryRun(['sh', '-c', 'mkdir -p /etc/corosync && cat >/etc/corosync/corosync.conf'], {
+        input: corosyncConf,
+      });
       await n1.tryRun(['sh', '-c', 'cat >/run/cib.xml'], { input: pacemakerCib });
       await lab.systole('n1', '--force', 'cib', 'import', '--adopt', '/run/cib.xml');
       await lab.systole('vote', '--force', 'maintenance', 'off');

@@ -9,9 +9,11 @@ const packages = {
   chromium: 'chromium',
   fence_dummy: 'fence-agents',
   ip: 'iproute2',
+  matchpathcon: 'selinux-utils',
   openssl: 'openssl',
   ping: 'iputils-ping',
   promtool: 'prometheus',
+  secilc: 'secilc',
   tmux: 'tmux',
 } as const;
 

@@ -51,3 +51,17 @@ test('pcs finds the daemons that describe options where Pacemaker has them', () 
   call('withdraw');
   expect(existsSync(place)).toBe(false);
 });
+
+test('links corosync.conf to the generated file, unless a real one exists', () => {
+  const conf = join(root, 'etc/corosync/corosync.conf');
+  call('offer');
+  expect(readlinkSync(conf)).toBe('/run/systole/corosync.conf');
+  call('withdraw');
+  expect(existsSync(join(root, 'etc/corosync'))).toBe(false);
+
+  mkdirSync(join(root, 'etc/corosync'));
+  writeFileSync(conf, 'theirs');
+  call('offer');
+  call('withdraw');
+  expect(readFileSync(conf, 'utf8')).toBe('theirs');
+});

@@ -144,7 +144,10 @@ async function unitCases(): Promise<void> {
   found('a unit that Pacemaker has left running', {
     probe: await results('systemd:lab@4', 'monitor'),
     restart: await show('lab@4', 'Restart'),
-    before: (await show('lab@4', 'Before')).split(' ').filter((unit) => /systole|pacemaker/.test(unit)).toSorted(),
+    before: (await show('lab@4', 'Before'))
+      .split(' ')
+      .filter((unit) => /systole|pacemaker/.test(unit))
+      .toSorted(),
     isSame: (await show('lab@4', 'MainPID')) === pid,
     files: readdirSync(folder),
   });
