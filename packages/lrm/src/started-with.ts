@@ -179,6 +179,8 @@ export function noteResult(state: ResourceState, current: Current, result: Agent
   const isFound = (state.startedWith === undefined || isOnlyFound(state.startedWith)) && !isStart(run);
   if (!isReloaded && !isFound && !isDevice(run)) return;
   state.startedWith = startedBy(run, 'parameters' in phase ? phase.parameters : {});
+  // A migrated resource was found with the parameters that it had on its source, so later probes must use them too.
+  if (isFound && state.arriving !== undefined) takeOver(state);
 }
 
 const isDone = ({ status, exitCode: code }: AgentResult, expected: number): boolean =>

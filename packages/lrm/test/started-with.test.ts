@@ -74,6 +74,13 @@ describe('what another node migrates here', () => {
     expect(run(late, 'monitor', { parameters: changed }, 7)(late)).toEqual(changed);
   });
 
+  test('is probed with the parameters of its source after a refresh has found it running', () => {
+    const host = expecting();
+    host.give({ type: 'forget', resource: 'web', looksAfterwards: true });
+    host.finish('web', 0);
+    expect(run(host, 'monitor', { parameters: changed })(host)).toEqual(old);
+  });
+
   test('leaves a start here alone', () => {
     const host = expecting();
     expect(run(host, 'start', { parameters: changed })(host)).toEqual(changed);

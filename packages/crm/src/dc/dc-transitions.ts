@@ -23,7 +23,7 @@ import { report } from '../context/reports.ts';
 import type { CrmContext } from '../context/crm-context.ts';
 import type { FencingGrace, GracePeriod } from '../member/fencing-grace.ts';
 import { causeNote, fencingCause } from '../status/fencing-causes.ts';
-import { nodeId, nodeState, targetIncarnation } from '../status/node-state.ts';
+import { nodeId, nodeState, targetIncarnation, toldWatchdogMs } from '../status/node-state.ts';
 import { failureAttributes } from '../status/operations.ts';
 import { holderOf } from '../status/remote-nodes.ts';
 
@@ -532,19 +532,24 @@ export class DcTransitions {
       this.#refuse(operationId, action, 'it is no member, and cannot be reached');
       return;
     }
-    if (
-      begins.has(action.operation) &&
-      this.#context.quorum() === 'lost' &&
-      watchdogTimeoutMs(this.#context.cib().configuration, this.#options.watchdogMs) > 0
-    ) {
-      // The others count the watchdog's time from the last heartbeat of this node. What it began after that might run longer.
-      this.#refuse(operationId, action, 'without quorum the watchdog would end it');
+    if (begins.has(action.operation) && this.#context.quorum() === 'lost' && this.#hasWatchdog(action.node ?? '')) {
+      // A node that runs resources without quorum stops feeding its watchdog. Its peers count the watchdog timeout from its
+      // last heartbeat, so a resource that starts later could also outlive that timeout.
+      this.#refuse(operationId, action, 'the partition has no quorum, so the watchdog would reset the node');
       return;
     }
     const to = action.node ?? '';
     const messageId = this.#context.post({ type: 'perform', to, operationId, transitionKey, action });
     this.#running.set(operationId, { ...running, messageId });
     if (action.meta['op_no_wait'] === 'true') this.actionEnded(operationId, true, undefined);
+  }
+
+  /** Whether the cluster relies on watchdog fencing, or the node has reported a watchdog of its own. */
+  #hasWatchdog(node: string): boolean {
+    const cib = this.#context.cib();
+    const state = nodeState(cib, node);
+    const reportedMs = state === undefined ? undefined : toldWatchdogMs(state);
+    return (reportedMs ?? 0) > 0 || watchdogTimeoutMs(cib.configuration, this.#options.watchdogMs) > 0;
   }
 
   /** What is not ordered has failed at once. */

@@ -9,7 +9,7 @@ import type { Machine } from '../world/machines/machine.ts';
 import { WATCHDOG_MS } from '../world/machines/machine-control.ts';
 import { timingOverCorosync } from '../world/network/corosync.ts';
 import { hostOf } from '../world/network/network.ts';
-import type { ClusterSettings } from '../plan/settings.ts';
+import { type ClusterSettings, hasWatchdogs } from '../plan/settings.ts';
 import { simulatedAgents } from '../plan/operator-command.ts';
 
 export const places: AgentPlaces = {
@@ -104,6 +104,6 @@ export function nodeConfigurationFor(
     places,
     probesAtOnce: 2,
     ...(settings.corosync === true ? { outdatedQuorumMs: 2 * timingOverCorosync.suspectMs } : {}),
-    ...(settings.watchdog === true ? { watchdogMs: WATCHDOG_MS } : {}),
+    ...(hasWatchdogs(settings) ? { watchdogMs: WATCHDOG_MS } : {}),
   };
 }

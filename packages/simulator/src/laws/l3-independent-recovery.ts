@@ -5,7 +5,7 @@
  */
 import { type Cib, withClusterFacts } from '@systole/cib';
 import type { CrmEffect } from '@systole/crm';
-import { schedule, type TransitionAction } from '@systole/pe';
+import { schedule, type Transition, type TransitionAction } from '@systole/pe';
 import { type ClusterSettings } from '../plan/settings.ts';
 import type { Law, TrueWorld } from './law.ts';
 
@@ -119,8 +119,11 @@ function check(dc: Dc, world: TrueWorld): string | undefined {
   const sent = [...orders.values()].filter((one) => one !== undefined);
   const inFlight = [...sent, ...pendingIn(cib)];
   if (inFlight.length === 0 || sent.length < orders.size) return undefined;
-  const actions = firstActions(withClusterFacts({ ...cib, header: asked.cib.header }), asked.at);
-  const independent = actions.filter((action) => inFlight.every((one) => isIndependent(action, one, world.settings)));
+  const { transition } = schedule(withClusterFacts({ ...cib, header: asked.cib.header }), { now: asked.at });
+  const independent = firstActions(transition).filter((action) => {
+    const instances = instancesOf(action, cib, transition);
+    return inFlight.every((one) => isIndependent(action, instances, one, world.settings));
+  });
   dc.due = new Map(
     independent
       .map(nameOf)
@@ -144,8 +147,7 @@ const pendingIn = ({ status }: Cib): readonly Operation[] =>
     );
 
 /** Fencing and operations of agents that no other such action precedes. */
-function firstActions(cib: Cib, now: number): readonly TransitionAction[] {
-  const { actions, orderings } = schedule(cib, { now }).transition;
+function firstActions({ actions, orderings }: Transition): readonly TransitionAction[] {
   const next = Map.groupBy(orderings, ([first]) => first);
   const isReal = ({ kind, isImplied }: TransitionAction): boolean => kind !== 'pseudo' || isImplied === true;
   const reached = new Set([...actions.entries()].flatMap(([index, action]) => (isReal(action) ? [index] : [])));
@@ -165,12 +167,29 @@ function firstActions(cib: Cib, now: number): readonly TransitionAction[] {
   );
 }
 
-function isIndependent(action: TransitionAction, running: Operation, settings: ClusterSettings): boolean {
+/** The action and, for a clone, the instances that are planned or active elsewhere: they are ordered as a whole. */
+function instancesOf(action: TransitionAction, { status }: Cib, { actions }: Transition): readonly Operation[] {
+  const { resource } = action;
+  if (resource?.endsWith('-p') !== true) return [action];
+  const active = status.nodes.flatMap(({ name: node, history }) =>
+    history
+      .filter(({ id, operations }) => id === resource && operations.some(({ operation }) => operation === 'start'))
+      .map(() => ({ operation: 'start', resource, node })),
+  );
+  return [...actions.filter((other) => other.resource === resource), ...active];
+}
+
+function isIndependent(
+  action: TransitionAction,
+  instances: readonly Operation[],
+  running: Operation,
+  settings: ClusterSettings,
+): boolean {
   const isFencing = ['reboot', 'off', 'on'].includes(running.operation);
   if (action.kind === 'fence') return !isFencing || running.node !== action.node;
   if (isFencing) return false;
   if (running.resource === undefined) return true;
-  if (isOutside(action, settings) && isOutside(running, settings)) return false;
+  if (instances.some((one) => isOutside(one, settings)) && isOutside(running, settings)) return false;
   return familyOf(action.resource ?? '', settings) !== familyOf(running.resource, settings);
 }
 

@@ -45,9 +45,6 @@ export function obeysPolicy(settings: ClusterSettings): Law {
   let disturbedUntil = 0;
   let nextLook = Infinity;
   const hasWatchdog = hasWatchdogs(settings);
-  /** Then the watchdog's countdown begins with the first service. Where the watchdog alone fences, nothing may start. */
-  const mayStartWithoutQuorum = settings.noQuorumPolicy === 'ignore' && settings.fenceDisks !== undefined;
-  const runsSince = new Map<number, number>();
 
   const wrong = (machine: number, daemon: number, forMs: number): string | undefined => {
     if (settings.noQuorumPolicy === 'suicide' && settings.fencing && lacksPolicy.get(daemon) !== true)
@@ -77,8 +74,7 @@ export function obeysPolicy(settings: ClusterSettings): Law {
       // No node need count on a machine whose services are left alone; whether one does is for S8 to say.
       const isGuarded = hasWatchdog && !blocked.hasMaintenance(machine);
       if (isGuarded && notHeld !== undefined && (running.get(machine)?.size ?? 0) > 0) {
-        const startedAt = mayStartWithoutQuorum ? (runsSince.get(machine) ?? 0) : 0;
-        const forMs = world.now - Math.max(notHeld, startedAt, blocked.maintenanceEndedAt(machine));
+        const forMs = world.now - Math.max(notHeld, blocked.maintenanceEndedAt(machine));
         if (forMs > WATCHDOG_MS + WATCHDOG_SLACK_MS)
           return `${world.nameOf(machine)} has not held quorum for ${forMs / 1000} s, and its watchdog has not reset it`;
         nextLook = Math.min(nextLook, world.now + 250);
@@ -107,7 +103,6 @@ export function obeysPolicy(settings: ClusterSettings): Law {
       blocked.see(event, world.now);
       switch (event.type) {
         case 'service':
-          if ((running.get(event.machine)?.size ?? 0) === 0) runsSince.set(event.machine, world.now);
           note(running, event);
           break;
         case 'daemonStarted':

@@ -158,7 +158,8 @@ export class World {
       goesDown: (machine, why) => {
         remotes.end(machine, 'power');
         daemons.end(machine, why);
-        daemons.poweredOff(machine);
+        // Remote and guest nodes run neither Corosync nor the lock manager.
+        if (!isRemoteMachine(machine.id)) daemons.poweredOff(machine);
       },
       isWatchdogQuiet: (id) => daemons.keepsWatchdogQuiet(id),
     });
