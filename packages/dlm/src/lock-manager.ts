@@ -46,6 +46,8 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
   #spaces = new Map<string, Lockspace>();
   /** Lockspaces that this machine's kernel has started. */
   readonly #has: Set<string>;
+  /** Lockspaces that the kernel of a member has started, as far as the reports and changes of this view show. */
+  #startedByMembers = new Set<string>();
   readonly #wants = new Map<string, Want>();
   /** Changes for which this node has yet to stop, until it may. */
   readonly #toStop = new Map<string, number>();
@@ -219,6 +221,7 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
   #agree(): void {
     this.#isAgreed = true;
     const reports = [...this.#reports].toSorted(([a], [b]) => (a < b ? -1 : 1));
+    this.#startedByMembers = new Set(reports.flatMap(([, { has }]) => has));
     const names = new Set(reports.flatMap(([, { spaces, wants }]) => [...Object.keys(spaces), ...Object.keys(wants)]));
     this.#spaces = new Map([...names].toSorted().map((name) => [name, this.#agreedSpace(name, reports)]));
     for (const input of this.#fenced.splice(0)) this.#nodeFenced(input);
@@ -287,6 +290,7 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
         continue;
       }
       this.#toStop.delete(name);
+      this.#startedByMembers.add(name);
       if (space.isEmpty) this.#spaces.delete(name);
       this.#save();
       if (step.members.has(this.#self)) this.#start(name, step.members, step.died);
@@ -330,7 +334,10 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
     if (!this.#hasQuorum) return;
     for (const [name, change] of this.#toStop) {
       const space = this.#spaces.get(name);
-      if (space === undefined || (space.live.length === 0 && this.#unproven.length > 0)) continue;
+      if (space === undefined) continue;
+      // A node whose join was interrupted by a membership change counts as live, although its kernel has no lockspace yet.
+      const isFirstStart = space.live.length === 0 || !this.#startedByMembers.has(name);
+      if (isFirstStart && this.#unproven.length > 0) continue;
       this.#toStop.delete(name);
       if (this.#has.has(name)) this.#effects.push({ type: 'stopLocks', space: name, change });
       else this.#stopped(name, change);

@@ -82,6 +82,21 @@ describe('a lockspace', () => {
     expect(cluster.running('fs')).toEqual({ n1: ['n1'] });
   });
 
+  test('is not started past an absent node after a membership change has interrupted the first join', () => {
+    const cluster = new Cluster(['n1', 'n2', 'n3']);
+    cluster.mount('n3', 'fs');
+    cluster.settle();
+    for (const node of ['n1', 'n2']) cluster.powerOff(node);
+    cluster.split(['n3']);
+    for (const node of ['n1', 'n2']) cluster.boot(node);
+    cluster.split(['n1'], ['n2'], ['n3']);
+    cluster.mount('n1', 'fs');
+    cluster.settle();
+    cluster.split(['n1', 'n2'], ['n3']);
+    cluster.settle();
+    expect(cluster.running('fs')).toEqual({ n3: ['n3'] });
+  });
+
   test('is found again by a daemon that was restarted', () => {
     const cluster = new Cluster(['n1', 'n2']);
     for (const node of ['n1', 'n2']) cluster.mount(node, 'fs');

@@ -154,6 +154,7 @@ export class World {
       see,
       network,
       hasWatchdogs: hasWatchdogs(settings),
+      copiesMax: settings.fencing ? Infinity : Math.max(1, Math.floor(settings.nodes / 2)),
       booted: (machine) => (isRemoteMachine(machine.id) ? remotes : daemons).begin(machine),
       goesDown: (machine, why) => {
         remotes.end(machine, 'power');

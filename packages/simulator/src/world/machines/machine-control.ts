@@ -26,6 +26,8 @@ export interface MachineControlParts {
   readonly services: Services;
   readonly network: Network;
   readonly hasWatchdogs: boolean;
+  /** Without fencing, a cloned majority forms a second quorum, which no protocol can prevent. */
+  readonly copiesMax: number;
   readonly see: (event: WorldEvent) => void;
   /** The machine is up: its init system starts the daemon. */
   readonly booted: (machine: Machine) => void;
@@ -83,7 +85,8 @@ export class MachineControl {
   /** An operator has cloned the machine, and leaves the clone on until the mistake is noticed. */
   switchOnCopy(id: number, forMs: number): void {
     const copyId = firstCopy + id;
-    if (this.isOn(copyId)) return;
+    const running = [...this.#copies.keys()].filter((each) => this.isOn(each));
+    if (this.isOn(copyId) || running.length >= this.#parts.copiesMax) return;
     const { events, programs, network } = this.#parts;
     const { name, disk } = this.get(id);
     const copy = new Machine({ id: copyId, name, events, disk: disk.copyFor(copyId), programs });
