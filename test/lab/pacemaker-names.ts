@@ -1,5 +1,5 @@
 /** The names of Pacemaker's programs are ours on a laboratory's machines, as the package systole-pacemaker-names has it. */
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { root } from '../support/repository.ts';
@@ -14,8 +14,10 @@ export function pacemakerNames(): Disposable & { readonly prepare: string } {
   for (const name of readdirSync(helpers))
     if (/^(?:crm|cib|corosync|stonith|attrd|pacemaker)/.test(name)) offer(name, join(helpers, name));
   offer('crm', join(programs, 'crm'));
+  mkdirSync(join(names, 'etc'));
+  symlinkSync('/run/systole/corosync.conf', join(names, 'etc', 'corosync.conf'));
   return {
-    prepare: `mount -t overlay overlay -o lowerdir=${names}:/usr/sbin /usr/sbin && mount --bind ${names} /usr/lib/pacemaker && `,
+    prepare: `mount -t overlay overlay -o lowerdir=${names}:/usr/sbin /usr/sbin && mount --bind ${names} /usr/lib/pacemaker && mount --bind ${names}/etc /etc/corosync && `,
     [Symbol.dispose]: () => rmSync(names, { recursive: true }),
   };
 }

@@ -10,7 +10,7 @@ const pcs = '/usr/sbin/pcs';
 const schema = '/usr/share/pacemaker/api/api-result.rng';
 /** Where it looks for Pacemaker's daemons. */
 const daemons = '/usr/lib/pacemaker';
-const lacking = [pcs, schema, daemons].find((path) => !existsSync(path));
+const lacking = [pcs, schema, daemons, '/etc/corosync'].find((path) => !existsSync(path));
 const reason = notHere ?? (lacking === undefined ? undefined : `no ${lacking}: apt install pcs pacemaker`);
 
 const configuration = `
@@ -45,6 +45,14 @@ test.skipIf(reason !== undefined)(
     await done('node standby n2 --wait=60');
     expect(await done('status nodes')).toMatch(/Standby: n2/u);
     await done('node unstandby n2');
+
+    // These read the cluster name and the node list from corosync.conf.
+    await done('constraint location web prefers n1=5');
+    expect(await done('status')).toContain('Cluster name: lab');
+    expect(JSON.parse(await done('cluster config --output-format=json'))).toMatchObject({
+      cluster_name: 'lab',
+      nodes: [{ name: 'n1' }, { name: 'n2' }],
+    });
 
     // These ask the policy engine about copies of the CIB before they change it.
     expect(await done('resource move pair n2')).toMatch(/'pair' is running on node 'n2'/u);

@@ -210,6 +210,9 @@ describe.skipIf(reason !== undefined)('services of Pacemaker, sbd and systemd', 
 
       expect(await systole('n3', 'switch')).toMatchObject({ code: 0 });
       expect(await systole('n3', 'finish')).toMatchObject({ code: 0 });
+      expect(await machine('n1').run('/usr/sbin/crm_mon', '-1')).toContain('Online: [ n1 n2 n3 ]');
+      // This is what "pcs cluster stop" runs. It must not report success while the node stays online.
+      expect((await machine('n1').tryRun(['systemctl', 'stop', 'pacemaker'])).stderr).toContain('Operation refused');
       expect(await systole('n1', 'back')).toMatchObject({ code: 0 });
       expect(await processes()).toEqual(before);
       expect(bitten).toEqual([]);

@@ -207,6 +207,13 @@ describe.skipIf(reason !== undefined)('services that Pacemaker runs', () => {
     expect(finished).toMatchObject({ code: 0, stdout: expect.stringContaining('looks after its services') as string });
     await lab.settled(nodes);
     expect(await doneToServices()).toEqual([]);
+    // Monitoring and hooks run Pacemaker's commands by their absolute paths.
+    const n1 = lab.machine('n1');
+    expect(await n1.run('/usr/sbin/crm_mon', '-1')).toMatch(/Online: \[ n1 n2 n3 \]/u);
+    await n1.run('/usr/sbin/crm_attribute', '--type', 'crm_config', '--name', 'hook', '--update', 'SOK');
+    expect(await lab.machine('n3').run('/usr/sbin/crm_attribute', '--name', 'hook', '--query', '--quiet')).toBe(
+      'SOK\n',
+    );
     const forgotten = await systole('n1', '--dry-run', 'takeover', 'forget');
     expect(forgotten).toMatchObject({ code: 0, stdout: expect.stringContaining('n3: rm -r') as string });
 

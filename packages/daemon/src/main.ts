@@ -61,7 +61,8 @@ import { MessagingClient } from './host/messaging/messaging-client.ts';
 import { resetSelf, SelfFencing } from './host/self-fencing/self-fencing.ts';
 import { replayRecording } from './host/messaging/replay-recording.ts';
 import { NetworkFile } from './host/messaging/network-changes.ts';
-import { Takeover } from './host/takeover/takeover.ts';
+import { corosyncConfWriter } from './host/takeover/corosync-conf-file.ts';
+import { openTakeover } from './host/takeover/open-takeover.ts';
 import { notifySupervisor } from '@systole/linux/system/supervisor';
 import { createApp } from './http/app.ts';
 import { answerRemote } from './http/routes/agents.ts';
@@ -142,10 +143,9 @@ const corosyncSettings = ({ wireName, node, nodes, timing, isRealtime }: DaemonC
 });
 
 async function run(configuration: DaemonConfiguration, path: string): Promise<number> {
-  const takeover = new Takeover(configuration.state, path, {
-    hasWatchdog: configuration.watchdog !== undefined,
-    hasDisks: configuration.disks !== undefined,
-  });
+  const takeover = openTakeover(configuration, path, packages, (text) =>
+    log.warn({ event: 'takeover.commands' }, text),
+  );
   if (!takeover.isBeside) refuseBesidePacemaker();
   const { node: self, cluster } = configuration;
   // Threads read the cache that the launcher has opened for this one: a start costs half as much.
@@ -322,6 +322,18 @@ async function run(configuration: DaemonConfiguration, path: string): Promise<nu
   const watchNames = (): void => hostNames.watch(node.cib.configuration, networkFile.peerHosts);
   watchNames();
   daemon.afterTurn(watchNames);
+  daemon.afterTurn(
+    corosyncConfWriter(
+      configuration.run,
+      () => ({
+        name: networkFile.clusterName,
+        nodes: node.cib.configuration.nodes,
+        isTwoNode: configuration.quorum.two_node === true,
+      }),
+      (error) => log.warn({ event: 'record.failed', err: error }, 'could not write corosync.conf for pcs'),
+    ),
+  );
+  const standingIn = takeover.standIn();
   const disk = new DiskWatch({ folder: configuration.state, saveProblem: () => daemon.saveProblem });
   const metrics = ownMetrics({
     node,
@@ -349,6 +361,8 @@ async function run(configuration: DaemonConfiguration, path: string): Promise<nu
     hostNames,
   });
   memory?.close();
+  await standingIn;
+  await takeover.standDown();
   return exitCode;
 }
 

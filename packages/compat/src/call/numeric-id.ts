@@ -1,13 +1,14 @@
-/** Numbers of nodes, which Pacemaker and Corosync always have. */
-import { nodelistIndexOf } from '@systole/cib';
+/** The numeric node ids that Pacemaker and Corosync have. Systole stores a node's name as its id, unless the CIB came from Pacemaker. */
+import { type ConfiguredNode, nodelistIndexOf } from '@systole/cib';
 import { nodeIdOf } from '@systole/kernel';
 import type { CommandContext } from './command-context.ts';
 
-/** Agents calculate with ids (reservation keys of disks are made of them); ours are names, unless a CIB of Pacemaker's brought numbers. */
-export function numericId(context: CommandContext, name: string): string {
-  const id = context.cib.configuration.nodes.find((node) => node.name === name)?.id ?? '';
-  return /^\d+$/.test(id) ? id : String(nodeIdOf(name));
-}
+/** Agents derive SCSI reservation keys from this number, so it must never change. */
+export const numericIdOf = ({ id, name }: Pick<ConfiguredNode, 'id' | 'name'>): string =>
+  /^\d+$/.test(id) ? id : String(nodeIdOf(name));
+
+export const numericId = ({ cib }: Pick<CommandContext, 'cib'>, name: string): string =>
+  numericIdOf(cib.configuration.nodes.find((node) => node.name === name) ?? { id: '', name });
 
 /** Above every index of a Corosync node list. */
 const addedNodeOffset = 1000;

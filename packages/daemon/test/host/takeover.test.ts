@@ -7,6 +7,9 @@ import { Takeover } from '../../src/host/takeover/takeover.ts';
 const path = process.env['PATH'];
 let folder = '';
 let takeover: Takeover;
+let areCommandsRedirected = false;
+let mountError: Error | undefined;
+let problems: string[] = [];
 
 const program = (name: string, text: string): void => {
   writeFileSync(join(folder, 'bin', name), `#!/bin/sh\n${text}\n`);
@@ -38,10 +41,20 @@ is-active*) echo inactive && exit 3 ;;
 esac`,
   );
   const folders = { lasting: join(folder, 'lasting'), untilBoot: join(folder, 'run') };
+  [areCommandsRedirected, mountError, problems] = [false, undefined, []];
+  const redirect = (isRedirected: boolean): Promise<void> => {
+    if (mountError !== undefined) return Promise.reject(mountError);
+    areCommandsRedirected = isRedirected;
+    return Promise.resolve();
+  };
   takeover = new Takeover(
     join(folder, 'state'),
     '/etc/systole/systole.yaml',
     { hasWatchdog: false, hasDisks: false },
+    {
+      commands: { apply: () => redirect(true), withdraw: () => redirect(false) },
+      onProblem: (text) => problems.push(text),
+    },
     folders,
   );
 });
@@ -68,7 +81,7 @@ test('a machine tells how its units are, keeps the CIB, and does not wait for un
 
 test('one manager starts at boot, and the other is kept from starting; units that run follow', async () => {
   const unit = join(folder, 'run', 'web.service.d');
-  writeFileSync(join(unit, '50-systole.conf'), '[Unit]\nBefore=systoled.service\n');
+  writeFileSync(join(unit, '50-systole.conf'), '[Unit]\nBefore=systoled.service systole-remote.service\n');
   writeFileSync(join(folder, 'state', 'takeover', 'beside'), '');
   await takeover.carryOut([save]);
   told();
@@ -76,7 +89,13 @@ test('one manager starts at boot, and the other is kept from starting; units tha
 
   expect(await takeover.carryOut([{ type: 'boot', manager: 'systole' }])).toMatchObject({ boot: 'systole' });
   expect(takeover.isBeside).toBe(false);
-  expect(told()).toEqual(['disable corosync pacemaker', 'daemon-reload', 'daemon-reload', 'enable systoled']);
+  expect(told()).toEqual([
+    'disable corosync pacemaker',
+    'daemon-reload',
+    'daemon-reload',
+    'enable systoled',
+    'daemon-reload',
+  ]);
   const guard = join(folder, 'lasting', 'pacemaker.service.d', '50-systole.conf');
   expect(readFileSync(guard, 'utf8')).toContain('ConditionPathExists=!/etc/systole/systole.yaml');
 
@@ -84,7 +103,38 @@ test('one manager starts at boot, and the other is kept from starting; units tha
   expect(takeover.isBeside).toBe(true);
   expect(told()).toEqual(['daemon-reload', 'enable corosync pacemaker']);
   expect(existsSync(join(unit, '50-systole.conf'))).toBe(false);
-  expect(readFileSync(join(unit, '50-pacemaker.conf'), 'utf8')).toContain('Before=pacemaker.service');
+  expect(readFileSync(join(unit, '50-pacemaker.conf'), 'utf8')).toContain(
+    'Before=pacemaker.service pacemaker_remote.service\n',
+  );
+});
+
+test("redirects Pacemaker's commands and locks its unit from the switch until the rollback, also across a restart", async () => {
+  const refusal = join(folder, 'run', 'pacemaker.service.d', '50-systole-refuse.conf');
+  const state = (): readonly boolean[] => [areCommandsRedirected, existsSync(refusal)];
+  await takeover.standIn();
+  expect(state()).toEqual([false, false]);
+  await takeover.carryOut([save, { type: 'boot', manager: 'systole' }]);
+  expect(state()).toEqual([true, true]);
+  await takeover.standDown();
+  expect(state()).toEqual([false, true]);
+  await takeover.standIn();
+  expect(state()).toEqual([true, true]);
+  await takeover.carryOut([{ type: 'boot', manager: 'pacemaker' }]);
+  expect(state()).toEqual([false, false]);
+
+  await takeover.carryOut([{ type: 'boot', manager: 'systole' }, { type: 'forget' }]);
+  await takeover.standIn();
+  expect(state()).toEqual([false, true]);
+});
+
+test('a failed redirection does not fail the switch, but Pacemaker is not handed the node with redirected commands', async () => {
+  mountError = new Error('permission denied');
+  expect((await takeover.carryOut([save, { type: 'boot', manager: 'systole' }])).problem).toBeUndefined();
+  expect(problems).toEqual([expect.stringContaining('permission denied')]);
+  expect(await takeover.carryOut([{ type: 'boot', manager: 'pacemaker' }])).toMatchObject({
+    boot: 'systole',
+    problem: 'boot: permission denied',
+  });
 });
 
 test.for([{ type: 'close' }, { type: 'unit', unit: 'pacemaker', to: 'running' }] as const)(

@@ -216,7 +216,15 @@ export class OneNode {
           answerConsole: (notice) => Promise.resolve(notice),
           lookAtRemote: () => Promise.resolve({ durationMs: 1, holder: 'n1', heardMs: 5 }),
           profile: { version: '0', path: '/nonexistent', places: standardPlaces({ ra: '/ra', stonith: '/stonith' }) },
-          takeover: new Takeover(this.state, '/nowhere/systole.yaml', { hasWatchdog: false, hasDisks: false }),
+          takeover: new Takeover(
+            this.state,
+            '/nowhere/systole.yaml',
+            { hasWatchdog: false, hasDisks: false },
+            {
+              commands: { apply: () => Promise.resolve(), withdraw: () => Promise.resolve() },
+              onProblem: () => undefined,
+            },
+          ),
         }).then((body) => this.give({ type: 'collected', id, askedBy, body }));
       } else if (effect.type === 'stop') {
         this.stopped = effect;

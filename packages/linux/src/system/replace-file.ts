@@ -18,8 +18,8 @@ export async function replaceFile(path: string, content: string, mode: number): 
 }
 
 /** For what need survive the daemon, not the machine: nothing is flushed. @throws where there is no room. */
-export function replaceUnflushed(path: string, content: string): void {
-  writeFileSync(`${path}.new`, content, { mode: 0o600 });
+export function replaceUnflushed(path: string, content: string, mode = 0o600): void {
+  writeFileSync(`${path}.new`, content, { mode });
   renameSync(`${path}.new`, path);
 }
 

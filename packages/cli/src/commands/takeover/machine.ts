@@ -131,17 +131,28 @@ function units({ configuration }: Cib): readonly TakeoverFinding[] {
   return [...enabled, ...device];
 }
 
-/** Scripts of others that ask Pacemaker. */
+const scriptDirectories = [
+  '/etc/cron.d',
+  '/etc/cron.hourly',
+  '/etc/cron.daily',
+  '/etc/nagios',
+  '/etc/nagios/nrpe.d',
+  '/etc/sudoers.d',
+  '/etc/zabbix/zabbix_agentd.d',
+  '/etc/zabbix/zabbix_agentd.conf.d',
+  '/etc/zabbix/zabbix_agent2.d',
+];
+
+/** Cron jobs, monitoring checks and sudo rules that run Pacemaker's commands. */
 function monitoring(): readonly TakeoverFinding[] {
-  const folders = ['/etc/cron.d', '/etc/cron.hourly', '/etc/cron.daily', '/etc/nagios', '/etc/nagios/nrpe.d'];
-  const asking = folders
-    .flatMap((folder) => filesIn(folder).map((name) => join(folder, name)))
-    .filter((path) => /\b(?:crm_mon|pcs|crm_resource|crmadmin)\b/.test(textOf(path)));
-  return asking.map((path) => ({
+  const callers = scriptDirectories
+    .flatMap((directory) => filesIn(directory).map((name) => join(directory, name)))
+    .filter((path) => /\b(?:crm_mon|crm_attribute|pcs|crm_resource|crmadmin)\b/.test(textOf(path)));
+  return callers.map((path) => ({
     head: 'known',
     about: path,
-    text: `${path} asks Pacemaker, which will not answer any more`,
-    cure: 'systole status --format json tells the same',
+    text: `${path} runs Pacemaker's commands, which report on this cluster from "takeover switch" until "takeover forget"`,
+    cure: 'install the package systole-pacemaker-names, which provides these commands once Pacemaker is removed',
   }));
 }
 

@@ -231,7 +231,7 @@ export async function forget(context: Context): Promise<number> {
   const packages = ['pacemaker', 'corosync', 'corosync-qdevice', 'sbd', 'crmsh', 'pcs'];
   context.answer(
     { forgotten: open, silent: missing, packages },
-    `Nothing is kept any more on ${open.join(', ')}${missing.length === 0 ? '' : `; ${missing.join(', ')} did not answer`}.\nThese packages may go from all nodes: ${packages.join(', ')}. Keep resource-agents and fence-agents`,
+    `Nothing is kept any more on ${open.join(', ')}${missing.length === 0 ? '' : `; ${missing.join(', ')} did not answer`}.\nRemove these packages from all nodes now: ${packages.join(', ')}. Keep resource-agents and fence-agents.\ncrm_mon and related commands do not work until Pacemaker is removed and systole-pacemaker-names is installed`,
   );
   return exitStatus.done;
 }

@@ -19,6 +19,7 @@ import {
   type TakeoverFacts,
 } from '@systole/api';
 import { bootId } from '@systole/linux/system/boot';
+import type { CommandRedirect } from './command-redirect.ts';
 import { WatchedEntry } from './watched-entry.ts';
 
 const runFile = promisify(execFile);
@@ -61,21 +62,45 @@ ConditionPathExists=!${configuration}
 ExecStopPost=-/bin/sh -c '[ "$$SERVICE_RESULT" != success ] || ! systemctl is-active --quiet sbd.service || systemctl kill --kill-who=main sbd.service'
 `;
 
+/**
+ * Stopping an inactive unit succeeds, so `pcs cluster stop` would report success while this node keeps running its resources.
+ * This drop-in makes it fail instead. It lives in /run, so that it does not outlast Systole on this machine.
+ */
+const refusalDropIn = `# Systole manages this node. Use "systole cluster stop" and "systole cluster start".
+[Unit]
+RefuseManualStart=yes
+RefuseManualStop=yes
+`;
+
+/** The commands that answer in place of Pacemaker's. A failure to install them is reported, and does not fail the takeover. */
+export interface StandIns {
+  readonly commands: Pick<CommandRedirect, 'apply' | 'withdraw'>;
+  readonly onProblem: (text: string) => void;
+}
+
 type SelfFencing = NonNullable<TakeoverFacts['selfFencing']>;
 
 export class Takeover {
   readonly #folder: string;
   readonly #configuration: string;
   readonly #selfFencing: SelfFencing;
+  readonly #standIns: StandIns;
   readonly #folders: UnitFolders;
   readonly #directory: WatchedEntry;
 
   /** `state`: the daemon's folder. `configuration`: the node's file, whose presence keeps Pacemaker from starting. */
-  constructor(state: string, configuration: string, selfFencing: SelfFencing, folders = systemFolders) {
+  constructor(
+    state: string,
+    configuration: string,
+    selfFencing: SelfFencing,
+    standIns: StandIns,
+    folders = systemFolders,
+  ) {
     this.#folder = join(state, 'takeover');
     this.#directory = new WatchedEntry(this.#folder);
     this.#configuration = configuration;
     this.#selfFencing = selfFencing;
+    this.#standIns = standIns;
     this.#folders = folders;
   }
 
@@ -86,6 +111,31 @@ export class Takeover {
 
   get #switchDropIn(): string {
     return join(dirname(this.#guard), '50-systole-switch.conf');
+  }
+
+  get #refusalDropIn(): string {
+    return join(this.#folders.untilBoot, 'pacemaker.service.d', '50-systole-refuse.conf');
+  }
+
+  /** After a switch, redirects Pacemaker's commands and locks its unit. Neither survives a reboot, so the daemon calls this at startup. */
+  async standIn(): Promise<void> {
+    if (!existsSync(this.#guard)) return;
+    try {
+      if (!existsSync(this.#refusalDropIn)) await addDropIn(this.#refusalDropIn, refusalDropIn);
+      if (existsSync(this.#folder)) await this.#standIns.commands.apply();
+    } catch (error) {
+      this.#standIns.onProblem(`could not redirect Pacemaker's commands to this cluster: ${messageOf(error)}`);
+    }
+  }
+
+  /** Called when the daemon exits, so that Pacemaker's packages or this one can be removed. */
+  async standDown(): Promise<void> {
+    if (!existsSync(this.#guard)) return;
+    try {
+      await this.#standIns.commands.withdraw();
+    } catch (error) {
+      this.#standIns.onProblem(`could not restore Pacemaker's commands: ${messageOf(error)}`);
+    }
   }
 
   /** The daemon may run beside Pacemaker: the new cluster is formed while the old one serves. */
@@ -127,6 +177,7 @@ export class Takeover {
         await this.#removeSwitchDropIn();
         return await rm(join(this.#folder, 'saved.json'), { force: true });
       case 'forget':
+        await this.#standIns.commands.withdraw();
         await rm(this.#folder, { recursive: true, force: true });
     }
   }
@@ -180,10 +231,13 @@ export class Takeover {
     await this.#removeSwitchDropIn();
     await systemctl('enable', 'systoled');
     await rm(join(this.#folder, 'beside'), { force: true });
+    await this.standIn();
   }
 
   async #bootPacemaker(): Promise<void> {
+    await this.#standIns.commands.withdraw();
     await writeFile(join(this.#folder, 'beside'), '');
+    await rm(this.#refusalDropIn, { force: true });
     await rm(this.#guard, { force: true });
     await this.#handBackUnits();
     await systemctl('daemon-reload');
@@ -199,7 +253,7 @@ export class Takeover {
       if (!existsSync(join(folder, ours))) continue;
       const text = await readFile(join(folder, ours), 'utf8');
       const before = 'pacemaker.service pacemaker_remote.service';
-      await writeFile(join(folder, theirs), text.replace('systoled.service', before));
+      await writeFile(join(folder, theirs), text.replace(/(?<=^Before=).*/mu, before));
       await rm(join(folder, ours));
     }
   }
