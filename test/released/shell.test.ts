@@ -95,8 +95,8 @@ async function describeOption(program: string, option: string): Promise<'flag' |
     return 'value'; // it has read both words, and went on
   }
   if (errors.includes(`there is no ${program} here`)) return undefined; // a program that asks no daemon
-  if (!errors.includes('there is no option')) return 'value';
-  return errors.includes(`there is no option ${unknown}`) ? 'flag' : undefined;
+  if (!errors.includes('unknown option')) return 'value';
+  return errors.includes(`unknown option ${unknown}`) ? 'flag' : undefined;
 }
 
 test('the helper programs keep their names and options', async () => {

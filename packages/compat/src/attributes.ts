@@ -21,7 +21,14 @@ import {
   withAssignment,
 } from '@systole/cib';
 import { nodeState, transientAttributes } from '@systole/crm';
-import { type Arguments, durationArgument, lastOf, type OptionTable, readArguments, textOf } from './call/arguments.ts';
+import {
+  type Arguments,
+  durationArgument,
+  lastOf,
+  type OptionTable,
+  readArguments,
+  textOf,
+} from './call/old-arguments.ts';
 import type { NodeRequest } from '@systole/node';
 import {
   type AgentCall,

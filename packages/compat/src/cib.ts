@@ -29,7 +29,7 @@ import {
   type XmlEditProblem,
 } from '@systole/cib';
 import { checkChangedCib } from '@systole/cib/schema';
-import { type OptionTable, readArguments, textOf } from './call/arguments.ts';
+import { type OptionTable, readArguments, textOf } from './call/old-arguments.ts';
 import {
   type AgentCall,
   changeCib,

@@ -1,18 +1,18 @@
 /** `crm_node`, `crmadmin`, `crm_error`: what the cluster looks like, in the forms that agents search through. */
-import { lastOf, type OptionTable, readArguments } from './call/arguments.ts';
+import { type Call, defineProgram } from './call/program.ts';
 import {
   type AgentCall,
   failure,
   type CommandContext,
   exitCodes,
-  likeVersion,
   type CommandOutput,
   success,
 } from './call/command-context.ts';
+import { describeExitCode } from './call/result-xml.ts';
 import { dateWithOffset } from './call/dates.ts';
 import { numericId } from './call/numeric-id.ts';
 
-export const nodeOptions: OptionTable = {
+const nodeOptions = {
   name: ['flag', '-n', '--name'],
   id: ['flag', '-i', '--cluster-id'],
   list: ['flag', '-l', '--list'],
@@ -20,22 +20,19 @@ export const nodeOptions: OptionTable = {
   quorum: ['flag', '-q', '--quorum'],
   nameFor: ['value', '-N', '--name-for-id'],
   quiet: ['flag', '-Q', '--quiet'],
-  verbose: ['flag', '-V', '--verbose'],
-};
+} as const;
 
-export function crmNode(call: AgentCall, context: CommandContext): CommandOutput {
-  const read = readArguments(nodeOptions, call.argv);
-  if (!read.ok) return failure(exitCodes.usage, `crm_node: ${read.error}`);
-  const { options } = read.value;
+function runCrmNode(call: Call<keyof typeof nodeOptions>, context: CommandContext): CommandOutput {
+  const { args } = call;
   const nodes = context.status().nodes;
   const members = nodes.filter(({ state }) => state === 'online').map(({ name }) => name);
-  switch (lastOf(read.value, ['name', 'id', 'nameFor', 'quorum', 'partition', 'list'])) {
+  switch (args.last(['name', 'id', 'nameFor', 'quorum', 'partition', 'list'])) {
     case 'name':
       return success(context.self);
     case 'id':
       return success(numericId(context, context.self));
     case 'nameFor': {
-      const id = options.get('nameFor');
+      const id = args.value('nameFor');
       const node = nodes.find(({ name }) => numericId(context, name) === id);
       return node === undefined ? failure(exitCodes.noSuch, `no node has the id ${String(id)}`) : success(node.name);
     }
@@ -54,44 +51,39 @@ export function crmNode(call: AgentCall, context: CommandContext): CommandOutput
   }
 }
 
-export const adminOptions: OptionTable = {
+const adminOptions = {
   status: ['value', '-S', '--status'],
   dc: ['flag', '-D', '--dc_lookup'],
   nodes: ['maybe', '-N', '--nodes'],
   launcher: ['flag', '-P', '--pacemakerd'],
   asExports: ['flag', '-B', '--bash-export'],
   timeout: ['value', '-t', '--timeout'],
-  version: ['flag', '-$', '--version'],
   quiet: ['flag', '-q', '--quiet'],
-  verbose: ['flag', '-V', '--verbose'],
-};
+} as const;
 
 /** Whether a node's daemon is at work: scripts wait for `ok`, or for the DC to be idle. */
-export function crmadmin(call: AgentCall, context: CommandContext): CommandOutput {
-  const read = readArguments(adminOptions, call.argv);
-  if (!read.ok) return failure(exitCodes.usage, `crmadmin: ${read.error}`);
-  const { options } = read.value;
-  const isQuiet = options.has('quiet');
-  if (options.has('version')) return success(`Pacemaker ${likeVersion}`);
+function runCrmadmin(call: Call<keyof typeof adminOptions>, context: CommandContext): CommandOutput {
+  const { args } = call;
+  const isQuiet = args.has('quiet');
   const { nodes, dc, transition } = context.status();
-  if (options.has('dc')) {
+  if (args.has('dc')) {
     if (dc === undefined) return failure(exitCodes.disconnected, 'no node leads');
     return success(isQuiet ? dc : `Designated Controller is: ${dc}`);
   }
-  if (options.has('nodes')) {
+  if (args.has('nodes')) {
     return success(
       ...nodes.map(({ name }) => {
         const id = numericId(context, name);
-        if (options.has('asExports')) return `export ${name}=${id}`;
+        if (args.has('asExports')) return `export ${name}=${id}`;
         return isQuiet ? name : `cluster node: ${name} (${id})`;
       }),
     );
   }
-  if (options.has('launcher')) {
+  if (args.has('launcher')) {
     const at = dateWithOffset(Math.floor(context.wall / 1000), context.timeZone);
     return success(isQuiet ? 'running' : `Status of pacemakerd: 'Pacemaker is running' (last updated ${at})`);
   }
-  const asked = options.get('status');
+  const asked = args.value('status');
   if (typeof asked !== 'string')
     return failure(exitCodes.usage, 'what is to be shown? use --status, --dc_lookup or --nodes');
   if (!nodes.some(({ name, state }) => name === asked && state === 'online')) {
@@ -101,24 +93,20 @@ export function crmadmin(call: AgentCall, context: CommandContext): CommandOutpu
   return success(isQuiet ? state : `Controller on ${asked} in state ${state}: ok`);
 }
 
-const errorWords: Readonly<Record<number, string>> = {
-  0: 'OK',
-  1: 'Error occurred',
-  2: 'Invalid parameter',
-  3: 'Unimplemented',
-  4: 'Insufficient privileges',
-  5: 'Not installed',
-  6: 'Not configured',
-  7: 'Not running',
-  64: 'Incorrect usage',
-  102: 'Not connected',
-  105: 'No such object',
-  110: 'No quorum',
-  124: 'Timeout occurred',
-};
-
 export function crmError(call: AgentCall): CommandOutput {
   const number = call.argv.map(Number).find((one) => Number.isSafeInteger(one));
   if (number === undefined) return failure(exitCodes.usage, 'which exit code?');
-  return success(errorWords[Math.abs(number)] ?? `Unknown exit status ${number}`);
+  return success(describeExitCode(Math.abs(number)) ?? `Unknown exit status ${number}`);
 }
+
+export const crmNode = defineProgram({
+  options: nodeOptions,
+  ignored: { quiet: 'the output has only the requested value anyway' },
+  run: runCrmNode,
+});
+
+export const crmadmin = defineProgram({
+  options: adminOptions,
+  ignored: { timeout: 'the local daemon answers without asking other nodes' },
+  run: runCrmadmin,
+});

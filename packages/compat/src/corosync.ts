@@ -3,7 +3,7 @@
  * takes apart by patterns. They only look; what changes links and votes is `systole net` and `systole quorum`.
  */
 import type { Membership } from '@systole/status/membership';
-import { type OptionTable, readArguments } from './call/arguments.ts';
+import { type Call, defineProgram } from './call/program.ts';
 import {
   type AgentCall,
   type CommandContext,
@@ -30,7 +30,7 @@ const addressOn = (
   { self }: CommandContext,
 ): string | undefined => (name === self ? address : peers.find(({ node }) => node === name)?.address);
 
-export const configurationOptions: OptionTable = {
+const configurationOptions = {
   status: ['flag', '-s'],
   nodes: ['flag', '-n'],
   isBrief: ['flag', '-b'],
@@ -38,30 +38,28 @@ export const configurationOptions: OptionTable = {
   address: ['value', '-a'],
   change: ['flag', '-R', '-L', '-H', '--force'],
   kill: ['value', '-k'],
-};
+} as const;
 
-export function cfgtool(call: AgentCall, context: CommandContext): CommandOutput {
-  const read = readArguments(configurationOptions, call.argv);
-  if (!read.ok) return failure(exitCodes.error, `corosync-cfgtool: ${read.error}`);
-  const { options } = read.value;
+function runCfgtool(call: Call<keyof typeof configurationOptions>, context: CommandContext): CommandOutput {
+  const { args } = call;
   const membership = context.membership?.();
   if (membership === undefined) return unavailable;
   const self = Number(numericId(context, context.self));
   const head = `Local node ID ${self}, transport knet`;
-  const wanted = options.get('link');
+  const wanted = args.value('link');
   const links = membership.links.filter(
-    ({ id, address }) => wanted === undefined || [String(id), address].includes(String(wanted)),
+    ({ id, address }) => wanted === undefined || [String(id), address].includes(wanted),
   );
 
-  const asked = options.get('address');
+  const asked = args.value('address');
   if (asked !== undefined) {
     const name = byId(context, allNames(context)).find(([id]) => String(id) === asked)?.[1];
     const known = name === undefined ? [] : membership.links.flatMap((link) => addressOn(link, name, context) ?? []);
     return known.length === 0
-      ? failure(exitCodes.error, `no address is known of a node ${String(asked)}`)
+      ? failure(exitCodes.error, `no address is known of a node ${asked}`)
       : success(known.join(' '));
   }
-  if (options.has('status')) {
+  if (args.has('status')) {
     const told = links.flatMap(({ id, address = '', peers }) => {
       const states = byId(context, [context.self, ...peers.map(({ node }) => node)]).map(([number, name]) => {
         if (name === context.self) return [number, 'localhost', 'n'] as const;
@@ -71,14 +69,14 @@ export function cfgtool(call: AgentCall, context: CommandContext): CommandOutput
       return [
         `LINK ID ${id} udp`,
         `\taddr\t= ${address}`,
-        ...(options.has('isBrief')
+        ...(args.has('isBrief')
           ? [`\tstatus\t= ${states.map(([, , mark]) => mark).join('')}`]
           : ['\tstatus:', ...states.map(([number, state]) => `\t\tnodeid: ${String(number).padStart(10)}:\t${state}`)]),
       ];
     });
     return success(head, ...told);
   }
-  if (options.has('nodes')) {
+  if (args.has('nodes')) {
     const members = new Set(membership.members.map(({ node }) => node));
     return success(
       head,
@@ -93,18 +91,18 @@ export function cfgtool(call: AgentCall, context: CommandContext): CommandOutput
       }),
     );
   }
-  if (options.has('change') || options.has('kill')) {
+  if (args.has('change') || args.has('kill')) {
     return failure(
       exitCodes.error,
       'corosync-cfgtool: only -s, -n, -b, -i and -a here; nothing was done. Links: systole net; a node: systole node',
     );
   }
-  return failure(exitCodes.error, 'corosync-cfgtool: what is to be shown? use -s, -n or -a NODEID');
+  return failure(exitCodes.error, 'what is to be shown? use -s, -n or -a NODEID');
 }
 
 const allNames = (context: CommandContext): readonly string[] => context.status().nodes.map(({ name }) => name);
 
-export const quorumOptions: OptionTable = {
+const quorumOptions = {
   status: ['flag', '-s'],
   list: ['flag', '-l'],
   isParsable: ['flag', '-p'],
@@ -116,17 +114,15 @@ export const quorumOptions: OptionTable = {
   watch: ['flag', '-m'],
   change: ['value', '-v', '-e', '-n'],
   device: ['flag', '-f'],
-};
+} as const;
 
 const underlined = (title: string): readonly string[] => [title, '-'.repeat(title.length)];
 const field = (name: string, value: string | number): string => `${`${name}:`.padEnd(17)} ${value}`;
 
-export function quorumtool(call: AgentCall, context: CommandContext): CommandOutput {
-  const read = readArguments(quorumOptions, call.argv);
-  if (!read.ok) return failure(exitCodes.error, `corosync-quorumtool: ${read.error}`);
-  const { options } = read.value;
-  if (options.has('version')) return success(`corosync-quorumtool version: ${likeVersion}`);
-  if (options.has('change') || options.has('device') || options.has('watch')) {
+function runQuorumtool(call: Call<keyof typeof quorumOptions>, context: CommandContext): CommandOutput {
+  const { args } = call;
+  if (args.has('version')) return success(`corosync-quorumtool version: ${likeVersion}`);
+  if (args.has('change') || args.has('device') || args.has('watch')) {
     return failure(
       exitCodes.error,
       "corosync-quorumtool: it only shows, once; nothing was done. Votes and the device are in the nodes' files: systole quorum",
@@ -136,17 +132,17 @@ export function quorumtool(call: AgentCall, context: CommandContext): CommandOut
   if (membership === undefined) return unavailable;
   const { view, first, members, votes, device } = membership;
   const written = (id: number): string =>
-    options.has('isHexadecimal') ? `0x${id.toString(16).padStart(8, '0')}` : String(id);
+    args.has('isHexadecimal') ? `0x${id.toString(16).padStart(8, '0')}` : String(id);
   const addressOf = (name: string): string => {
     const [link] = membership.links;
     return (link && addressOn(link, name, context)) ?? name;
   };
-  const hasColumn = options.has('isParsable') || device !== undefined;
+  const hasColumn = args.has('isParsable') || device !== undefined;
   const column = device === undefined ? 'NR' : device.hasVoted ? 'A,V,NMW' : 'A,NV,NMW';
   const votesOf = new Map(members.map(({ node, votes: count }) => [node, count]));
   const rows = [
     ...byId(context, [...votesOf.keys()]).map(([id, name]) => {
-      const shown = options.has('hasAddresses') ? addressOf(name) : name;
+      const shown = args.has('hasAddresses') ? addressOf(name) : name;
       const middle = hasColumn ? ` ${column.padStart(10)}` : '';
       const local = name === context.self ? ' (local)' : '';
       return `${written(id).padStart(10)} ${String(votesOf.get(name)).padStart(10)}${middle} ${shown}${local}`;
@@ -161,7 +157,7 @@ export function quorumtool(call: AgentCall, context: CommandContext): CommandOut
     ...rows,
   ];
   const code = context.isQuorate ? exitCodes.ok : quorumLost;
-  if (options.has('list')) return { ...success('', ...table), code };
+  if (args.has('list')) return { ...success('', ...table), code };
   const flags = [
     ...(membership.isTwoNode ? ['2Node'] : []),
     ...(context.isQuorate ? ['Quorate'] : []),
@@ -227,3 +223,22 @@ export function cmapctl(call: AgentCall, context: CommandContext): CommandOutput
   const found = rows.filter((row) => row.startsWith(wanted));
   return found.length === 0 ? failure(exitCodes.error, `there is nothing under ${wanted}`) : success(...found);
 }
+
+export const cfgtool = defineProgram({
+  options: configurationOptions,
+  isPacemaker: false,
+  usageCode: exitCodes.error,
+  run: runCfgtool,
+});
+
+export const quorumtool = defineProgram({
+  options: quorumOptions,
+  isPacemaker: false,
+  usageCode: exitCodes.error,
+  ignored: {
+    status: 'the status is the default output',
+    hasAllNames: 'a node has one name',
+    order: 'rows are always sorted by node id',
+  },
+  run: runQuorumtool,
+});

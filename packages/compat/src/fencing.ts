@@ -1,38 +1,33 @@
 /** `stonith_admin`: fences nodes, and shows what was fenced and with which devices. */
 import type { FencingRow } from '@systole/api';
 import { allPrimitives } from '@systole/cib';
-import { durationArgument, type OptionTable, readArguments, textOf } from './call/arguments.ts';
+import { durationArgument } from './call/arguments.ts';
+import { type Call, defineProgram } from './call/program.ts';
 import {
-  type AgentCall,
   type CommandContext,
   type CommandOutput,
   exitCodes,
   failure,
   outputOf,
-  resultXml,
   success,
   unnamedCaller,
 } from './call/command-context.ts';
 
-export const stonithOptions: OptionTable = {
+const stonithOptions = {
   reboot: ['value', '-B', '--reboot'],
   fence: ['value', '-F', '--fence'],
   unfence: ['value', '-U', '--unfence'],
   confirm: ['value', '-C', '--confirm'],
   history: ['value', '-H', '--history'],
   cleanup: ['flag', '-c', '--cleanup'],
-  // All members have the same history: there is nothing to gather.
   broadcast: ['flag', '-b', '--broadcast'],
-  output: ['value', '--output-as'],
-  // Accepted and ignored: the history records the real user.
   tag: ['value', '-T', '--tag'],
   timeout: ['value', '-t', '--timeout'],
   tolerance: ['value', '--tolerance'],
   list: ['value', '-l', '--list'],
   registered: ['flag', '-L', '--list-registered'],
   quiet: ['flag', '-q', '-Q', '--quiet'],
-  verbose: ['flag', '-V', '--verbose'],
-};
+} as const;
 
 const actions = [
   ['reboot', 'reboot'],
@@ -40,14 +35,15 @@ const actions = [
   ['unfence', 'on'],
 ] as const;
 
-export async function stonithAdmin(call: AgentCall, context: CommandContext): Promise<CommandOutput> {
-  const read = readArguments(stonithOptions, call.argv);
-  if (!read.ok) return failure(exitCodes.usage, `stonith_admin: ${read.error}`);
-  const { options } = read.value;
-  const text = (name: string): string | undefined => textOf(options, name);
+async function runStonithAdmin(
+  call: Call<keyof typeof stonithOptions>,
+  context: CommandContext,
+): Promise<CommandOutput> {
+  const { args } = call;
+  const text = (name: keyof typeof stonithOptions): string | undefined => args.value(name);
   const user = unnamedCaller;
   const tolerance = durationArgument(text('tolerance') ?? '0');
-  if (!tolerance.ok) return failure(exitCodes.usage, `stonith_admin: --tolerance: ${tolerance.error}`);
+  if (!tolerance.ok) return failure(exitCodes.usage, `--tolerance: ${tolerance.error}`);
   for (const [option, action] of actions) {
     const target = text(option);
     if (target === undefined) continue;
@@ -61,13 +57,13 @@ export async function stonithAdmin(call: AgentCall, context: CommandContext): Pr
   if (gone !== undefined) return outputOf(await context.request({ type: 'confirmDown', target: gone, user }));
   const target = text('history');
   if (target !== undefined) {
-    if (options.has('cleanup')) {
+    if (args.has('cleanup')) {
       const chosen = target === '*' ? {} : { target };
       return outputOf(await context.request({ type: 'cleanFencingHistory', ...chosen }));
     }
-    return history(call, context, { target, isXml: text('output') === 'xml' });
+    return history(context, { target, isXml: call.format === 'xml' });
   }
-  if (options.has('registered')) {
+  if (args.has('registered')) {
     return success(
       ...allPrimitives(context.cib.configuration.resources)
         .filter(({ agent }) => agent?.class === 'stonith')
@@ -90,7 +86,6 @@ const isRecent = (
 ): boolean => target === asked.target && action === asked.action && state === 'ok' && endedAt > asked.since;
 
 function history(
-  call: AgentCall,
   context: CommandContext,
   { target, isXml }: { readonly target: string; readonly isXml: boolean },
 ): CommandOutput {
@@ -112,5 +107,17 @@ function history(
     };
     return { name: 'fence_event', attributes };
   });
-  return resultXml(call, { name: 'fence_history', attributes: {}, children: events });
+  return { ...success(), xml: [{ name: 'fence_history', attributes: {}, children: events }] };
 }
+
+export const stonithAdmin = defineProgram({
+  options: stonithOptions,
+  formats: ['xml'],
+  ignored: {
+    broadcast: 'all members have the same history',
+    tag: 'the history records the real user',
+    timeout: 'the timeouts of the fence devices apply',
+    quiet: 'the output has only the requested values anyway',
+  },
+  run: runStonithAdmin,
+});

@@ -1,22 +1,13 @@
 /** `dlm_tool ls` and `dlm_tool status`: lockspaces as agents of cluster file systems ask for them. */
-import {
-  type AgentCall,
-  type CommandContext,
-  type CommandOutput,
-  exitCodes,
-  failure,
-  success,
-} from './call/command-context.ts';
-import { type OptionTable, readArguments } from './call/arguments.ts';
+import { type CommandContext, type CommandOutput, exitCodes, failure, success } from './call/command-context.ts';
+import { type Call, defineProgram } from './call/program.ts';
 import { numericId } from './call/numeric-id.ts';
 
-export const dlmToolOptions: OptionTable = { isVerbose: ['flag', '-v'] };
+const dlmToolOptions = { isVerbose: ['flag', '-v'] } as const;
 
-export function dlmTool({ argv }: AgentCall, context: CommandContext): CommandOutput {
-  const read = readArguments(dlmToolOptions, argv);
-  if (!read.ok) return failure(exitCodes.usage, `dlm_tool: ${read.error}`);
-  const { options, rest } = read.value;
-  const [verb, asked] = rest;
+function runDlmTool(call: Call<keyof typeof dlmToolOptions>, context: CommandContext): CommandOutput {
+  const { args } = call;
+  const [verb, asked] = args.operands();
   const { lockspaces = [], nodes } = context.status();
   const ids = (names: readonly string[]): string => names.map((name) => numericId(context, name)).join(' ');
   if (verb === 'ls') {
@@ -36,7 +27,7 @@ export function dlmTool({ argv }: AgentCall, context: CommandContext): CommandOu
     const members = nodes.filter(({ kind, state }) => kind === 'member' && state !== 'offline');
     return success(
       `cluster nodeid ${numericId(context, context.self)} quorate ${Number(context.isQuorate)}`,
-      ...(options.has('isVerbose') ? ['stateful_merge_wait=0'] : []),
+      ...(args.has('isVerbose') ? ['stateful_merge_wait=0'] : []),
       ...members.map(({ name }) => `node ${numericId(context, name)} M`),
     );
   }
@@ -45,3 +36,5 @@ export function dlmTool({ argv }: AgentCall, context: CommandContext): CommandOu
     `dlm_tool: only ls and status here, not ${verb ?? 'nothing'}; systole status says the rest`,
   );
 }
+
+export const dlmTool = defineProgram({ options: dlmToolOptions, isPacemaker: false, run: runDlmTool });

@@ -10,15 +10,8 @@ import {
   writeXml,
   type XmlOutput,
 } from '@systole/cib';
-import { readArguments } from './call/arguments.ts';
-import {
-  type AgentCall,
-  type CommandOutput,
-  exitCodes,
-  failure,
-  likeVersion,
-  success,
-} from './call/command-context.ts';
+import { type Call, defineProgram } from './call/program.ts';
+import { type CommandOutput, exitCodes, failure, likeVersion, success } from './call/command-context.ts';
 
 interface Described extends OptionDefinition {
   readonly name: string;
@@ -68,12 +61,10 @@ function content({ type, default: value }: Described): XmlOutput {
   };
 }
 
-export function describeOptions({ program, argv }: AgentCall): CommandOutput {
+function describeOptions({ program, args }: Call<never>): CommandOutput {
   const about = described[program];
-  const read = readArguments({}, argv);
-  if (!read.ok) return failure(exitCodes.usage, `${program}: ${read.error}`);
-  if (about === undefined || read.value.rest.join() !== 'metadata') {
-    return failure(exitCodes.usage, `${program}: only "metadata" is answered here; the cluster's daemon is systoled`);
+  if (about === undefined || args.operands().join() !== 'metadata') {
+    return failure(exitCodes.usage, `only "metadata" is answered here; the cluster's daemon is systoled`);
   }
   const parameters = about.parameters.map((option) => ({
     name: 'parameter',
@@ -92,3 +83,5 @@ export function describeOptions({ program, argv }: AgentCall): CommandOutput {
   });
   return success(...document.trimEnd().split('\n'));
 }
+
+export const daemonMetadata = defineProgram({ options: {}, run: describeOptions });

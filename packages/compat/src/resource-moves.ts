@@ -2,7 +2,7 @@
 import { banId, locationOf, nodeNamedBy, preferId } from '@systole/language/edits/placement';
 import { type Constraint, INFINITY, parseDateTime } from '@systole/cib';
 import { withoutInstance } from './attributes.ts';
-import { durationArgument } from './call/arguments.ts';
+import { durationArgument } from './call/old-arguments.ts';
 import {
   changeConfiguration,
   type CommandContext,

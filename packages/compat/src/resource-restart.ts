@@ -1,6 +1,6 @@
 /** `crm_resource --wait` and `--restart`: until the cluster has nothing left to do. */
 import { unconditionalValues } from '@systole/cib';
-import { durationArgument } from './call/arguments.ts';
+import { durationArgument } from './call/old-arguments.ts';
 import { type CommandContext, type CommandOutput, exitCodes, failure, success } from './call/command-context.ts';
 import { lineOf, nodesOf, put } from './resource-settings.ts';
 

@@ -2,7 +2,7 @@
 import { allPrimitives } from '@systole/cib';
 import { nodeState } from '@systole/crm';
 import { executionStatusWord } from '@systole/kernel';
-import { durationArgument, lastOf, type OptionTable, readArguments, textOf } from './call/arguments.ts';
+import { durationArgument, lastOf, type OptionTable, readArguments, textOf } from './call/old-arguments.ts';
 import { withoutInstance } from './attributes.ts';
 import {
   type AgentCall,

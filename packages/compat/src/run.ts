@@ -1,116 +1,115 @@
 /**
- * The programs of Pacemaker that unmodified agents call, answered by the daemon. Each is a few lines of shell in
- * `packages/ra/helpers` that hand their command line over; what it means is decided here, where the CIB is.
+ * The entry point for Pacemaker's command-line tools. Each tool is a short shell script in `packages/ra/helpers` that sends its
+ * command line to the daemon, or to `offline-command.ts` if it works on a file. Both run it here.
  */
-import type { Result } from '@systole/kernel';
-import { type OptionTable, readNetstrings } from './call/arguments.ts';
-import { cibadmin, cibOptions, crmDiff, diffOptions } from './cib.ts';
-import {
-  attrdUpdater,
-  attributeOptions,
-  crmAttribute,
-  crmFailcount,
-  crmMaster,
-  crmStandby,
-  failcountOptions,
-  updaterOptions,
-} from './attributes.ts';
-import { cfgtool, cmapctl, configurationOptions, quorumOptions, quorumtool } from './corosync.ts';
-import { adminOptions, crmadmin, crmError, crmNode, nodeOptions } from './cluster.ts';
+import { fail, ok, type Result } from '@systole/kernel';
+import { attrdUpdater, crmAttribute, crmFailcount, crmMaster, crmStandby } from './attributes.ts';
+import { type AgentCall, type CommandContext, type CommandOutput, exitCodes, failure } from './call/command-context.ts';
 import { editCibFile } from './call/offline-cib.ts';
-import { crmSimulate, simulateOptions } from './simulate.ts';
-import { stonithAdmin, stonithOptions } from './fencing.ts';
-import { dlmTool, dlmToolOptions } from './locks.ts';
-import { describeOptions } from './option-descriptions.ts';
-import { crmTicket, ticketOptions } from './tickets.ts';
-import { crmVerify, verifyOptions } from './verify.ts';
-import {
-  type AgentCall,
-  failure,
-  type CommandContext,
-  exitCodes,
-  likeVersion,
-  success,
-  type CommandOutput,
-} from './call/command-context.ts';
-import { crmMon, monOptions } from './monitor/crm-mon.ts';
+import type { Program } from './call/program.ts';
+import { runProgram } from './call/run-program.ts';
+import { attributeOptions, failcountOptions, updaterOptions } from './attributes.ts';
+import { cibadmin, cibOptions, crmDiff, diffOptions } from './cib.ts';
+import { crmadmin, crmError, crmNode } from './cluster.ts';
+import { cfgtool, cmapctl, quorumtool } from './corosync.ts';
+import { stonithAdmin } from './fencing.ts';
+import { dlmTool } from './locks.ts';
+import { crmMon } from './monitor/crm-mon.ts';
+import { daemonMetadata } from './option-descriptions.ts';
 import { crmResource, resourceOptions } from './resources.ts';
+import { crmSimulate } from './simulate.ts';
+import { crmTicket, ticketOptions } from './tickets.ts';
+import { crmVerify } from './verify.ts';
 
-interface Program {
-  readonly run: (call: AgentCall, context: CommandContext) => CommandOutput | Promise<CommandOutput>;
-  /** Absent: it has none, or reads its arguments by itself. */
-  readonly options?: OptionTable;
-}
+export const programs: ReadonlyMap<string, Program> = new Map([
+  ['corosync-cfgtool', cfgtool],
+  ['corosync-quorumtool', quorumtool],
+  ['crm_mon', crmMon],
+  ['crm_node', crmNode],
+  ['crm_simulate', crmSimulate],
+  ['crm_verify', crmVerify],
+  ['crmadmin', crmadmin],
+  ['dlm_tool', dlmTool],
+  ['pacemaker-based', daemonMetadata],
+  ['pacemaker-controld', daemonMetadata],
+  ['pacemaker-fenced', daemonMetadata],
+  ['pacemaker-schedulerd', daemonMetadata],
+  ['stonith_admin', stonithAdmin],
+]);
 
-const programs: Readonly<Record<string, Program>> = {
-  attrd_updater: { run: attrdUpdater, options: updaterOptions },
-  cibadmin: { run: cibadmin, options: cibOptions },
-  'corosync-cfgtool': { run: cfgtool, options: configurationOptions },
-  'corosync-cmapctl': { run: cmapctl },
-  'corosync-quorumtool': { run: quorumtool, options: quorumOptions },
-  crm_attribute: { run: crmAttribute, options: attributeOptions },
-  crm_diff: { run: crmDiff, options: diffOptions },
-  crm_error: { run: crmError },
-  crm_failcount: { run: crmFailcount, options: failcountOptions },
-  crm_master: { run: crmMaster, options: attributeOptions },
-  crm_mon: { run: crmMon, options: monOptions },
-  crm_node: { run: crmNode, options: nodeOptions },
-  crm_resource: { run: crmResource, options: resourceOptions },
-  crm_simulate: { run: crmSimulate, options: simulateOptions },
-  crm_standby: { run: crmStandby, options: attributeOptions },
-  crm_ticket: { run: crmTicket, options: ticketOptions },
-  crm_verify: { run: crmVerify, options: verifyOptions },
-  crmadmin: { run: crmadmin, options: adminOptions },
-  dlm_tool: { run: dlmTool, options: dlmToolOptions },
-  'pacemaker-based': { run: describeOptions },
-  'pacemaker-controld': { run: describeOptions },
-  'pacemaker-fenced': { run: describeOptions },
-  'pacemaker-schedulerd': { run: describeOptions },
-  stonith_admin: { run: stonithAdmin, options: stonithOptions },
-};
-
-/** The options, a line each. Tools look here for what they may use. */
-const helpOf = (name: string, options: OptionTable): readonly string[] => [
-  `Usage: ${name} [OPTION...]`,
-  ...Object.values(options)
-    .filter(([, word]) => word !== '--cib-text') // between the helper programs and the daemon
-    .map(
-      ([kind, ...words]) => `  ${words.join(', ')}${kind === 'flag' ? '' : kind === 'value' ? ' VALUE' : '[=VALUE]'}`,
-    ),
+type SelfParsing = readonly [
+  run: (call: AgentCall, context: CommandContext) => CommandOutput | Promise<CommandOutput>,
+  options?: Program['options'],
 ];
 
-/** Reads a question as a helper program sends it: the program, the calling resource, the arguments. */
-export function readCall(body: Uint8Array): Result<AgentCall, string> {
-  const texts = readNetstrings(body);
-  if (!texts.ok) return texts;
-  const [program, instance = '', ...argv] = texts.value;
-  if (program === undefined) return { ok: false, error: 'which program?' };
-  return { ok: true, value: { program, instance, argv } };
-}
+/** Programs that still parse their own command line. */
+const selfParsing: ReadonlyMap<string, SelfParsing> = new Map<string, SelfParsing>([
+  ['attrd_updater', [attrdUpdater, updaterOptions]],
+  ['cibadmin', [cibadmin, cibOptions]],
+  ['crm_attribute', [crmAttribute, attributeOptions]],
+  ['crm_diff', [crmDiff, diffOptions]],
+  ['crm_failcount', [crmFailcount, failcountOptions]],
+  ['crm_master', [crmMaster, attributeOptions]],
+  ['crm_resource', [crmResource, resourceOptions]],
+  ['crm_standby', [crmStandby, attributeOptions]],
+  ['crm_ticket', [crmTicket, ticketOptions]],
+
+  ['corosync-cmapctl', [cmapctl]],
+  ['crm_error', [crmError]],
+]);
 
 export async function runAgentCommand(call: AgentCall, context: CommandContext): Promise<CommandOutput> {
-  const program = Object.hasOwn(programs, call.program) ? programs[call.program] : undefined;
-  if (program === undefined) return failure(exitCodes.unsupported, `there is no ${call.program} here`);
-  const [only = '', ...more] = call.argv;
-  if (only === '--edit-cib-text') {
-    const [text = '', ...argv] = more;
+  // A helper script puts these before the user's arguments.
+  const [first, ...rest] = call.argv;
+  if (first === '--edit-cib-text') {
+    const [text = '', ...argv] = rest;
     return editCibFile(context, text, (file) => runAgentCommand({ ...call, argv }, file));
   }
-  if (more.length === 0 && /^(?:--help|--help-all|-\?)$/.test(only) && program.options !== undefined) {
-    return success(...helpOf(call.program, program.options));
+  if (first === '--file-text') {
+    const [path = '', text = '', ...argv] = rest;
+    return runAgentCommand({ ...call, argv, files: new Map([...(call.files ?? []), [path, text]]) }, context);
   }
-  // What they can do is judged by it; Corosync's have an option of their own.
-  if (more.length === 0 && /^(?:--version|-\$)$/.test(only) && !call.program.startsWith('corosync')) {
-    return success(`Pacemaker ${likeVersion}`);
-  }
-  return program.run(call, context);
+  const program = programs.get(call.program);
+  if (program !== undefined) return runProgram(program, call, context);
+  const [run, options = {}] = selfParsing.get(call.program) ?? [];
+  if (run === undefined) return failure(exitCodes.unsupported, `there is no ${call.program} here`);
+  const isAboutProgram = rest.length === 0 && /^(?:--help|--help-all|-\?|--version|-\$)$/.test(first ?? '');
+  return isAboutProgram && !call.program.startsWith('corosync')
+    ? runProgram({ options, run }, call, context)
+    : run(call, context);
 }
 
-/** The answer in the form that helper programs read: `o ` and `e ` lines, `c ` and `g ` for the files, then `x CODE`. */
-export function encodeOutput({ code, out, errors, files = {} }: CommandOutput): string {
-  const lines = (mark: string, texts: readonly string[]): readonly string[] =>
-    texts.flatMap((text) => text.split('\n')).map((line) => `${mark} ${line}`);
-  const file = (mark: string, xml?: string): readonly string[] => lines(mark, xml === undefined ? [] : [xml.trimEnd()]);
-  const written = [...file('c', files.cib), ...file('g', files.graph)];
-  return `${[...lines('e', errors), ...lines('o', out), ...written, `x ${code}`].join('\n')}\n`;
+/** Decodes a helper script's request: the program, the calling resource and the arguments, as netstrings. */
+export function readCall(body: Uint8Array): Result<AgentCall, string> {
+  const texts: string[] = [];
+  const decoder = new TextDecoder();
+  let offset = 0;
+  while (offset < body.length) {
+    const colon = body.indexOf(0x3a, offset);
+    const digits = colon === -1 ? '' : decoder.decode(body.subarray(offset, colon));
+    const end = colon + 1 + Number(digits);
+    if (!/^\d{1,9}$/.test(digits) || body[end] !== 0x2c) return fail(`no netstring at byte ${offset}`);
+    texts.push(decoder.decode(body.subarray(colon + 1, end)));
+    offset = end + 1;
+  }
+  const [program, instance = '', ...argv] = texts;
+  return program === undefined ? fail('the request does not name a program') : ok({ program, instance, argv });
+}
+
+/**
+ * Encodes the response for a helper script. The first letter of each line gives its meaning: `r` a file to send, `w` the file for
+ * standard output, `e` standard error, `o` standard output, `c` the CIB file, `g` the graph file, `x` the exit status.
+ */
+export function encodeOutput({ code, out, errors, files = {}, destination, wantedFile }: CommandOutput): string {
+  const lines = (mark: string, ...texts: readonly (string | undefined)[]): readonly string[] =>
+    texts.flatMap((text) => text?.split('\n') ?? []).map((line) => `${mark} ${line}`);
+  return `${[
+    ...lines('r', wantedFile),
+    ...lines('w', destination),
+    ...errors.flatMap((text) => lines('e', text)),
+    ...out.flatMap((text) => lines('o', text)),
+    ...lines('c', files.cib?.trimEnd()),
+    ...lines('g', files.graph?.trimEnd()),
+    `x ${code}`,
+  ].join('\n')}\n`;
 }

@@ -11,18 +11,11 @@ import {
   type Transition,
   type TransitionAction,
 } from '@systole/pe';
-import { type Arguments, type OptionTable, readArguments } from './call/arguments.ts';
-import {
-  type AgentCall,
-  type CommandContext,
-  type CommandOutput,
-  exitCodes,
-  failure,
-  success,
-} from './call/command-context.ts';
+import { type Call, defineProgram } from './call/program.ts';
+import { type CommandContext, type CommandOutput, exitCodes, failure, success } from './call/command-context.ts';
 import { withCibFile } from './call/offline-cib.ts';
 
-export const simulateOptions: OptionTable = {
+const simulateOptions = {
   live: ['flag', '-L', '--live-check'],
   simulate: ['flag', '-S', '--simulate', '-R', '--run'],
   scores: ['flag', '-s', '--show-scores'],
@@ -34,28 +27,25 @@ export const simulateOptions: OptionTable = {
   graph: ['value', '-G', '--save-graph'],
   cibText: ['value', '--cib-text'],
   quiet: ['flag', '-Q', '--quiet'],
-  verbose: ['flag', '-V', '--verbose'],
-};
+} as const;
 
 /**
  * What the cluster has still to do; agents wait for a node to come to rest by it. With tickets: what it would do with them,
  * and what would run then. booth's `service-runnable` asks so whether a site can run what it gets a ticket for.
  */
-export function crmSimulate(call: AgentCall, live: CommandContext): CommandOutput {
-  const read = readArguments(simulateOptions, call.argv);
-  if (!read.ok) return failure(exitCodes.usage, `crm_simulate: ${read.error}; for all else there is systole simulate`);
-  const { said, options } = read.value;
-  if (!options.has('live') && !options.has('cibText'))
-    return failure(exitCodes.usage, 'crm_simulate: which CIB? use --live-check, --xml-file or --xml-pipe');
-  const given = withCibFile(live, options.get('cibText'));
-  if (!given.ok) return failure(exitCodes.unreadable, `crm_simulate: ${given.error}`);
+function runCrmSimulate(call: Call<keyof typeof simulateOptions>, live: CommandContext): CommandOutput {
+  const { args } = call;
+  if (!args.has('live') && !args.has('cibText'))
+    return failure(exitCodes.usage, 'which CIB? use --live-check, --xml-file or --xml-pipe');
+  const given = withCibFile(live, args.value('cibText'));
+  if (!given.ok) return failure(exitCodes.unreadable, given.error);
   const context = given.value;
-  const hasFiles = ['cibText', 'output', 'graph'].some((name) => options.has(name));
+  const hasFiles = (['cibText', 'output', 'graph'] as const).some((name) => args.has(name));
   const injections: Injections = {
-    ticketsGranted: valuesOf(said, 'grant'),
-    ticketsRevoked: valuesOf(said, 'revoke'),
-    ticketsStandby: valuesOf(said, 'standby'),
-    ticketsActive: valuesOf(said, 'activate'),
+    ticketsGranted: args.values('grant'),
+    ticketsRevoked: args.values('revoke'),
+    ticketsStandby: args.values('standby'),
+    ticketsActive: args.values('activate'),
   };
   if (!hasFiles && Object.values(injections).every((ids: readonly string[]) => ids.length === 0)) {
     return success(...summary(context.changes()));
@@ -67,14 +57,11 @@ export function crmSimulate(call: AgentCall, live: CommandContext): CommandOutpu
   const after = resourceRows(readClusterState(applied.cib, now, { timeZone }));
   const files = {
     // The facts were for the policy engine alone.
-    ...(options.has('output') ? { cib: exportCib({ ...applied.cib, configuration: context.cib.configuration }) } : {}),
-    ...(options.has('graph') ? { graph: graphXml(decision.transition) } : {}),
+    ...(args.has('output') ? { cib: exportCib({ ...applied.cib, configuration: context.cib.configuration }) } : {}),
+    ...(args.has('graph') ? { graph: graphXml(decision.transition) } : {}),
   };
   return { ...success(...summary(summarize(decision)), '', 'Revised cluster status:', ...after.map(placeOf)), files };
 }
-
-const valuesOf = (said: Arguments['said'], option: string): readonly string[] =>
-  said.flatMap(([name, value]) => (name === option && typeof value === 'string' ? [value] : []));
 
 /** In the form that `service-runnable` searches: a blank, the name, the agent in parentheses, the role, one node. */
 const placeOf = ({ id, agent = '', role, nodes }: ReturnType<typeof resourceRows>[number]): string =>
@@ -121,3 +108,13 @@ function graphXml({ actions, orderings }: Transition): string {
   });
   return writeXml(element('transition_graph', synapses));
 }
+
+export const crmSimulate = defineProgram({
+  options: simulateOptions,
+  ignored: {
+    simulate: 'the transition is always simulated',
+    scores: 'not implemented yet',
+    quiet: 'not implemented yet',
+  },
+  run: runCrmSimulate,
+});

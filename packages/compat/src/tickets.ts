@@ -16,7 +16,7 @@ import {
   withoutTicketExpiry,
 } from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
-import { type Arguments, lastOf, type OptionTable, readArguments, textOf } from './call/arguments.ts';
+import { type Arguments, lastOf, type OptionTable, readArguments, textOf } from './call/old-arguments.ts';
 import {
   type AgentCall,
   changeCib,

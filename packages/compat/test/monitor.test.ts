@@ -70,7 +70,7 @@ describe('XML', () => {
     expect(nodes).not.toMatch(/<resources>|<node_history>|<cluster_options/);
     expect(await run('--output-as=xml', '--exclude', 'nodse')).toMatchObject({
       code: 64,
-      errors: [expect.stringContaining('there is no section nodse')],
+      out: expect.arrayContaining([expect.stringContaining('there is no section nodse')]) as unknown,
     });
   });
 });
@@ -113,5 +113,5 @@ describe('text', () => {
 
 test('the version is asked for by programs before they look, and unknown formats are refused', async () => {
   expect(await out('--version')).toMatch(/^Pacemaker 2\.1\.5/);
-  expect(await run('--output-as=json')).toMatchObject({ code: 64 });
+  expect(await run('--output-as=json')).toMatchObject({ code: 1 });
 });

@@ -8,12 +8,25 @@ import process from 'node:process';
 import { offlineContext } from '@systole/compat/call/offline-cib';
 import { exitCodes, failure } from '@systole/compat/call/command-context';
 import { encodeOutput, readCall, runAgentCommand } from '@systole/compat/run';
+import { fail, ok, type Result } from '@systole/kernel';
+
+/** The helper script passes its own standard input on this descriptor, because ours carries the call. */
+const callerInput = 3;
+
+function readFile(path: string): Result<string, string> {
+  try {
+    return ok(readFileSync(path === '-' ? callerInput : path, 'utf8'));
+  } catch (error) {
+    return fail(`cannot read ${path}: ${(error as Error).message}`);
+  }
+}
 
 const call = readCall(readFileSync(0));
 const context = offlineContext({
   self: process.env['SYSTOLE_NODE_NAME'] ?? hostname(),
   timeZone: Intl.DateTimeFormat().resolvedOptions().timeZone,
   wall: Date.now(),
+  readFile,
 });
 const output = call.ok ? await runAgentCommand(call.value, context) : failure(exitCodes.usage, call.error);
 process.stdout.write(encodeOutput(output));

@@ -87,7 +87,7 @@ ask_daemon() {
 	netstrings "${0##*/}" "$OCF_RESOURCE_INSTANCE" "$@"
 	if is_offline "$@"; then
 		source='the program that works on files'
-		answer=$(run_offline)
+		{ answer=$(run_offline); } 3<&0
 	else
 		source="the cluster's daemon at $socket"
 		# For the history. The daemon believes this name only from root.
@@ -98,7 +98,7 @@ ask_daemon() {
 	cr=$(printf '\r')
 	# The last line says how it went; without it the daemon was lost on the way.
 	code=
-	in_body= has_cib= has_graph=
+	in_body= has_cib= has_graph= wanted=
 	while IFS= read -r line; do
 		if [ -z "$in_body" ]; then
 			[ "$line" != "$cr" ] || in_body=yes
@@ -107,6 +107,14 @@ ask_daemon() {
 		case $line in
 		'o '*) printf '%s\n' "${line#o }" ;;
 		'e '*) printf '%s\n' "${line#e }" >&2 ;;
+		'r '*)
+			wanted=${line#r }
+			break
+			;;
+		'w '*)
+			(: >"${line#w }") || exit 73
+			exec >"${line#w }"
+			;;
 		'c '*) has_cib=yes ;;
 		'g '*) has_graph=yes ;;
 		'x '*) code=${line#x } ;;
@@ -114,6 +122,11 @@ ask_daemon() {
 	done <<-END
 		$answer
 	END
+	# The daemon never opens the caller's files; it asks for their content.
+	if [ -n "$wanted" ]; then
+		text=$(cat -- "$wanted") || exit 66
+		ask_daemon --file-text "$wanted" "$text" "$@"
+	fi
 	if [ -z "$code" ]; then
 		echo "${0##*/}: no answer from $source" >&2
 		exit 102

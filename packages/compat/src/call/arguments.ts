@@ -1,106 +1,140 @@
-/** Reads a command line as GNU getopt does, since that is what the programs that agents call have always understood. */
+/** Parses a command line by the rules of GNU getopt and GLib, which Pacemaker's tools use. */
 import { durationExamples, fail, ok, readDuration, type Result } from '@systole/kernel';
 
-/** What follows an option: nothing, a value, or (long options only, after `=`) perhaps one. */
-type OptionKind = 'flag' | 'value' | 'maybe';
+/**
+ * - `flag` takes no value, `value` requires one, and `maybe` takes the next word unless that is an option.
+ * - `file` takes a file name, and `stdin` takes none. The program receives the content of the file or of standard input as the value.
+ */
+export type OptionKind = 'flag' | 'value' | 'maybe' | 'file' | 'stdin';
 
-/** An option's own name → its kind and the words that mean it. */
-export type OptionTable = Readonly<Record<string, readonly [kind: OptionKind, ...words: readonly string[]]>>;
+/** Maps the internal name of each option to its kind and its spellings. */
+export type OptionTable<Name extends string = string> = Readonly<
+  Record<Name, readonly [kind: OptionKind, ...spellings: readonly string[]]>
+>;
 
-export interface Arguments {
-  /** The last value of each option, in the order in which they were last said; `true` for flags, and for `maybe` without one. */
-  readonly options: ReadonlyMap<string, string | true>;
-  /** All of them as they were said, for those that may be said again. */
-  readonly said: readonly (readonly [name: string, value: string | true])[];
-  readonly rest: readonly string[];
+/** One occurrence of an option on the command line. */
+export interface GivenOption<Name extends string = string> {
+  readonly name: Name;
+  /** As it was typed, for messages. */
+  readonly spelling: string;
+  readonly value: string | undefined;
 }
 
-export function readArguments(table: OptionTable, argv: readonly string[]): Result<Arguments, string> {
-  const byWord = new Map(
-    Object.entries(table).flatMap(([name, [kind, ...words]]) => words.map((word) => [word, { name, kind }] as const)),
+/** A parsed command line. It records which options the program reads, so that none is dropped silently. */
+export class Arguments<Name extends string = string> {
+  readonly #given: readonly GivenOption<Name>[];
+  readonly #operands: readonly string[];
+  readonly #read = new Set<Name>();
+  #areOperandsRead = false;
+
+  constructor(given: readonly GivenOption<Name>[], operands: readonly string[]) {
+    this.#given = given;
+    this.#operands = operands;
+  }
+
+  has(name: Name): boolean {
+    return this.inOrder([name]).length > 0;
+  }
+
+  /** The value of the last occurrence; undefined if the option is absent or has no value. */
+  value(name: Name): string | undefined {
+    return this.inOrder([name]).at(-1)?.value;
+  }
+
+  /** The values of an option that may be repeated. */
+  values(name: Name): readonly string[] {
+    return this.inOrder([name]).flatMap(({ value }) => value ?? []);
+  }
+
+  /** Of options that exclude each other, the one that comes last wins: `attrd_updater -Q … -U yes` (fence_compute) is an update. */
+  last<Some extends Name>(names: readonly Some[]): Some | undefined {
+    return this.inOrder(names).at(-1)?.name;
+  }
+
+  /** Every occurrence of these options, from left to right. */
+  inOrder<Some extends Name>(names: readonly Some[]): readonly GivenOption<Some>[] {
+    for (const name of names) this.#read.add(name);
+    return this.#given.filter((option): option is GivenOption<Some> => names.includes(option.name as Some));
+  }
+
+  /** The arguments that are not options. */
+  operands(): readonly string[] {
+    this.#areOperandsRead = true;
+    return this.#operands;
+  }
+
+  /** The options and operands that the program has not read. Empty operands come from unset shell variables and do not count. */
+  unread(): readonly string[] {
+    const options = this.#given.filter(({ name }) => !this.#read.has(name)).map(({ spelling }) => spelling);
+    return [...new Set(options), ...(this.#areOperandsRead ? [] : this.#operands.filter((word) => word !== ''))];
+  }
+}
+
+export interface CommandLine<Name extends string> {
+  readonly given: readonly GivenOption<Name>[];
+  readonly operands: readonly string[];
+}
+
+export function parseCommandLine<Name extends string>(
+  table: OptionTable<Name>,
+  argv: readonly string[],
+): Result<CommandLine<Name>, string> {
+  const bySpelling = new Map(
+    (Object.keys(table) as Name[]).flatMap((name) => {
+      const [kind, ...spellings] = table[name];
+      return spellings.map((spelling) => [spelling, { name, kind }] as const);
+    }),
   );
-  const options = new Map<string, string | true>();
-  const said: (readonly [string, string | true])[] = [];
-  const set = (name: string, value: string | true): void => {
-    said.push([name, value]);
-    options.delete(name); // a map keeps the place of its first time
-    options.set(name, value);
-  };
-  const rest: string[] = [];
-  const left = [...argv];
-  for (let word = left.shift(); word !== undefined; word = left.shift()) {
+  const given: GivenOption<Name>[] = [];
+  const operands: string[] = [];
+  const remaining = [...argv];
+  for (let word = remaining.shift(); word !== undefined; word = remaining.shift()) {
     if (word === '--') {
-      rest.push(...left);
+      operands.push(...remaining);
       break;
     }
     if (!word.startsWith('-') || word === '-') {
-      rest.push(word);
+      operands.push(word);
       continue;
     }
-    const equals = word.indexOf('=');
     const isLong = word.startsWith('--');
-    const name = isLong ? (equals === -1 ? word : word.slice(0, equals)) : word.slice(0, 2);
-    const option = isLong ? (byWord.get(name) ?? abbreviated(byWord, name)) : byWord.get(name);
-    if (option === undefined) return fail(`there is no option ${name}`);
-    const attached = isLong ? (equals === -1 ? undefined : word.slice(equals + 1)) : word.slice(2) || undefined;
-    switch (option.kind) {
-      case 'flag':
-        set(option.name, true);
-        // -VV, -QG: more letters may hang on one that takes nothing.
-        if (!isLong && attached !== undefined) left.unshift(`-${attached}`);
-        break;
-      case 'maybe': {
-        // `-p RSC` and `--promotion=RSC` name it; the next word is taken only if it is none of our options.
-        const next = left[0];
-        const isNext = attached === undefined && !isLong && next !== undefined && !next.startsWith('-');
-        set(option.name, attached ?? (isNext ? (left.shift() ?? true) : true));
-        break;
-      }
-      case 'value': {
-        const value = attached ?? left.shift();
-        if (value === undefined) return fail(`option ${name} needs a value`);
-        set(option.name, value);
-        break;
-      }
+    const [spelling, attached] = isLong ? splitLong(word) : [word.slice(0, 2), word.slice(2) || undefined];
+    const option = bySpelling.get(spelling) ?? (isLong ? byPrefix(bySpelling, spelling) : undefined);
+    if (option === undefined) return fail(`unknown option ${spelling}`);
+    const { name, kind } = option;
+    if (kind === 'flag' || kind === 'stdin') {
+      if (isLong && attached !== undefined) return fail(`option ${spelling} does not take a value`);
+      // Short flags can be combined, as in -QG.
+      if (attached !== undefined) remaining.unshift(`-${attached}`);
+      given.push({ name, spelling, value: undefined });
+      continue;
     }
+    const takesNext = kind !== 'maybe' || remaining[0]?.startsWith('-') === false;
+    const value = attached ?? (takesNext ? remaining.shift() : undefined);
+    if (value === undefined && kind !== 'maybe') return fail(`option ${spelling} requires a value`);
+    given.push({ name, spelling, value });
   }
-  return ok({ options, said, rest });
+  return ok({ given, operands });
 }
 
-/** An option's value; nothing for one that was said without. */
-export function textOf(options: Arguments['options'], name: string): string | undefined {
-  const value = options.get(name);
-  return typeof value === 'string' ? value : undefined;
+function splitLong(word: string): readonly [spelling: string, value: string | undefined] {
+  const equals = word.indexOf('=');
+  return equals === -1 ? [word, undefined] : [word.slice(0, equals), word.slice(equals + 1)];
 }
 
-/** Of several that each say what is to be done the last one counts: `attrd_updater -Q … -U yes` (fence_compute) sets. */
-export const lastOf = ({ options }: Arguments, names: readonly string[]): string | undefined =>
-  [...options.keys()].findLast((name) => names.includes(name));
-
-function abbreviated<T>(byWord: ReadonlyMap<string, T>, name: string): T | undefined {
-  const fitting = [...byWord].filter(([word]) => word.startsWith(name) && word.startsWith('--'));
-  return fitting.length === 1 ? fitting[0]?.[1] : undefined;
+/** A long option may be abbreviated as long as the prefix is unambiguous. */
+function byPrefix<T extends { readonly name: string }>(
+  bySpelling: ReadonlyMap<string, T>,
+  prefix: string,
+): T | undefined {
+  const [first, ...others] = [...bySpelling].flatMap(([spelling, option]) =>
+    spelling.startsWith(prefix) ? [option] : [],
+  );
+  return others.every(({ name }) => name === first?.name) ? first : undefined;
 }
 
-/** A body of netstrings; fails where it is cut short. Lengths are in bytes, so it is taken as bytes. */
-export function readNetstrings(body: Uint8Array): Result<readonly string[], string> {
-  const texts: string[] = [];
-  const decoder = new TextDecoder();
-  let at = 0;
-  while (at < body.length) {
-    const colon = body.indexOf(0x3a, at);
-    const digits = colon === -1 ? '' : decoder.decode(body.subarray(at, colon));
-    const length = /^\d{1,7}$/.test(digits) ? Number(digits) : Number.NaN;
-    const end = colon + 1 + length;
-    if (Number.isNaN(length) || body[end] !== 0x2c) return fail(`no netstring at byte ${at}`);
-    texts.push(decoder.decode(body.subarray(colon + 1, end)));
-    at = end + 1;
-  }
-  return ok(texts);
-}
-
-/** A duration in milliseconds, read as Pacemaker's programs read it. */
-export function durationArgument(written: string): Result<number, string> {
-  const reading = readDuration(written);
-  return reading === undefined ? fail(`"${written}" is not a duration; write ${durationExamples}`) : ok(reading.ms);
+/** Parses a duration as Pacemaker's tools do, and returns milliseconds. */
+export function durationArgument(text: string): Result<number, string> {
+  const duration = readDuration(text);
+  return duration === undefined ? fail(`"${text}" is not a duration; write ${durationExamples}`) : ok(duration.ms);
 }

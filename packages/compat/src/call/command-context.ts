@@ -2,6 +2,8 @@
 import type { StatusReport } from '@systole/api';
 import { type Cib, type Configuration, diff, writeXml, type XmlOutput } from '@systole/cib';
 import type { Answer } from '@systole/crm';
+import { resultElement } from './result-xml.ts';
+import type { Result } from '@systole/kernel';
 import type { Change, ClusterState } from '@systole/pe';
 import type { NodeRequest } from '@systole/node';
 import type { Membership } from '@systole/status/membership';
@@ -16,6 +18,8 @@ export interface CommandContext {
   readonly isQuorate: boolean;
   /** Set where the caller must not make the daemon work on a CIB of their own: there is no bound on what that costs. */
   readonly refusesFiles?: boolean;
+  /** Reads a file of the caller; `-` is standard input. Absent in the daemon, which asks the helper script for the content. */
+  readonly readFile?: (path: string) => Result<string, string>;
   /** For dates in rules. */
   readonly timeZone: string;
   /** The CIB is the cluster's present one; while the node starts it is what was left on its disk. */
@@ -49,6 +53,8 @@ export interface AgentCall {
   /** `OCF_RESOURCE_INSTANCE` of the caller; empty outside an agent. */
   readonly instance: string;
   readonly argv: readonly string[];
+  /** The contents of the files that the helper script has sent, by path. */
+  readonly files?: ReadonlyMap<string, string>;
 }
 
 export interface CommandOutput {
@@ -56,6 +62,14 @@ export interface CommandOutput {
   /** Lines without their ends. */
   readonly out: readonly string[];
   readonly errors: readonly string[];
+  /** What `--output-as=xml` prints instead of `out`, inside `<pacemaker-result>`. */
+  readonly xml?: readonly XmlOutput[];
+  /** `out` is already complete in the requested format. */
+  readonly isDocument?: true;
+  /** The file that receives `out` (`--output-to`). */
+  readonly destination?: string;
+  /** Asks the helper script to repeat the call with the content of this file. */
+  readonly wantedFile?: string;
   /** XML that the helper program writes into the files which its caller has named. */
   readonly files?: { readonly cib?: string; readonly graph?: string };
 }
@@ -68,6 +82,7 @@ export const exitCodes = {
   denied: 4,
   usage: 64,
   unreadable: 65,
+  noInput: 66,
   invalidConfiguration: 78,
   disconnected: 102,
   old: 103,
@@ -86,13 +101,6 @@ export const failure = (code: number, ...errors: readonly string[]): CommandOutp
 
 /** The release of Pacemaker whose programs these are like. */
 export const likeVersion = '2.1.5';
-
-/** What all of Pacemaker's newer programs answer in XML, with `--output-as=xml`. `request`: the command as it was called. */
-export const resultElement = (request: string, children: readonly XmlOutput[]): XmlOutput => ({
-  name: 'pacemaker-result',
-  attributes: { 'api-version': '2.25', request },
-  children: [...children, { name: 'status', attributes: { code: '0', message: 'OK' } }],
-});
 
 export function resultXml({ program, argv }: AgentCall, ...children: readonly XmlOutput[]): CommandOutput {
   const xml = writeXml(resultElement([program, ...argv].join(' '), children));

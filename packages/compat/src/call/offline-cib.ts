@@ -37,7 +37,7 @@ export function withCibFile(live: CommandContext, text: string | true | undefine
 }
 
 /** The context of a command that runs without a daemon: an empty cluster, in whose place the command puts its file. */
-export function offlineContext(place: Pick<CommandContext, 'self' | 'timeZone' | 'wall'>): CommandContext {
+export function offlineContext(place: Pick<CommandContext, 'self' | 'timeZone' | 'wall' | 'readFile'>): CommandContext {
   return {
     ...place,
     cib: emptyCib,

@@ -1,14 +1,6 @@
 /** `crm_mon`: the status of the cluster, as XML that agents and monitoring read, and as text for people and their scripts. */
-import { type OptionTable, readArguments, textOf } from '../call/arguments.ts';
-import {
-  type AgentCall,
-  type CommandContext,
-  type CommandOutput,
-  exitCodes,
-  failure,
-  likeVersion,
-  success,
-} from '../call/command-context.ts';
+import { type Call, defineProgram } from '../call/program.ts';
+import { type CommandContext, type CommandOutput, exitCodes, failure, success } from '../call/command-context.ts';
 import { withCibFile } from '../call/offline-cib.ts';
 import { monitorFacts, scopeOf } from './facts.ts';
 import { chooseSections } from './sections.ts';
@@ -16,10 +8,9 @@ import { simpleStatus, statusText } from './text.ts';
 import { monitorXml } from './xml.ts';
 
 /** What concerns a page that is written again and again is the helper program's own business. */
-export const monOptions: OptionTable = {
+const monOptions = {
   once: ['flag', '-1', '--one-shot'],
   xml: ['flag', '-X', '--as-xml'],
-  output: ['value', '--output-as'],
   inactive: ['flag', '-r', '--inactive'],
   byNode: ['flag', '-n', '--group-by-node'],
   attributes: ['flag', '-A', '--show-node-attributes'],
@@ -41,54 +32,55 @@ export const monOptions: OptionTable = {
   node: ['value', '--node'],
   simple: ['flag', '-s', '--simple-status'],
   cibFile: ['value', '--cib-text'],
-  version: ['flag', '-$', '--version'],
   quiet: ['flag', '-Q', '--quiet'],
-  verbose: ['flag', '-V', '--verbose'],
-};
+} as const;
 
-const formats = ['console', 'text', 'xml'];
-
-export function crmMon(call: AgentCall, live: CommandContext): CommandOutput {
-  const read = readArguments(monOptions, call.argv);
-  if (!read.ok) return failure(exitCodes.usage, `crm_mon: ${read.error}`);
-  const { options } = read.value;
-  if (options.has('version')) return success(`Pacemaker ${likeVersion}`);
-  const format = textOf(options, 'output') ?? 'text';
-  if (!formats.includes(format)) {
-    return failure(exitCodes.usage, `crm_mon: there is no format ${format}; --output-as is text, html or xml`);
-  }
-  const isXml = format === 'xml' || options.has('xml');
-  const selection = chooseSections(read.value, isXml ? 'xml' : 'text');
-  if (!selection.ok) return failure(exitCodes.usage, `crm_mon: ${selection.error}`);
-  const shown = withCibFile(live, options.get('cibFile'));
-  if (!shown.ok) return failure(exitCodes.unreadable, `crm_mon: ${shown.error}`);
+function runCrmMon(call: Call<keyof typeof monOptions>, live: CommandContext): CommandOutput {
+  const { args } = call;
+  const isXml = call.format === 'xml' || args.has('xml');
+  const selection = chooseSections(args, isXml ? 'xml' : 'text');
+  if (!selection.ok) return failure(exitCodes.usage, selection.error);
+  const shown = withCibFile(live, args.value('cibFile'));
+  if (!shown.ok) return failure(exitCodes.unreadable, shown.error);
   const facts = monitorFacts(shown.value);
-  if (options.has('simple')) return simpleStatus(facts);
+  if (args.has('simple')) return { ...simpleStatus(facts), isDocument: true };
   const request = {
     selection: selection.value,
-    scope: scopeOf(facts.state, { node: textOf(options, 'node'), resource: textOf(options, 'resource') }),
-    isByNode: options.has('byNode'),
+    scope: scopeOf(facts.state, { node: args.value('node'), resource: args.value('resource') }),
+    isByNode: args.has('byNode'),
     now: facts.state.now,
   };
   if (isXml) {
-    const style = options.has('xml') ? 'crm_mon' : 'pacemaker-result';
+    const style = args.has('xml') ? 'crm_mon' : 'pacemaker-result';
     const told = call.argv.filter(
       (_, index) => call.argv[index] !== '--cib-text' && call.argv[index - 1] !== '--cib-text',
     );
     const command = ['crm_mon', ...told].join(' ');
-    return success(
-      ...monitorXml(facts, { ...request, style, command })
-        .trimEnd()
-        .split('\n'),
-    );
+    const lines = monitorXml(facts, { ...request, style, command })
+      .trimEnd()
+      .split('\n');
+    return { ...success(...lines), isDocument: true };
   }
   return success(
     ...statusText(facts, {
       ...request,
-      isBrief: options.has('brief'),
-      isDetailed: options.has('detail'),
-      hasInactive: options.has('inactive'),
-      hasTiming: options.has('timing'),
+      isBrief: args.has('brief'),
+      isDetailed: args.has('detail'),
+      hasInactive: args.has('inactive'),
+      hasTiming: args.has('timing'),
     }),
   );
 }
+
+export const crmMon = defineProgram({
+  options: monOptions,
+  formats: ['console', 'xml'],
+  ignored: {
+    once: 'the status is always printed once',
+    pending: 'pending operations are always shown',
+    noCurses: 'curses is never used',
+    fancy: 'this is the only text layout',
+    quiet: 'only the status is printed anyway',
+  },
+  run: runCrmMon,
+});

@@ -40,7 +40,7 @@ export interface Selection {
 }
 
 /** What the options ask for. Options for a section count first, `--include` and `--exclude` after them, in their order. */
-export function chooseSections({ options, said }: Arguments, format: Format): Result<Selection, string> {
+export function chooseSections(args: Arguments, format: Format): Result<Selection, string> {
   const sections = new Set<Section>(usualIn(format));
   let banPrefix = '';
   const change = (names: readonly Section[], isWanted: boolean): void => {
@@ -58,21 +58,20 @@ export function chooseSections({ options, said }: Arguments, format: Format): Re
     ['tickets', 'tickets'],
     ['bans', 'bans'],
   ] as const) {
-    if (options.has(option)) change([section], true);
+    if (args.has(option)) change([section], true);
   }
-  const bans = options.get('bans');
+  const bans = args.value('bans');
   if (typeof bans === 'string') banPrefix = bans;
-  if (options.has('noHeaders')) change(summary, false);
-  const level = options.get('fencing');
-  if (level !== undefined) {
-    const chosen = level === true ? fencing : fencingLevels[level];
-    if (chosen === undefined) return fail(`the history of fencing has the levels 0 to 3, not ${level}`);
+  if (args.has('noHeaders')) change(summary, false);
+  const level = args.value('fencing');
+  if (args.has('fencing')) {
+    const chosen = level === undefined ? fencing : fencingLevels[level];
+    if (chosen === undefined) return fail(`the history of fencing has the levels 0 to 3, not ${level ?? ''}`);
     change(fencing, false);
     change(chosen, true);
   }
-  for (const [option, value] of said) {
-    if (option !== 'include' && option !== 'exclude') continue;
-    for (const word of String(value).split(',')) {
+  for (const { name: option, value = '' } of args.inOrder(['include', 'exclude'])) {
+    for (const word of value.split(',')) {
       const known = named.get(word.toLowerCase());
       const isWanted = option === 'include';
       if (word === 'all' || word === 'none') {

@@ -4,7 +4,8 @@
  */
 import { type OperationRecord, writeXml, type XmlOutput } from '@systole/cib';
 import { isActive } from '@systole/pe';
-import { likeVersion, resultElement } from '../call/command-context.ts';
+import { likeVersion } from '../call/command-context.ts';
+import { resultElement } from '../call/result-xml.ts';
 import { calendarDate, dateWithOffset } from '../call/dates.ts';
 import {
   bansIn,
