@@ -1,4 +1,4 @@
-/** Configurations that are wrong, contradict themselves or go round in circles: a decision and a message, never a crash. */
+/** Invalid, contradictory and cyclic configurations must produce a decision and a message, never a crash. */
 import { importCib } from '@systole/cib';
 import { type Decision, schedule, simulate } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
@@ -23,51 +23,51 @@ const texts = (decision: Decision): string => decision.messages.map(({ text }) =
 const starts = (decision: Decision): readonly string[] =>
   decision.transition.actions.filter((one) => one.kind === 'rsc' && one.operation === 'start').map((one) => one.key);
 
-describe('a decision is made, and the mistake is named', () => {
-  test('where a clone asks for a thousand million instances', () => {
+describe('a decision is made and the mistake is reported', () => {
+  test('when a clone requests a billion instances', () => {
     const decision = decide(`<clone id="c">${meta('c', { 'clone-max': 1_000_000_000 })}${dummy('web')}</clone>`);
-    expect(texts(decision)).toContain('c: 1000000000 instances are more than 10000');
+    expect(texts(decision)).toContain('c: 1000000000 instances exceed the limit of 10000');
     expect(starts(decision)).toHaveLength(2);
   });
 
-  test('where orders go round in a circle', () => {
+  test('when ordering constraints form a cycle', () => {
     const order = (first: string, then: string): string =>
       `<rsc_order id="${first}-${then}" first="${first}" then="${then}" kind="Mandatory"/>`;
     const decision = decide(dummy('a') + dummy('b') + dummy('c'), order('a', 'b') + order('b', 'c') + order('c', 'a'));
     expect(texts(decision)).toMatch(/wait for each other/);
   });
 
-  test('where colocations go round in a circle', () => {
+  test('when colocations form a cycle', () => {
     const together = (one: string, other: string): string =>
       `<rsc_colocation id="${one}-${other}" rsc="${one}" with-rsc="${other}" score="INFINITY"/>`;
     const decision = decide(dummy('a') + dummy('b'), together('a', 'b') + together('b', 'a'));
     expect(decision.transition.actions.length).toBeGreaterThan(0);
   });
 
-  test('where a resource must and must not run on a node', () => {
+  test('when a resource is both required and banned on a node', () => {
     const at = (id: string, score: string): string =>
       `<rsc_location id="${id}" rsc="a" node="alpha" score="${score}"/>`;
     const decision = decide(dummy('a'), at('must', 'INFINITY') + at('never', '-INFINITY'));
     expect(decision.placement.places[0]?.node?.name).toBe('beta');
   });
 
-  test('where a constraint names what does not exist', () => {
+  test('when a constraint refers to an unknown resource', () => {
     const decision = decide(dummy('a'), '<rsc_colocation id="k" rsc="a" with-rsc="nix" score="INFINITY"/>');
     expect(texts(decision)).toContain('nix');
     expect(starts(decision)).toEqual(['a_start_0']);
   });
 
-  test('where a primitive is made from a template that is not there', () => {
+  test('when a primitive uses a template that does not exist', () => {
     const decision = decide(`${dummy('a')}<primitive id="b" template="gone"/>`);
     expect(texts(decision)).toContain('there is no template "gone"');
     expect(starts(decision)).toEqual(['a_start_0']);
   });
 
-  test('where two resources have one id', () => {
+  test('when two resources have the same id', () => {
     expect(starts(decide(dummy('a') + dummy('a'))).length).toBeGreaterThan(0);
   });
 
-  test('where numbers and words are nonsense', () => {
+  test('when values are invalid', () => {
     const odd = {
       priority: 'lots',
       'resource-stickiness': '1e9',
@@ -81,7 +81,7 @@ describe('a decision is made, and the mistake is named', () => {
   });
 });
 
-test('an empty cluster needs nothing', () => {
+test('an empty cluster needs no actions', () => {
   const imported = importCib(
     '<cib><configuration><crm_config/><nodes/><resources/><constraints/></configuration><status/></cib>',
   );

@@ -1,4 +1,4 @@
-/** What holds of every decision, whatever the cluster: on random clusters full of constraints and failures. */
+/** Properties of every decision, checked on random clusters with many constraints and failures. */
 import { type Cib, importCib } from '@systole/cib';
 import { type Decision, type Node, schedule, simulate, type TransitionAction } from '@systole/pe';
 import fc from 'fast-check';
@@ -24,7 +24,7 @@ const nameOf = (action: TransitionAction): string =>
 const realActions = ({ transition }: Decision): readonly string[] =>
   transition.actions.filter(isReal).map(nameOf).toSorted();
 
-/** Whether `first` is complete before `then` starts, directly or through others. */
+/** Whether `first` completes before `then` starts, directly or transitively. */
 function precedes({ transition }: Decision): (first: number, then: number) => boolean {
   const next = new Map<number, number[]>();
   for (const [first, then] of transition.orderings) next.set(first, [...(next.get(first) ?? []), then]);
@@ -35,14 +35,14 @@ function precedes({ transition }: Decision): (first: number, then: number) => bo
   };
 }
 
-/** All nodes where an instance, or anything inside it, will be. */
+/** All nodes that an instance or any of its descendants is assigned to. */
 function nodesOf(placement: Placement, instance: Instance): ReadonlySet<Node> {
   const place = placement.places[instance.index];
   if (instance.children.length === 0) return new Set(place?.node === undefined ? [] : [place.node]);
   return new Set(instance.children.flatMap((child) => [...nodesOf(placement, child)]));
 }
 
-/** The same cluster with everything turned around whose order means nothing. */
+/** The same cluster with every unordered collection reversed. */
 function turnedAround(cib: Cib): Cib {
   const turn = <T>(value: T): T => {
     if (Array.isArray(value)) return value.map(turn) as T;
@@ -67,7 +67,7 @@ function turnedAround(cib: Cib): Cib {
 }
 
 describe('a decision', () => {
-  it('is the same whatever the order of what has no order', () => {
+  it('does not depend on the order of unordered collections', () => {
     fc.assert(
       fc.property(seeds, fc.boolean(), (seed, isRich) => {
         const cib = cibOf(seed, isRich);
@@ -77,7 +77,7 @@ describe('a decision', () => {
     );
   });
 
-  it('does not change what it was given', () => {
+  it('does not modify its input', () => {
     fc.assert(
       fc.property(seeds, (seed) => {
         const cib = cibOf(seed, true);
@@ -89,7 +89,7 @@ describe('a decision', () => {
     );
   });
 
-  it('runs nothing on a node that is not there', () => {
+  it('runs nothing on an offline node', () => {
     fc.assert(
       fc.property(seeds, fc.boolean(), (seed, isRich) => {
         const decision = decide(cibOf(seed, isRich));
@@ -97,7 +97,7 @@ describe('a decision', () => {
           if (action.kind !== 'rsc') continue;
           const node = decision.clusterState.nodeByName.get(action.node ?? '');
           expect(node, nameOf(action)).toBeDefined();
-          // A remote or guest node may come up in this transition, by its connection's start.
+          // A remote or guest node can come online in this transition, when its connection starts.
           const placed = decision.placement.nodes[node?.index ?? -1];
           const isThere = node?.isOnline === true || (node?.kind !== 'member' && placed?.isOnline === true);
           expect(isThere, nameOf(action)).toBe(true);
@@ -107,7 +107,7 @@ describe('a decision', () => {
     );
   });
 
-  it('starts nothing before it is stopped, or fenced, where it may still be active', () => {
+  it('starts a resource only after it is stopped or fenced wherever it may still be active', () => {
     fc.assert(
       fc.property(seeds, fc.boolean(), (seed, isRich) => {
         const decision = decide(cibOf(seed, isRich));
@@ -128,10 +128,10 @@ describe('a decision', () => {
                 ? [at]
                 : [],
             );
-            // `requires` may say that it need not wait for fencing: connections to remote nodes must not.
+            // `requires` can exempt a resource from waiting for fencing, and remote connections never wait.
             const isFenced = actions.some((one) => one.kind === 'fence' && one.node === node.name);
             if ((node.isUnclean || isFenced) && !instance.needsFencing) continue;
-            // A guest is fenced by what it runs in; a node that is known to be off needs nothing.
+            // A guest is fenced through its launcher, and a node that is known to be down needs no fencing.
             if (node.kind !== 'member' || (!node.isOnline && !node.isUnclean)) continue;
             expect(
               ends.some((end) => isBefore(end, index)),
@@ -144,7 +144,7 @@ describe('a decision', () => {
     );
   });
 
-  it('leaves no resource active twice that was active once', () => {
+  it('never makes a resource multiply active', () => {
     fc.assert(
       fc.property(seeds, fc.boolean(), (seed, isRich) => {
         const { before, after } = simulate(cibOf(seed, isRich), { now });
@@ -158,7 +158,7 @@ describe('a decision', () => {
     );
   });
 
-  it('has an order without circles', () => {
+  it('has no ordering cycles', () => {
     fc.assert(
       fc.property(seeds, (seed) => {
         const { transition } = decide(cibOf(seed, true));
@@ -178,7 +178,7 @@ describe('a decision', () => {
     );
   });
 
-  it('moves no instances of an anonymous clone that only change places among themselves', () => {
+  it('does not permute the instances of an anonymous clone', () => {
     const check = (cib: Cib): void => {
       const { clusterState, placement } = decide(cib);
       for (const clone of clusterState.instances) {
@@ -203,13 +203,13 @@ describe('a decision', () => {
           cib = simulate(cib, { now }).applied.cib;
         }
       }),
-      // One step on, two instances are each kept from their node until the other is placed; an instance that is nowhere
-      // takes the node of one that would be nowhere then.
+      // The examples cover two cases, each after one transition: two instances are each kept off their node until the
+      // other is placed, and an inactive instance takes the node of one that would become inactive.
       { ...runs, examples: [[1_054_115_441], [14_769_024]] },
     );
   });
 
-  it('is stable: carried out, it leads within a few more to one with nothing to do', () => {
+  it('converges: executing it leads to an empty transition within a few rounds', () => {
     fc.assert(
       fc.property(seeds, (seed) => {
         let cib = cibOf(seed, false);
@@ -220,8 +220,8 @@ describe('a decision', () => {
         }
         expect(realActions(decide(cib))).toEqual([]);
       }),
-      // Fixed seeds: in about one random cluster in a hundred the colocations contradict each other so that resources
-      // take turns for ever, as they do in Pacemaker.
+      // The seed is fixed because about one random cluster in a hundred has contradictory colocations that make
+      // resources alternate forever, as they do in Pacemaker.
       { ...runs, seed: 20260701 },
     );
   });

@@ -1,6 +1,6 @@
 /**
- * Clusters that are much larger in one direction than any should be: a decision, and not by way of the program's stack.
- * How long it takes is for `npm run bench -- pe` to say; here only the runner's own limit stands against minutes.
+ * Clusters that are extremely large in one dimension must be scheduled without overflowing the stack. `npm run bench --
+ * pe` measures the speed; here only the test runner's timeout applies.
  */
 import { importCib } from '@systole/cib';
 import { schedule } from '@systole/pe';
@@ -12,7 +12,7 @@ const numbers = (count: number): readonly number[] => Array.from({ length: count
 const each = (count: number, text: (at: number) => string): string => numbers(count).map(text).join('');
 const starts = (actions: readonly string[]): number => actions.filter((action) => action.startsWith('start ')).length;
 
-test('a long row of orders is followed to its end, forwards and backwards', () => {
+test('a long chain of orderings is followed to its end in both directions', () => {
   const count = 1200;
   const resources = each(count, (at) => dummy(`p${at}`));
   const forwards = each(count - 1, (at) => `<rsc_order id="o${at}" first="p${at}" then="p${at + 1}"/>`);
@@ -24,7 +24,7 @@ test('a long row of orders is followed to its end, forwards and backwards', () =
   }
 });
 
-test('what cannot start holds back a long row behind it', () => {
+test('a resource that cannot start blocks a long chain of successors', () => {
   const count = 1200;
   const resources = dummy('p0', meta('p0', { 'target-role': 'Stopped' })) + each(count, (at) => dummy(`p${at + 1}`));
   const constraints = each(
@@ -36,7 +36,7 @@ test('what cannot start holds back a long row behind it', () => {
   expect(starts(decided({ resources, constraints }).actions)).toBe(0);
 });
 
-test('all members of a group of hundreds start where the last of them would like to', () => {
+test('a group with hundreds of members starts on the node that its last member prefers', () => {
   const count = 400;
   const { actions } = decided({
     resources: `<group id="g">${each(count, (at) => dummy(`p${at}`))}</group>${dummy('w')}`,
@@ -49,7 +49,7 @@ test('all members of a group of hundreds start where the last of them would like
   expect([...nodes]).toEqual(['c']);
 });
 
-test('interleaved clones go instance by instance on hundreds of nodes', () => {
+test('interleaved clones are ordered instance by instance on hundreds of nodes', () => {
   const count = 150;
   const clone = (id: string): string =>
     `<clone id="${id}">${meta(id, { interleave: 'true' })}${dummy(`${id}-p`)}</clone>`;
@@ -61,11 +61,11 @@ test('interleaved clones go instance by instance on hundreds of nodes', () => {
   expect(starts(actions)).toBe(2 * count);
 });
 
-test('a clone that asks for thousands of instances gets no more than it may have', () => {
+test('a clone that requests thousands of instances gets no more than its limits allow', () => {
   const resources = `<clone id="c">${meta('c', { 'clone-max': 20_000 })}${dummy('p')}</clone>`;
   const { instances, messages } = clusterStateOf({ resources });
   expect(instances.length).toBe(10_001);
-  expect(messages.map(({ text }) => text).join('\n')).toContain('20000 instances are more than 10000');
+  expect(messages.map(({ text }) => text).join('\n')).toContain('20000 instances exceed the limit of 10000');
 });
 
 test('thousands of resources are all started, spread over the nodes', () => {

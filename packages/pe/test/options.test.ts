@@ -11,7 +11,7 @@ test.each([
   ['stonith-action', 'poweroff', 'off'],
   ['fencing-action', 'off', 'off'],
   ['fencing-action', 'reboot', 'reboot'],
-])('%s=%s is carried out as %s', (name, value, action) => {
+])('%s=%s is executed as %s', (name, value, action) => {
   expect(
     readOptions(withOption(name, value), { now: 0, references: references(emptyCib.configuration) }).fencingAction,
   ).toBe(action);

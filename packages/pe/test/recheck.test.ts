@@ -1,4 +1,4 @@
-/** When to look again: a date in a rule counts wherever it stands, not only where something is placed by it. */
+/** The recheck time must reflect every date rule, not only those that affect placement. */
 import { importCib } from '@systole/cib';
 import { schedule } from '@systole/pe';
 import { expect, test } from 'vitest';
@@ -11,7 +11,7 @@ const rule = (id: string): string =>
 const pair = (id: string, name: string, value: string): string =>
   `<nvpair id="${id}" name="${name}" value="${value}"/>`;
 
-/** One resource that runs, with a set under a date rule somewhere in it. */
+/** The recheck time of a cluster with one active resource that contains a set with a date rule. */
 function recheckOf(inner: string, timeZone = 'UTC', constraints = ''): number | undefined {
   const imported = importCib(`<cib have-quorum="1"><configuration>
     <crm_config><cluster_property_set id="o">${pair('f', 'fencing-enabled', 'false')}</cluster_property_set></crm_config>
@@ -36,21 +36,21 @@ test.each([
     'the timeout of an operation',
     `<operations><op id="o1" name="monitor" interval="10s"><meta_attributes id="m">${rule('r')}${pair('x', 'timeout', '90s')}</meta_attributes></op></operations>`,
   ],
-])('%s under a date rule changes at its time', (_, inner) => {
+])('%s with a date rule sets the recheck time', (_, inner) => {
   expect(recheckOf(inner)).toBe(changes);
 });
 
-test('without dates nothing changes by itself', () => {
+test('without date rules there is no recheck time', () => {
   expect(recheckOf('')).toBeUndefined();
 });
 
-test('a location rule counts in the time zone as well', () => {
+test('a location rule also uses the time zone', () => {
   const location = `<rsc_location id="l" rsc="web"><rule id="r" score="-INFINITY"><date_expression id="e" operation="gt" start="2026-07-01T15:00"/></rule></rsc_location>`;
   expect(recheckOf('', 'UTC', location)).toBe(Date.UTC(2026, 6, 1, 15) / 1000 + 1);
   expect(recheckOf('', 'Europe/Berlin', location)).toBe(Date.UTC(2026, 6, 1, 13) / 1000 + 1);
 });
 
-test('hours of a rule are looked at when they turn', () => {
+test('a rule on hours is rechecked when the hour changes', () => {
   const workingHours = `<instance_attributes id="p"><rule id="r" score="0"><date_expression id="e" operation="date_spec"><date_spec id="s" hours="9-16"/></date_expression></rule>${pair('x', 'fake', 'day')}</instance_attributes>`;
   expect(recheckOf(workingHours)).toBe(Date.UTC(2026, 6, 1, 13) / 1000);
 });

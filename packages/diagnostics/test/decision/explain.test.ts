@@ -72,7 +72,7 @@ describe('an explanation', () => {
     const ban = '<rsc_location id="no" rsc="web" node="n1" score="-INFINITY"/>';
     const constraints = `${ban}<rsc_location id="nor" rsc="web" node="n2" score="-INFINITY"/>`;
     expect(explained('web', { resources: dummy('web'), constraints })).toContain(
-      'web will not run: it is allowed on none of the nodes that are available: n1 (location no), n2 (location nor)',
+      'web will not run: it is not allowed on any available node: n1 (location no), n2 (location nor)',
     );
   });
 

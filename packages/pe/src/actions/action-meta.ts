@@ -1,6 +1,6 @@
 /**
- * The meta attributes of an action: those of its operation and resource, what is particular to this action, and of
- * actions inside guests the host. Agents get them as `OCF_RESKEY_CRM_meta_…`.
+ * Builds the meta attributes of an action from those of its operation and resource, the action's own extras and, for
+ * actions on a guest node, the physical host. Agents receive them as `OCF_RESKEY_CRM_meta_…`.
  */
 import { replicaMeta } from '@systole/cib';
 import { mergeSets } from '@systole/cib';
@@ -15,7 +15,7 @@ import { isPrimitive, primitive } from '../graph/subject.ts';
 import { currentNode } from './primitive.ts';
 import { defaultTimeoutMs, metaOf } from '../cluster-state/operation-meta.ts';
 
-/** Meta attributes that have fields of their own in the transition, and are not repeated. */
+/** Meta attributes that have dedicated fields in a transition action and are therefore left out of `meta`. */
 const specials = ['timeout', 'role', 'migrate_source', 'migrate_target'] as const;
 type Special = (typeof specials)[number];
 const specialNames: ReadonlySet<string> = new Set(specials);
@@ -26,19 +26,19 @@ export interface Described {
   readonly special: Readonly<Partial<Record<Special, string>>>;
 }
 
-/** Adds a value under its name as agents see it, unless there is one. */
+/** Adds a value under the name that agents see (dashes become underscores), unless that name is already set. */
 type Add = (name: string, value: string) => void;
 
 const adder =
   (meta: Map<string, string>): Add =>
   (name, value) => {
-    // Fail counts and the like carry these characters; they are no business of an agent.
+    // Internal attributes such as fail counts contain these characters and are not passed to agents.
     if (/[#:]/.test(name)) return;
     const key = name.replaceAll('-', '_');
     if (!meta.has(key)) meta.set(key, value);
   };
 
-/** What every run of an operation of a resource has in common. */
+/** The meta attributes shared by all actions for the same operation of a resource. */
 interface Common extends Described {
   readonly all: ReadonlyMap<string, string>;
 }
@@ -55,7 +55,7 @@ export function actionMeta(plan: Plan): (draft: Draft) => Described {
       const add = adder(all);
       for (const [name, value] of operationMetaOf(plan, draft, subject)) add(name, value);
       for (let at: Subject | undefined = subject; at !== undefined; at = at.parent) addResourceMeta(at, subject, add);
-      // The host gives a replica's container an executor, and connects to that.
+      // Tells the host to provide a replica's container with an executor, to which the host then connects.
       const replica = plan.clusterState.options.isLive ? replicaOf(subject.of)?.node : undefined;
       if (replica !== undefined) add(replicaMeta, replica.name);
       found = { all, ...split(all) };
@@ -78,7 +78,7 @@ export function actionMeta(plan: Plan): (draft: Draft) => Described {
   };
 }
 
-/** A fence device's timeout may be a parameter, and so depend on the node. */
+/** A fence device's timeout can come from a parameter, whose value can differ between nodes. */
 const dependsOnNode = (draft: Draft, subject: Subject): boolean =>
   isPrimitive(subject) &&
   primitive(subject).isFenceDevice &&
@@ -132,12 +132,15 @@ function addCloneMeta(clone: CloneInstance, add: Add): void {
   add('clone-max', String(clone.max));
   add('clone-node-max', String(clone.nodeMax));
   if (!clone.isPromotable) return;
-  // Agents of before 2020 know the older names.
+  // Agents written before 2020 use the legacy `master-*` names.
   for (const name of ['promoted-max', 'master-max']) add(name, String(clone.promotedMax));
   for (const name of ['promoted-node-max', 'master-node-max']) add(name, String(clone.promotedNodeMax));
 }
 
-/** The host that a guest runs on: the present one for what goes down, the next one for what comes up. */
+/**
+ * Adds the physical host of a guest node: the current host for stops and demotions, the assigned host for starts,
+ * promotions and monitors.
+ */
 function addGuestMeta(plan: Plan, draft: Draft, subject: Subject, add: Add): void {
   const launcher = draft.node === undefined ? undefined : plan.launcherOf(draft.node);
   if (launcher === undefined) return;

@@ -1,4 +1,4 @@
-/** The parameters of an action: the operation's own, then the resource's, evaluated for the node. */
+/** Builds the parameters of an action, evaluated for its node. The operation's parameters override the resource's. */
 import { findOperation } from '../config/operations.ts';
 import { hasSameParametersEverywhere, operationParameters, parametersOn } from '../cluster-state/parameters.ts';
 import type { Draft, Subject } from '../graph/plan-elements.ts';
@@ -31,7 +31,7 @@ export function actionParameters(plan: Plan): (draft: Draft) => Described {
   };
 }
 
-/** Parameters that are configured for this operation alone. */
+/** Parameters configured on the operation itself, if any. */
 function ownParameters(
   plan: Plan,
   draft: Draft,
@@ -52,7 +52,7 @@ function collect(
 ): Parameters {
   const parameters = new Map<string, string>();
   const add = (name: string, value: string): void => {
-    if (!/^\d/.test(name) && !parameters.has(name)) parameters.set(name, value); // a digit cannot begin the name of a variable
+    if (!/^\d/.test(name) && !parameters.has(name)) parameters.set(name, value); // an environment variable name cannot start with a digit
   };
   for (const [name, value] of own ?? []) add(name, value);
   const host = hostNameFor(plan, subject);

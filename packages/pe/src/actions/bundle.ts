@@ -1,4 +1,4 @@
-/** Orders between a bundle, its containers with their addresses and connections, and what runs inside. */
+/** Orderings between a bundle, its containers with their IP addresses and connections, and the bundled resource. */
 import { Means } from '../graph/link-meaning.ts';
 import type { Plan } from '../graph/plan.ts';
 import type { Subject } from '../graph/plan-elements.ts';

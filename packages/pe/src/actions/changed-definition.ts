@@ -1,4 +1,4 @@
-/** Whether what runs is still configured as it was when it was started. */
+/** Detects whether an active resource's definition has changed since the resource was started. */
 import type { AgentName } from '@systole/cib';
 import { parametersOn } from '../cluster-state/parameters.ts';
 import { needsHostName } from '../read-configuration/bundle.ts';
@@ -13,7 +13,7 @@ import { historyOn } from '../read-status/resource-history.ts';
 export const isSameAgent = (a: Partial<AgentName>, b: Partial<AgentName>): boolean =>
   a.type === b.type && a.class === b.class && a.provider === b.provider;
 
-/** Operations whose parameters are those that the resource runs with, if they succeed. */
+/** Operations that, when successful, record the parameters that the resource is running with. */
 export const startLike: ReadonlySet<string> = new Set(['monitor', 'start', 'promote', 'demote', 'migrate_from']);
 
 export const tellsOfStart = ({ operation, intervalMs }: HistoryEntry): boolean =>
@@ -22,19 +22,19 @@ export const tellsOfStart = ({ operation, intervalMs }: HistoryEntry): boolean =
 export const hasSucceeded = ({ status, exitCode, expectedExitCode }: HistoryEntry): boolean =>
   status === 0 && exitCode === expectedExitCode;
 
-/** A bundle's connection whose address is its container's host. */
+/** Whether the resource is a bundle connection whose address is the host of its container. */
 export const needsHost = (plan: Plan, subject: Subject): boolean =>
   isPrimitive(subject) &&
   primitive(subject).isConnection &&
   needsHostName(parametersOn(plan.clusterState, subject.of, undefined));
 
-/** Whether what runs on the node is configured otherwise now, in a way that needs a restart. */
+/** Whether the definition of the resource active on `node` has changed in a way that requires a restart. */
 export function needsRestart(plan: Plan, subject: Subject, node: Node): boolean {
   const instance = primitive(subject);
   const history = historyOn(instance, node);
   if (history === undefined) return false;
   if (!isSameAgent(instance.agent, history.source.agent)) return true;
-  // A probe that has found it tells as much as its start.
+  // A probe that found the resource active is as informative as a start.
   const newest = history.entries.findLast(
     (entry) => tellsOfStart(entry) && (entry.exitCode === 0 || entry.exitCode === 8),
   );
@@ -45,7 +45,10 @@ export function needsRestart(plan: Plan, subject: Subject, node: Node): boolean 
   return !differsInSecretsOnly(plan, instance, node, newest);
 }
 
-/** Of a CIB whose secrets may have been masked: what else the operation was given is what it would be given now. */
+/**
+ * For a CIB whose secrets may be masked: whether all non-secret parameters of the recorded operation still match the
+ * configuration.
+ */
 export function differsInSecretsOnly(
   { clusterState, mayBeMasked }: Plan,
   instance: PrimitiveInstance,

@@ -1,4 +1,7 @@
-/** Clones and bundles: points in time at which all instances have started, stopped, been promoted or demoted. */
+/**
+ * Pseudo-actions and orderings for clones and bundles. The pseudo-actions mark when all instances have been started,
+ * stopped, promoted or demoted.
+ */
 import { INFINITY } from '@systole/cib';
 import { Flag, isOptional, isRunnable, set } from '../graph/draft.ts';
 import { has, Means } from '../graph/link-meaning.ts';
@@ -11,11 +14,11 @@ interface Activity {
   isActive: boolean;
   isStarting: boolean;
   isStopping: boolean;
-  /** Some instance stops and starts. */
+  /** At least one instance both stops and starts. */
   isRestarting: boolean;
 }
 
-/** The points for start and stop, once the instances' own actions are drafted. */
+/** Drafts the start and stop pseudo-actions. Call it after the instances' own actions have been drafted. */
 export function draftInstancePoints(plan: Plan, collective: Subject, instances: readonly Subject[]): Notifications {
   const state: Activity = { isActive: false, isStarting: false, isStopping: false, isRestarting: false };
   for (const instance of instances) addActivity(plan, instance, state);
@@ -43,7 +46,7 @@ function addActivity(plan: Plan, instance: Subject, state: Activity): void {
   }
   if (instance.of.activeNodes.length > 0) state.isActive = true;
   const isStarting = plan.find(instance, 'start_0').some((draft) => !isOptional(draft) && isRunnable(draft));
-  // A stop that a fencing implies is none that an agent carries out, and a stop all the same.
+  // A stop implied by fencing counts as a stop, although no agent executes it.
   const isStopping = plan
     .find(instance, 'stop_0')
     .some((draft) => !isOptional(draft) && has(draft.flags, Flag.runnable | Flag.pseudo));
@@ -52,7 +55,7 @@ function addActivity(plan: Plan, instance: Subject, state: Activity): void {
   state.isRestarting ||= isStarting && isStopping;
 }
 
-/** The points for promotion and demotion of a promotable clone. */
+/** Drafts the promote and demote pseudo-actions of a promotable clone. */
 export function draftRolePoints(plan: Plan, clone: Subject, soFar: Notifications): Notifications {
   const change = { isPromoting: false, isDemoting: false };
   for (const instance of clone.children) addRoleChange(plan, instance, change);
@@ -82,7 +85,10 @@ function addRoleChange(plan: Plan, instance: Subject, change: { isPromoting: boo
   change.isDemoting ||= plan.find(instance, 'demote_0').some(isRequired);
 }
 
-/** Promoting and demoting of a bundle: what is inside decides. */
+/**
+ * Drafts a bundle's promote and demote pseudo-actions as optional; the bundled resource determines whether they are
+ * required.
+ */
 export function draftBundleRolePoints(plan: Plan, bundle: Subject): void {
   for (const [begin, end] of [
     ['promote', 'promoted'],
@@ -93,7 +99,7 @@ export function draftBundleRolePoints(plan: Plan, bundle: Subject): void {
   }
 }
 
-/** Orders between a clone and its instances, and of an ordered clone between the instances. */
+/** Orders a clone relative to its instances and, for an ordered clone, the instances relative to each other. */
 export function orderClone(plan: Plan, clone: Subject, orderInstance: (instance: Subject) => void): void {
   const { isOrdered, isPromotable } = clone.of as CloneInstance;
   plan.orderActions(clone, 'stopped', clone, 'start', Means.ordered);
@@ -133,7 +139,7 @@ function orderPromotions(plan: Plan, clone: Subject, isOrdered: boolean): void {
   }
 }
 
-/** All demotions, then all stops, then all starts, then all promotions. */
+/** Orders all demotions first, then stops, then starts, then promotions. */
 export function orderRoleChanges(plan: Plan, collective: Subject): void {
   const pairs = [
     ['stopped', 'start'],

@@ -1,7 +1,7 @@
 /**
- * What follows from comparing the configuration with what was run: a changed parameter restarts or reloads, a
- * recurring operation that is no longer configured is cancelled, a changed one is run anew, and the history of what is
- * gone is deleted.
+ * Compares the configuration with the operation history and drafts the resulting actions. A changed parameter causes a
+ * restart or reload. A recurring operation is cancelled if it is no longer configured and rescheduled if it has
+ * changed. The history of a removed resource is deleted.
  */
 import type { AgentName, ResourceHistory } from '@systole/cib';
 import { findOperation } from '../config/operations.ts';
@@ -27,7 +27,7 @@ import { draftCleanUp } from './primitive.ts';
 import { requireUnfencing } from './unfencing.ts';
 import type { Subject } from '../graph/plan-elements.ts';
 
-/** An entry that can be judged only when it is known where a bundle's container goes. */
+/** A history entry that cannot be checked until the bundle's container has been assigned to a node. */
 export interface PostponedEntry {
   readonly subject: Subject;
   readonly node: Node;
@@ -35,8 +35,8 @@ export interface PostponedEntry {
 }
 
 /**
- * Checks what ran on each node that can act on it. In maintenance, recurring operations are still cancelled. Returns
- * what must be checked later.
+ * Checks the operation history of every available node, and of nodes in maintenance so that their recurring operations
+ * are cancelled. Returns the entries that must be checked later.
  */
 export function checkHistories(plan: Plan): readonly PostponedEntry[] {
   const postponed: PostponedEntry[] = [];
@@ -53,14 +53,14 @@ export function checkHistories(plan: Plan): readonly PostponedEntry[] {
   return postponed;
 }
 
-/** The resources that go by one name. */
+/** The resources that share one name in the operation history. */
 interface Owners {
   readonly subjects: Subject[];
-  /** That of them all; undefined if they differ in it, or one is removed. */
+  /** The agent that all of them use; undefined if their agents differ or one of them has been removed. */
   agent: AgentName | undefined;
-  /** By `Node.index`: those that are active there. */
+  /** The resources that are active on each node, indexed by `Node.index`. */
   readonly active: (Subject[] | undefined)[];
-  /** Where a history of that name was met last. */
+  /** The last node on which a history with this name was found. */
   seenOn: Node | undefined;
 }
 
@@ -69,7 +69,10 @@ interface OwnedHistory {
   readonly recorded: ResourceHistory;
 }
 
-/** A node has a history of each resource. Where the agent is as it was, only what is active there has something to compare. */
+/**
+ * The histories to check on a node. A node has a history for every resource, but if the agent is unchanged, only the
+ * resources active on that node need to be compared.
+ */
 function toCheckOn(plan: Plan, node: Node, owners: ReadonlyMap<string, Owners>): readonly OwnedHistory[] {
   const found: OwnedHistory[] = [];
   for (const recorded of plan.clusterState.recorded.on(node.name)) {
@@ -84,13 +87,13 @@ function toCheckOn(plan: Plan, node: Node, owners: ReadonlyMap<string, Owners>):
   return found;
 }
 
-/** The resources whose state was read from this history; if there are none, all that have its name. */
+/** The resources whose state was read from this history or, if there are none, all resources with its name. */
 function ownersOf(named: readonly Subject[], node: Node, recorded: ResourceHistory): readonly Subject[] {
   const read = named.filter((subject) => historyOn(primitive(subject), node)?.source === recorded);
   return read.length > 0 ? read : named;
 }
 
-/** By their own name and by the name that their history carries. */
+/** The names that a resource's history can have: its id and its history id. */
 const namesOf = (subject: Subject): readonly string[] => {
   const { historyId } = subject.of;
   return historyId === undefined || historyId === subject.id ? [subject.id] : [subject.id, historyId];
@@ -124,7 +127,7 @@ function checkHistory(plan: Plan, subject: Subject, node: Node, recorded: Resour
     requireUnfencing(plan, subject, node, 'Device definition changed');
     if (isActive) {
       plan.action(subject, 'stop', { node, isOptional: false });
-      subject.hasPendingStart = true; // a reload will not do
+      subject.hasPendingStart = true; // a reload is not sufficient
     }
     draftCleanUp(plan, subject, node, false);
   }
@@ -137,8 +140,9 @@ function checkHistory(plan: Plan, subject: Subject, node: Node, recorded: Resour
 }
 
 /**
- * Where only a recurring monitor has found that it runs, a probe before it has failed. That one alone tells what it was started
- * with (simulator, seed 908602).
+ * Index of the first entry of the resource's current run. If only a recurring monitor has found the resource active, an
+ * earlier probe failed; that probe is included because it is the only record of the parameters that the resource was
+ * started with.
  */
 function firstOfRun({ entries, startIndex, stopIndex }: ResourceHistoryOnNode): number {
   if ((entries[startIndex]?.intervalMs ?? 0) === 0) return Math.max(startIndex, 0);
@@ -147,8 +151,9 @@ function firstOfRun({ entries, startIndex, stopIndex }: ResourceHistoryOnNode): 
 }
 
 /**
- * An old failure stays on record. It says nothing any more once the same recurring operation has succeeded; and of how
- * the resource was started, what succeeded later knows (a promotion takes the place of the start on record).
+ * Whether a later entry supersedes this one. An old failure stays in the history but is irrelevant once the same
+ * recurring operation has succeeded. Likewise, a later successful operation is the authority on the start parameters (a
+ * promotion replaces the recorded start).
  */
 function isOutdated(entries: readonly HistoryEntry[], index: number): boolean {
   const entry = entries[index];
@@ -159,7 +164,7 @@ function isOutdated(entries: readonly HistoryEntry[], index: number): boolean {
   });
 }
 
-/** False if it cannot be checked yet. */
+/** Checks one history entry. Returns false if the check must be postponed. */
 function checkEntry(plan: Plan, subject: Subject, node: Node, entry: HistoryEntry): boolean {
   const isRecurring = entry.intervalMs > 0;
   if (isRecurring && (subject.of.isMaintenance || node.isMaintenance)) {
@@ -174,7 +179,7 @@ function checkEntry(plan: Plan, subject: Subject, node: Node, entry: HistoryEntr
   return true;
 }
 
-/** Drafts what a changed definition calls for; true if it has changed. */
+/** Drafts the actions that a changed definition requires. Returns true if the definition has changed. */
 function followChange(plan: Plan, subject: Subject, node: Node, entry: HistoryEntry, hostName?: string): boolean {
   const instance = primitive(subject);
   const { operation, intervalMs, record } = entry;
@@ -214,7 +219,7 @@ function cancel(plan: Plan, subject: Subject, node: Node, entry: HistoryEntry, r
   plan.order({ subject, key: 'stop_0' }, { draft }, Means.ordered);
 }
 
-/** The operation that is compared with the parameters of the start. */
+/** The operation whose configured parameters the entry is compared with: `start` for all start-like operations. */
 const comparedAs = (entry: HistoryEntry): string => (tellsOfStart(entry) ? 'start' : entry.operation);
 
 function restart(plan: Plan, subject: Subject, node: Node, entry: HistoryEntry): void {
@@ -233,17 +238,17 @@ function reload(plan: Plan, subject: Subject, node: Node): void {
   const draft = plan.action(subject, 'reload-agent', { node, isOptional: false });
   giveReason(draft, 'resource definition change');
   if (plan.clusterState.options.isLive && subject.of.allowsMigration) {
-    // It would arrive as it is, and count as reloaded (simulator, with migrations, seed 1717148).
+    // Reload before migrating. Otherwise the resource would arrive with its old parameters but be recorded as reloaded.
     for (const key of ['migrate_to_0', 'stop_0', 'demote_0']) plan.order({ draft }, { subject, key }, Means.ordered);
     return;
   }
-  // What is stopped or demoted anyway needs no reload.
+  // A resource that is stopped or demoted anyway needs no reload.
   for (const key of ['stop_0', 'demote_0']) {
     plan.order({ draft }, { subject, key }, Means.ordered | Means.thenCancelsFirst);
   }
 }
 
-/** Failures of what is configured otherwise now do not count. */
+/** Clears the fail count, because failures under the previous definition no longer apply. */
 function clearFailures(plan: Plan, subject: Subject, node: Node): void {
   const { count } = failCount(plan.clusterState, primitive(subject), node, { isEffective: true });
   if (count !== 0) draftClearFailCount(plan, subject, node, 'action definition changed');
@@ -261,7 +266,7 @@ export function draftClearFailCount(
   return draft;
 }
 
-/** What could not be compared before it was known where a bundle's container goes. */
+/** Runs the checks that were postponed until bundle containers had been assigned to nodes. */
 export function checkPostponed(plan: Plan, postponed: readonly PostponedEntry[]): void {
   for (const { instance, node, entry } of plan.clusterState.postponedChecks) {
     const subject = plan.subjectOf(instance);
@@ -275,14 +280,17 @@ export function checkPostponed(plan: Plan, postponed: readonly PostponedEntry[])
   }
 }
 
-/** The node that a bundle's container is (or will be) on, for connections that need its name as their address. */
+/**
+ * For a connection that uses its host's name as its address: the node that the bundle's container is assigned to or
+ * active on.
+ */
 export function hostNameFor(plan: Plan, subject: Subject): string | undefined {
   if (!needsHost(plan, subject)) return undefined;
   const container = subject.bundle?.replicas.find((replica) => replica.remote === subject)?.container;
   return container?.assigned?.name ?? container?.of.activeNodes[0]?.name;
 }
 
-/** Removed resources leave their fail counts behind: they are cleared before the resource stops. */
+/** Clears the fail counts of removed resources before they stop, so that no stale attributes are left behind. */
 export function clearRemovedFailures(plan: Plan): void {
   if (!plan.clusterState.options.stopsRemoved) return;
   for (const root of plan.roots) {
@@ -291,7 +299,8 @@ export function clearRemovedFailures(plan: Plan): void {
       if (!plan.isOnline(node)) continue;
       if (failCount(plan.clusterState, primitive(root), node, { isEffective: true }).count === 0) continue;
       const draft = draftClearFailCount(plan, root, node, 'it is removed');
-      // There it may wait for a new connection, and that for the stop (simulator, with remote nodes, seed 1731090).
+      // On a remote node this ordering could deadlock: clearing may wait for a new connection, which waits for the
+      // stop.
       if (node.kind !== 'member' && plan.clusterState.options.isLive) continue;
       plan.order({ draft }, { subject: root, key: 'stop_0' }, Means.ordered);
     }

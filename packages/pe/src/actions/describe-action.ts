@@ -1,4 +1,4 @@
-/** Everything that the transition engine and the agents need to know about one action. */
+/** Converts a draft into a transition action, with everything that the transition engine and the agent need. */
 import { findOperation, isProbe } from '../config/operations.ts';
 import { durationOf } from '../config/values.ts';
 import { Flag } from '../graph/draft.ts';
@@ -16,7 +16,9 @@ import type { Draft, Subject } from '../graph/plan-elements.ts';
 
 type Growing = { -readonly [Key in keyof TransitionAction]: TransitionAction[Key] };
 
-/** Describes drafts of one plan; what several actions have in common is worked out once and shared. */
+/**
+ * Returns a function that converts the drafts of one plan. Data common to several actions is computed once and shared.
+ */
 export function describer(plan: Plan): (draft: Draft) => TransitionAction {
   const metaOf = actionMeta(plan);
   const parametersOf = actionParameters(plan);
@@ -56,7 +58,10 @@ export function describer(plan: Plan): (draft: Draft) => TransitionAction {
   };
 }
 
-/** Only what is configured for the stop itself: defaults hold for resources that are removed, too. */
+/**
+ * The timeout configured on the stop operation itself. Defaults are ignored because they still apply after the resource
+ * is removed.
+ */
 function stopTimeoutOf({ subject, operation, intervalMs }: Draft): number | undefined {
   const isStart = operation === 'start' || operation === 'migrate_from' || isProbe(operation, intervalMs);
   if (!isStart || subject === undefined || !isPrimitive(subject)) return undefined;
@@ -81,7 +86,7 @@ function kindOf(draft: Draft): ActionKind {
   return has(draft.flags, Flag.pseudo) ? 'pseudo' : 'rsc';
 }
 
-/** What the agent is, and by which names: the configured one, and that of the instance where it has one. */
+/** Sets the action's agent, its configured resource id and, for a clone instance, the instance id. */
 function identify(subject: Subject, action: Growing): void {
   if (!isPrimitive(subject)) return;
   const { of: instance } = subject;
@@ -99,7 +104,7 @@ function identify(subject: Subject, action: Growing): void {
   }
 }
 
-/** Ids of the nodes that are down when the action has succeeded. */
+/** Ids of the nodes that are expected to be down once the action has succeeded. */
 function downedBy(plan: Plan, draft: Draft): readonly string[] | undefined {
   const { node, subject, operation } = draft;
   if (node === undefined) return undefined;
@@ -113,12 +118,12 @@ function downedBy(plan: Plan, draft: Draft): readonly string[] | undefined {
   if (operation !== 'stop' || subject === undefined || !isPrimitive(subject) || !primitive(subject).isConnection) {
     return undefined;
   }
-  // The end of a connection is the end of its node, unless it goes on elsewhere.
+  // Stopping a connection takes its node down, unless the connection is migrating.
   const isMigrating = draft.before.some(({ first }) => first.subject === subject && first.operation === 'migrate_from');
   return isMigrating ? undefined : [subject.id];
 }
 
-/** Remote nodes whose maintenance is another than they have been told. */
+/** The new maintenance state of each remote node whose state differs from the one last sent to it. */
 export function maintenanceChanges(plan: Plan): Readonly<Record<string, boolean>> {
   return Object.fromEntries(
     plan.clusterState.nodes
@@ -127,7 +132,10 @@ export function maintenanceChanges(plan: Plan): Readonly<Record<string, boolean>
   );
 }
 
-/** Since when the resource is locked to the node that the action is on; of a node that leaves, only stops lock. */
+/**
+ * The time since which the resource has been locked to the action's node. On a node that is shutting down, only stops
+ * set a lock.
+ */
 function lockOf(plan: Plan, draft: Draft): number | undefined {
   const { subject, node } = draft;
   if (subject === undefined || node === undefined || has(draft.flags, Flag.pseudo)) return undefined;

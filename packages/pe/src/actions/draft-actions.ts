@@ -1,9 +1,10 @@
 /**
- * The action stage from its beginning: (cluster state, constraints, placement) → plan. Drafts what each resource and node
- * needs, and states the orders between them; `graph/settle.ts` then decides what is needed and possible.
+ * First part of the action stage: (cluster state, constraints, placement) → plan. Drafts the actions that each resource
+ * and node needs and requests the orderings between them; `graph/settle.ts` then determines which are required and
+ * runnable.
  *
- * The steps follow each other as in Pacemaker, because what one drafts, a later one finds: a stop that a failure
- * demands is there when the restart is drafted, and becomes required with it.
+ * The steps run in the same order as in Pacemaker, because later steps see what earlier ones drafted. For example, a
+ * stop demanded by a failure already exists when the restart is drafted, and becomes required with it.
  */
 import type { Placement } from '../placement/placement.ts';
 import { keyOf } from '../graph/action-keys.ts';
@@ -36,7 +37,7 @@ import type { Subject } from '../graph/plan-elements.ts';
 
 export interface Drafted {
   readonly plan: Plan;
-  /** By clone: the points between which its instances are notified. */
+  /** For each clone, the pseudo-actions between which its instances are notified. */
   readonly notifications: ReadonlyMap<Subject, Notifications>;
 }
 
@@ -51,7 +52,7 @@ export function draftActions(
   for (const relation of constraints.orders) orderAsConfigured(plan, relation);
   for (const root of plan.roots) orderImplied(plan, root);
   const postponed = checkHistories(plan);
-  // What has no place stops, and what was drafted for it so far follows from that.
+  // An unassigned resource must stop; adjust the actions already drafted for it accordingly.
   for (const subject of plan.subjects) if (isPrimitive(subject) && subject.assigned === undefined) withdraw(subject);
   checkPostponed(plan, postponed);
   draftProbes(plan);
@@ -67,7 +68,7 @@ export function draftActions(
   return { plan, notifications };
 }
 
-/** What the reading of the status found to be necessary, and what runs already. */
+/** Drafts the actions demanded by the status section, and the recurring operations that are already active. */
 function draftDemands(plan: Plan): void {
   const { clusterState, placement } = plan;
   for (const { instance, node, operation, intervalMs } of clusterState.activeRecurring) {
@@ -101,15 +102,15 @@ function draftDemands(plan: Plan): void {
     }
   }
   for (const { node, reason } of placement.fencing) {
-    // Placement has marked a member as unclean already.
+    // Placement has already marked cluster members as unclean.
     if (node.kind === 'member') plan.fencing(node, { isOptional: true, reason });
     else plan.mustFence(node, reason);
   }
 }
 
 /**
- * `priority-fencing-delay`: in a split of equals, the side that fences the more important node waits, beside what its
- * devices wait. In whole seconds. Undefined where the option is not set.
+ * The `priority-fencing-delay` for a target, in whole seconds. In an even split, the side that fences the
+ * higher-priority node waits this long in addition to any device delay. Undefined if the option is not set.
  */
 function priorityDelay(plan: Plan, node: Node): number | undefined {
   const delayMs = plan.clusterState.options.priorityFencingDelayMs;
@@ -149,7 +150,7 @@ function orderAsConfigured(plan: Plan, { first, then, effects }: OrderRelation):
   );
 }
 
-/** The orders that follow from what a resource is. */
+/** Requests the implicit orderings of a resource, which depend on its kind. */
 function orderImplied(plan: Plan, subject: Subject): void {
   switch (subject.kind) {
     case 'primitive': {
@@ -178,7 +179,7 @@ function orderImplied(plan: Plan, subject: Subject): void {
 const candidatesOf = (plan: Plan, subject: Subject): readonly Node[] =>
   plan.placement.places[subject.of.index]?.candidates ?? [];
 
-/** The clone of what runs inside a bundle's containers. */
+/** The clone of the resource that runs inside a bundle's containers. */
 const innerClone = (bundle: Subject): Subject | undefined => bundle.children.find((child) => child.kind === 'clone');
 
 function draftFor(plan: Plan, subject: Subject, notifications: Map<Subject, Notifications>): void {
@@ -197,7 +198,7 @@ function draftFor(plan: Plan, subject: Subject, notifications: Map<Subject, Noti
         notifications.set(subject, points);
         return;
       }
-      // Looked at a second time with the first result there: a start that became necessary calls for a stop.
+      // Second pass over the instances: a start that became required in the first pass also requires a stop.
       for (const instance of subject.children) draftFor(plan, instance, notifications);
       notifications.set(subject, draftRolePoints(plan, subject, points));
       return;

@@ -1,4 +1,4 @@
-/** The exit codes of OCF agents that the policy engine expects, besides 0. */
+/** Non-zero OCF exit codes that the policy engine can expect from an action. */
 
 export const NOT_RUNNING = 7;
 export const RUNNING_PROMOTED = 8;

@@ -1,6 +1,6 @@
 /**
- * Fencing of nodes, and what it means for everything else: what ran there is down once the node is fenced, and may be
- * started elsewhere only then.
+ * Drafts fencing and node shutdowns, and orders resource actions around them. Resources on a fenced node count as
+ * stopped once fencing succeeds, and only then may they start elsewhere.
  */
 import { clear, Flag, isPseudo, note, set } from '../graph/draft.ts';
 import { Means } from '../graph/link-meaning.ts';
@@ -10,7 +10,7 @@ import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import { notifyAfterFencing } from './notify.ts';
 import type { Draft, Subject } from '../graph/plan-elements.ts';
 
-/** Fences unclean nodes and shuts down those that asked to leave; the DC last, so that there is one to do it. */
+/** Fences unclean nodes and shuts down nodes that requested it. The DC goes last, because it coordinates the others. */
 export function draftFencingAndShutdowns(plan: Plan): void {
   const hasManaged = plan.roots.some(isAnyManaged);
   const fenced: Draft[] = [];
@@ -52,14 +52,17 @@ function draftShutdown(plan: Plan, node: Node): Draft {
   if (node.isMaintenance) return shutdown;
   for (const stop of plan.stopsOn(node)) {
     const subject = stop.subject as Subject;
-    if (subject.of.isMaintenance || (!subject.isManaged && !subject.isBlocked)) continue; // not to be touched
+    if (subject.of.isMaintenance || (!subject.isManaged && !subject.isBlocked)) continue; // must be left running
     clear(stop, Flag.optional);
     plan.order({ draft: stop }, { draft: shutdown }, Means.ordered | Means.unrunnableFirstBlocks);
   }
   return shutdown;
 }
 
-/** A guest is not fenced by a device: the stop of what it runs in (or the fencing of its host) is its fencing. */
+/**
+ * Fences a guest node. No fence device is used: stopping its virtual machine or container, or fencing its host, implies
+ * the fencing.
+ */
 function fenceGuest(plan: Plan, node: Node): void {
   const launcher = plan.launcherOf(node);
   let stop = launcher === undefined ? undefined : plan.newest(launcher, 'stop_0');
@@ -75,12 +78,12 @@ function fenceGuest(plan: Plan, node: Node): void {
   } else if (stop !== undefined) {
     plan.link(stop, fencing, implied);
   } else {
-    // It is thought to be down already. If that is wrong, its probe will say so before its connection is stopped.
+    // The guest is believed to be down already. If it is not, its probe reveals that before its connection is stopped.
     const connection = plan.connectionOf(node);
     stop = connection === undefined ? undefined : plan.newest(connection, 'stop_0');
     plan.link(stop, fencing, Means.ordered);
   }
-  // One that was migrating may be on either node (simulator, with migrations and guests, seed 1751072).
+  // A guest that was migrating may be on either host, so wait for all of its stops.
   if (launcher !== undefined && plan.clusterState.options.isLive) {
     for (const other of plan.find(launcher, 'stop_0')) if (other.node !== undefined) after(other, other.node);
   }
@@ -102,7 +105,8 @@ function orderAroundFencing(plan: Plan, subject: Subject, fencing: Draft, node: 
 }
 
 function orderStartsAfter(plan: Plan, subject: Subject, fencing: Draft, node: Node): void {
-  // The fencing of a guest may wait for a probe of its machine on a remote node, and so for that connection.
+  // Avoid a cycle: fencing a guest may wait for a probe of its virtual machine on a remote node, and so for that node's
+  // connection.
   const isRemoteConnection = primitive(subject).isConnection && subject.launcher === undefined;
   if (isRemoteConnection && node.kind === 'guest' && plan.clusterState.options.isLive) return;
   const allowed = plan.placement.places[subject.of.index]?.allowedOn(node) !== undefined;
@@ -110,7 +114,7 @@ function orderStartsAfter(plan: Plan, subject: Subject, fencing: Draft, node: No
     for (const draft of subject.drafts.get(key) ?? []) {
       if (draft.needs === 'fencing') plan.link(fencing, draft, Means.ordered);
       else if (draft.needs === 'quorum' && draft.operation === 'start' && allowed && !isKnownOn(subject, node)) {
-        // It is not known whether it runs there: as a probe would be waited for, so is the fencing.
+        // The resource may be active on the target and cannot be probed there, so wait for the fencing instead.
         plan.link(fencing, draft, Means.ordered | Means.unrunnableFirstBlocks);
       }
     }
@@ -121,7 +125,7 @@ const isKnownOn = (subject: Subject, node: Node): boolean =>
   subject.of.probedNodes.has(node) ||
   (subject.parent?.kind === 'clone' && !subject.parent.of.isUnique && subject.parent.of.probedNodes.has(node));
 
-/** Whether a stop or demotion counts as done only after the fencing. */
+/** Whether a stop or demotion on the node counts as complete only after the node is fenced. */
 const isAfterFencing = (subject: Subject, node: Node): boolean => subject.of.needsFencing || node.kind === 'guest';
 
 function implyStops(plan: Plan, subject: Subject, fencing: Draft, node: Node): void {
@@ -132,7 +136,7 @@ function implyStops(plan: Plan, subject: Subject, fencing: Draft, node: Node): v
   for (const stop of stops) {
     set(stop, Flag.pseudo | Flag.runnable);
     if (waits) {
-      // Inside a bundle the bundle's stop is enough; more would make a circle.
+      // Inside a bundle, ordering the bundle's stop is sufficient; ordering this stop too would create a cycle.
       if (subject.bundle === undefined) plan.link(fencing, stop, Means.guestAllowed);
       plan.link(fencing, wholeStop, Means.guestAllowed);
     }

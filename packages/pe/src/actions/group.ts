@@ -1,4 +1,7 @@
-/** Groups: members in order, and the points in time at which all of them have started or stopped. */
+/**
+ * Pseudo-actions and orderings for groups. Members start and stop in sequence; the pseudo-actions mark when all of them
+ * have started or stopped.
+ */
 import { metaAttribute } from '@systole/cib';
 import { Flag, set } from '../graph/draft.ts';
 import { Means } from '../graph/link-meaning.ts';
@@ -6,7 +9,7 @@ import type { Plan } from '../graph/plan.ts';
 import type { Subject } from '../graph/plan-elements.ts';
 import type { GroupInstance } from '../cluster-state/nodes-and-instances.ts';
 
-/** The points in time of the group itself; its members' actions are drafted by the caller. */
+/** Drafts the group's own pseudo-actions. The caller drafts the members' actions. */
 export function draftGroupPoints(plan: Plan, group: Subject): void {
   const operations = ['start', 'running', 'stop', 'stopped'];
   if (metaAttribute(group.of.meta, 'promotable')) operations.push('demote', 'demoted', 'promote', 'promoted');
@@ -15,7 +18,10 @@ export function draftGroupPoints(plan: Plan, group: Subject): void {
   }
 }
 
-/** Orders between a group, its members and their neighbours. `orderMember` adds each member's own. */
+/**
+ * Orders a group relative to its members, and adjacent members relative to each other. `orderMember` adds each member's
+ * own orderings.
+ */
 export function orderGroup(plan: Plan, group: Subject, orderMember: (member: Subject) => void): void {
   const { isOrdered } = group.of as GroupInstance;
   const isPromotable = group.top.of.isPromotable;
@@ -29,7 +35,7 @@ export function orderGroup(plan: Plan, group: Subject, orderMember: (member: Sub
   for (const member of group.children) {
     orderMember(member);
     const isFirst = previous === undefined;
-    // An ordered group goes down through its first member, which is the last to stop.
+    // An ordered group's stop is tied to its first member, which is the last to stop.
     const down = Means.thenImpliesFirstGraphed | (isFirst && isOrdered ? Means.ordered : 0);
     const isDown = isFirst && isOrdered ? Means.firstImpliesThen : Means.firstImpliesThenGraphed;
     const isUp = needsFirst | Means.firstImpliesThenGraphed;
@@ -53,7 +59,7 @@ export function orderGroup(plan: Plan, group: Subject, orderMember: (member: Sub
       orderNeighbours(plan, previous, member, isPromotable);
     }
 
-    // Of a group that is active in part, the active ones stop one after the other all the same.
+    // In a partially active group, the active members must still stop in sequence.
     if (isActive(member)) {
       if (isOrdered && previous !== undefined && !isActive(previous) && lastActive !== undefined) {
         plan.orderActions(member, 'stop', lastActive, 'stop', Means.ordered);
@@ -68,7 +74,7 @@ function orderNeighbours(plan: Plan, previous: Subject, member: Subject, isPromo
   const needsFirst = Means.firstImpliesThen | Means.unrunnableFirstBlocks;
   plan.orderActions(previous, 'start', member, 'start', needsFirst);
   plan.orderActions(member, 'stop', previous, 'stop', Means.ordered | Means.restart);
-  // A new member before an active one: that stops before the new one starts.
+  // If an inactive member precedes an active one, the active member stops before the inactive one starts.
   if (isActive(member) && !isActive(previous)) {
     plan.orderActions(member, 'stop', previous, 'start', Means.thenImpliesFirst | Means.unrunnableFirstBlocks);
   }

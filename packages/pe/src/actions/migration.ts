@@ -1,4 +1,7 @@
-/** Live migration: a move that keeps the resource running, as `migrate_to` there, `migrate_from` here, and a stop. */
+/**
+ * Live migration: moves a resource without interrupting it, with `migrate_to` on the source, `migrate_from` on the
+ * target, and a stop on the source.
+ */
 import { copiedMachineAttribute } from '@systole/cib';
 import { withoutNumber } from '../config/values.ts';
 import { keyOf } from '../graph/action-keys.ts';
@@ -12,8 +15,8 @@ import { needsRestart } from './changed-definition.ts';
 import type { Draft, Subject } from '../graph/plan-elements.ts';
 
 /**
- * Whether a move from `current` may be a migration. What is configured otherwise since it was started would arrive as it
- * was, where it is looked for as it is configured now: it is stopped here and started there.
+ * Whether a move from `current` can be a live migration. A resource whose definition has changed since it started is
+ * stopped and started instead: it would arrive with its old parameters but be monitored with the new ones.
  */
 export function canMigrate(plan: Plan, subject: Subject, current: Node): boolean {
   if (!subject.of.allowsMigration || !subject.isManaged || subject.isFailed || subject.hasPendingStart) return false;
@@ -23,7 +26,7 @@ export function canMigrate(plan: Plan, subject: Subject, current: Node): boolean
   return !needsRestart(plan, subject, current);
 }
 
-/** A migration that failed has cost an outage: the next one waits until the failure is cleaned up, or has expired. */
+/** A failed migration causes an outage, so no migration is attempted until the failure is cleaned up or expires. */
 const hasFailedToMigrate = ({ clusterState }: Plan, instance: PrimitiveInstance): boolean =>
   clusterState.nodes.some(
     (node) =>
@@ -31,7 +34,7 @@ const hasFailedToMigrate = ({ clusterState }: Plan, instance: PrimitiveInstance)
         true && failCount(clusterState, instance, node, { isEffective: true }).count > 0,
   );
 
-/** Stops what a migration left behind on its source. */
+/** Stops the resource on the sources of dangling migrations. */
 export function abortDanglingMigrations(plan: Plan, subject: Subject): void {
   for (const node of primitive(subject).danglingSources) {
     set(plan.action(subject, 'stop', { node, isOptional: false }), Flag.migrationAbort);
@@ -39,8 +42,8 @@ export function abortDanglingMigrations(plan: Plan, subject: Subject): void {
 }
 
 /**
- * Drafts the migration beside the stop and start of the same move. Which of the two ways is taken turns out later: if
- * any part of the migration cannot be done or must not, the start becomes a real one.
+ * Drafts the migration alongside the stop and start of the same move. Settling chooses between them: if any part of the
+ * migration is unrunnable or not allowed, the start becomes a real start.
  */
 export function draftMigration(plan: Plan, subject: Subject, current: Node): void {
   const target = subject.assigned as Node;
@@ -55,7 +58,7 @@ export function draftMigration(plan: Plan, subject: Subject, current: Node): voi
 
   const on = (operation: string): { subject: Subject; key: string } => ({ subject, key: keyOf(operation) });
   const chain = Means.ordered | Means.unmigratableThenBlocks;
-  // A migration waits for fencing as the start in its place would.
+  // A migration has the same quorum and fencing requirements as the start that it replaces.
   (to ?? from).needs = start.needs;
   if (to === undefined) {
     plan.order(on('monitor'), on('migrate_from'), Means.ordered);
@@ -64,7 +67,8 @@ export function draftMigration(plan: Plan, subject: Subject, current: Node): voi
     plan.order(on('monitor'), on('migrate_to'), Means.ordered);
     plan.order(on('migrate_to'), on('migrate_from'), chain);
     name(to, current, target);
-    // What happens on the target matters even if the source is lost meanwhile, except for connections.
+    // Record the operation as pending: the target's state matters even if the source is lost. This does not apply to
+    // connections.
     if (!primitive(subject).isConnection) note(to, 'record_pending', 'true');
   }
   plan.order(on('migrate_from'), on('stop'), chain);

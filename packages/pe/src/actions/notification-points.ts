@@ -1,7 +1,7 @@
 /**
- * The points in time between which a clone's instances are told of a start, stop, promotion or demotion: before it,
- * when all have been told, after it, and when all have been told of that. What is told, and to whom, is decided when
- * the plan is settled (`notify.ts`).
+ * The pseudo-actions that frame the clone notifications for a start, stop, promotion or demotion: pre-notification, its
+ * confirmation, post-notification and its confirmation. The contents and recipients are determined after the plan is
+ * settled (`notify.ts`).
  */
 import { INFINITY } from '@systole/cib';
 import { clear, Flag, isOptional, isRunnable, note, set } from '../graph/draft.ts';
@@ -10,7 +10,7 @@ import type { Plan } from '../graph/plan.ts';
 import type { Draft, Subject } from '../graph/plan-elements.ts';
 
 export interface NotificationPoints {
-  /** What is told about: `start`, `stop`, `promote`, `demote`. */
+  /** The operation being notified: `start`, `stop`, `promote` or `demote`. */
   readonly about: string;
   readonly pre?: Draft;
   readonly preDone?: Draft;
@@ -25,7 +25,10 @@ export interface Notifications {
   readonly demote?: NotificationPoints | undefined;
 }
 
-/** The points around an action and its completion; undefined if the resource does not want to be told. */
+/**
+ * Drafts the notification pseudo-actions around an action and its completion. Returns undefined if notifications are
+ * disabled for the resource.
+ */
 export function draftNotificationPoints(
   plan: Plan,
   subject: Subject,

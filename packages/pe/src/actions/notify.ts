@@ -1,7 +1,7 @@
 /**
- * Notifications: each instance of a clone with `notify=true` is told before and after instances start, stop, are
- * promoted or demoted, and what the others do. Drafted when the plan is settled, since only then is it known who does
- * what; and for stops that a fencing implies, at once.
+ * Clone notifications. Each instance of a clone with `notify=true` is notified before and after instances start, stop,
+ * are promoted or are demoted, with lists of the instances involved. Notifications are drafted after the plan is
+ * settled, when those lists are known; notifications for stops implied by fencing are drafted immediately.
  */
 import { byCodeUnit } from '@systole/kernel';
 import { INFINITY, metaAttribute } from '@systole/cib';
@@ -22,7 +22,7 @@ interface Entry {
 type Doing = 'start' | 'stop' | 'promote' | 'demote';
 const doings: readonly Doing[] = ['stop', 'start', 'demote', 'promote'];
 
-/** Who is what now, and who does what in this transition. */
+/** The instances of a clone, by current role and by their actions in this transition. */
 interface Facts {
   readonly active: Entry[];
   readonly inactive: Entry[];
@@ -31,7 +31,7 @@ interface Facts {
   readonly doing: Record<Doing, Entry[]>;
 }
 
-/** Drafts all notifications of a clone, between the points that were drafted for it. */
+/** Drafts all notifications of a clone between its notification pseudo-actions. */
 export function draftNotifications(plan: Plan, clone: Subject, notifications: Notifications): void {
   const { start, stop, promote, demote } = notifications;
   const all = [start, stop, promote, demote].filter((points) => points !== undefined);
@@ -48,7 +48,7 @@ export function draftNotifications(plan: Plan, clone: Subject, notifications: No
   }
 }
 
-/** The instances that live on are told of a stop that a fencing implied. */
+/** Notifies the surviving instances of a stop implied by fencing. */
 export function notifyAfterFencing(plan: Plan, subject: Subject, stop: Draft, fencing: Draft): void {
   const points = draftNotificationPoints(plan, subject, 'stop', undefined, fencing);
   if (points === undefined || stop.node === undefined) return;
@@ -92,7 +92,10 @@ function add(plan: Plan, subject: Subject, withActions: boolean, facts: Facts): 
   }
 }
 
-/** The lists as agents get them: names in order, a lone blank for none; instances and their nodes side by side. */
+/**
+ * Formats the notification variables for agents: sorted, space-separated names, or a single space for an empty list.
+ * Resource and node lists correspond by position.
+ */
 function describe(plan: Plan, clone: Subject, facts: Facts): ReadonlyMap<string, string> {
   const meta = new Map<string, string>();
   const put = (name: string, entries: readonly Entry[], withNodes = true): void => {
@@ -116,7 +119,7 @@ function describe(plan: Plan, clone: Subject, facts: Facts): ReadonlyMap<string,
   return meta;
 }
 
-/** Among the nodes that placement considered, without those that exclusive discovery leaves out. */
+/** Whether placement allowed the clone on the node, and exclusive resource discovery does not exclude the node. */
 function mayRunOn(plan: Plan, clone: Subject, node: Node): boolean {
   const place = plan.placement.places[clone.of.index];
   const allowed = place?.allowedOn(node);
@@ -161,7 +164,7 @@ function notifyAll(
   }
 }
 
-/** Before a stop or demotion all are told; after it those that live on. */
+/** Notifies all active instances before a stop or demotion, and those that remain active after it. */
 function notifyWhereActive(
   plan: Plan,
   subject: Subject,
@@ -171,7 +174,7 @@ function notifyWhereActive(
   const stop = plan.newest(subject, 'stop_0');
   for (const node of subject.of.activeNodes) {
     const isLost = plan.isUnclean(node) || plan.needsReset(node);
-    if (stop !== undefined && isPseudo(stop) && isLost) continue; // it is being fenced
+    if (stop !== undefined && isPseudo(stop) && isLost) continue; // the node is being fenced
     notify(plan, subject, node, points.pre, points.preDone, meta);
     if (points.about === 'demote' || stop === undefined || isOptional(stop)) {
       notifyAfter(plan, subject, node, points, meta);
@@ -179,7 +182,10 @@ function notifyWhereActive(
   }
 }
 
-/** Before a start those that run already are told; after it, and around a promotion, all that will run. */
+/**
+ * Notifies already active instances before a start. After a start, and before and after a promotion, notifies all
+ * instances that will be active.
+ */
 function notifyWherePlaced(
   plan: Plan,
   subject: Subject,
@@ -189,7 +195,7 @@ function notifyWherePlaced(
   const start = plan.newest(subject, 'start_0');
   const connection = start?.node === undefined ? undefined : plan.connectionOf(start.node);
   const connects = connection === undefined ? undefined : plan.newest(connection, 'start_0');
-  if (connects !== undefined && !isRunnable(connects)) return; // its node stays out of reach
+  if (connects !== undefined && !isRunnable(connects)) return; // the instance's node remains unreachable
   const node = subject.assigned;
   if (node === undefined) return;
   if (points.about !== 'start' || start === undefined || isOptional(start)) {
@@ -207,7 +213,7 @@ function notifyAfter(
 ): void {
   const draft = notify(plan, subject, node, points.post, points.postDone, meta);
   if (draft !== undefined) draft.priority = INFINITY;
-  // Monitors wait until everybody knows.
+  // Recurring monitors wait until all post-notifications are complete.
   for (const drafts of points.postDone === undefined ? [] : subject.drafts.values()) {
     for (const monitor of drafts) {
       if (monitor.intervalMs > 0 && monitor.operation !== 'cancel') plan.link(points.postDone, monitor, Means.ordered);

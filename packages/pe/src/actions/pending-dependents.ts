@@ -18,12 +18,15 @@ import type { PendingDependents } from '../graph/transition.ts';
 interface Pending {
   readonly subject: Subject;
   readonly node: Node;
-  /** The name of the resource in the history. */
+  /** The resource's name in the operation history. */
   readonly resource: string;
   readonly record: OperationRecord;
 }
 
-/** `drafts`: the actions of the transition, in its order. Undefined if no operation is pending. */
+/**
+ * For each pending operation, the actions that must wait for it. `drafts` holds the transition's actions in transition
+ * order. Returns undefined if no operation is pending.
+ */
 export function pendingDependents(
   plan: Plan,
   constraints: Constraints,
@@ -64,7 +67,9 @@ function timeoutOf({ subject, node, record: { operation } }: Pending, { clusterS
   return Number(metaOf(clusterState, instance, node, operation, 0, configured).get('timeout'));
 }
 
-/** The actions of the pending resource, needed or not, that stand for the state which the operation leaves uncertain. */
+/**
+ * The pending resource's actions, required or optional, that represent the state which the operation leaves uncertain.
+ */
 function uncertainDrafts({ subject, record: { operation } }: Pending): readonly Draft[] {
   const draftsOf = (...keys: readonly string[]): readonly Draft[] =>
     keys.flatMap((key) => subject.drafts.get(key) ?? []);
@@ -153,9 +158,9 @@ function competingAtTarget(
 }
 
 /**
- * The relations of a removed resource are inferred from its results (`removed-stops.ts`, `successors.ts`). A pending start has no
- * place in the order of starts yet, so other removed resources on its node may be its prerequisites. Without a digest from a
- * node where it is active, any resource that starts may be the same service under a new name.
+ * The relations of a removed resource are inferred from its history (`removed-stops.ts`, `successors.ts`). A pending
+ * start has no position in the start order yet, so other removed resources on its node may be its prerequisites.
+ * Without a digest from a node where it is active, any resource that starts may be the same service under a new name.
  */
 function relatedToRemoved({ subject, node, record }: Pending, drafts: readonly Draft[]): readonly Draft[] {
   if (!subject.of.isRemoved || subject.parent !== undefined) return [];

@@ -1,11 +1,11 @@
 /**
- * The action stage as a whole: (cluster state, constraints, placement) → what is to be done, in which order.
+ * The complete action stage: (cluster state, constraints, placement) → actions and their order.
  *
- *   draftActions         what each resource and node needs; orders between the drafts   `draft-actions.ts`
- *   settle               what of it is needed, and what is possible                     `graph/settle.ts`
- *   draftNotifications   which instances are told of it                                 `notify.ts`
- *   buildTransition      the graph that is carried out                                  `graph/build-transition.ts`
- *   pendingDependents    which of its actions wait for operations in flight             `pending-dependents.ts`
+ * - `draftActions` drafts the actions of each resource and node, and their orderings (`draft-actions.ts`).
+ * - `settle` determines which actions are required and runnable (`graph/settle.ts`).
+ * - `draftNotifications` adds clone notifications (`notify.ts`).
+ * - `buildTransition` builds the graph to execute (`graph/build-transition.ts`).
+ * - `pendingDependents` finds the actions that wait for operations in flight (`pending-dependents.ts`).
  */
 import type { Placement } from '../placement/placement.ts';
 import type { Constraints } from '../constraints/constraint.ts';
@@ -23,7 +23,7 @@ import { pendingDependents } from './pending-dependents.ts';
 import type { PlanOptions } from './subjects.ts';
 
 export interface Planned extends BuiltTransition {
-  /** Every action that was considered, with what became of it: for summaries and explanations. */
+  /** Every action that was considered, with its final flags. Used for summaries and explanations. */
   readonly plan: Plan;
 }
 

@@ -1,9 +1,10 @@
 /**
- * What a primitive needs to get from its role now to its next: down (demote, stop) and up again (start, promote).
+ * Drafts the actions that take a primitive from its current role to its next role: demote and stop, then start and
+ * promote.
  *
- * Every active primitive gets the actions of a restart in place, as optional ones: orders can then be stated between
- * them, and whatever makes a stop necessary later (a dependency's restart, a fencing) finds it drafted, with the
- * start that follows. What is needed from the start is drafted as required.
+ * Every active primitive gets the actions of an in-place restart, marked optional. Orderings can then refer to them,
+ * and anything that later requires a stop (a dependency's restart, fencing) finds the stop and the following start
+ * already drafted. Actions known to be necessary are drafted as required.
  */
 import { clear, Flag, isOptional, isRunnable, set } from '../graph/draft.ts';
 import { keyOf } from '../graph/action-keys.ts';
@@ -41,7 +42,7 @@ export function draftPrimitive(plan: Plan, subject: Subject): void {
     }
     subject.stopsUnexpected = false;
   } else {
-    // Where fencing is not needed first, a copy on an unclean node does not count.
+    // If the resource does not require fencing, a copy on an unclean node is not counted.
     const copies = subject.of.needsFencing ? active.count : active.cleanCount;
     subject.stopsUnexpected = false;
     if (copies > 1) {
@@ -63,7 +64,7 @@ export function draftPrimitive(plan: Plan, subject: Subject): void {
     } else if (subject.isBlocked) {
       needsStop = true;
     } else if (subject.role > Role.started && current !== undefined && target !== undefined) {
-      // A start that is required already: the promoted instance is being recovered.
+      // If the start is already required, the promoted instance is being recovered.
       if (!isOptional(plan.action(subject, 'start', { node: target, isOptional: true }))) needsStop = true;
     }
   }
@@ -81,8 +82,8 @@ interface Activity {
 }
 
 /**
- * Where it is active, and which of several nodes counts as the current one: a migration's source; else the first
- * clean one, if it could be recovered without fencing; else the first.
+ * Counts the nodes where the resource is active and picks the current one: the source of a partial migration; otherwise
+ * the first clean node, if the resource can be recovered without fencing; otherwise the first node.
  */
 function activity(plan: Plan, subject: Subject): Activity {
   const nodes = subject.of.activeNodes;
@@ -97,12 +98,12 @@ function activity(plan: Plan, subject: Subject): Activity {
   return { current: preferred ?? nodes[0], count: nodes.length, cleanCount: nodes.filter(isClean).length };
 }
 
-/** The node that counts as the one where it is active now. */
+/** The node that is treated as the resource's current location. */
 export const currentNode = (plan: Plan, subject: Subject): Node | undefined => activity(plan, subject).current;
 
-// -------------------------------------------------------------- steps between roles
+// -------------------------------------------------------------- role changes
 
-/** Down to stopped and up again to the role it has. */
+/** Drafts a restart: down to stopped, then back up to the current role. */
 function draftRestart(plan: Plan, subject: Subject, needsStop: boolean, needsPromote: boolean): void {
   subject.isRestarting = true;
   let { role } = subject;
@@ -120,7 +121,7 @@ function draftRestart(plan: Plan, subject: Subject, needsStop: boolean, needsPro
   subject.isRestarting = false;
 }
 
-/** From the role it has to the one it is to have. */
+/** Drafts the steps from the current role to the next role. */
 function draftRoleChange(plan: Plan, subject: Subject): void {
   let { role } = subject;
   while (role !== subject.nextRole) {
@@ -132,7 +133,7 @@ function draftRoleChange(plan: Plan, subject: Subject): void {
 
 const towardsStopped = (role: number): number => (role === Role.promoted ? Role.unpromoted : Role.stopped);
 
-/** The next role on the way: up through unpromoted, down through unpromoted and stopped. */
+/** The next intermediate role on the way to `target`. Promotion and demotion both pass through unpromoted. */
 function towards(role: number, target: number): number {
   switch (role) {
     case Role.unknown:
@@ -150,7 +151,7 @@ function towards(role: number, target: number): number {
   }
 }
 
-/** Drafts what leads from one role to the next; false where nothing does, and nothing is needed. */
+/** Drafts the action for one role change. Returns false if the change needs no action. */
 function step(plan: Plan, subject: Subject, from: number, to: number, isOptionalStep: boolean): boolean {
   const node = subject.assigned;
   if (from === to) return false;
@@ -160,11 +161,13 @@ function step(plan: Plan, subject: Subject, from: number, to: number, isOptional
     if (node !== undefined) draftStart(plan, subject, node, isOptionalStep);
   } else if (to === Role.promoted) {
     if (node !== undefined) draftPromotion(plan, subject, node, isOptionalStep);
-  } else return false; // started and unpromoted are one state of the agent
+  } else return false; // started and unpromoted are the same state for the agent
   return true;
 }
 
-/** Of several copies the one that stays, where the others are stopped. */
+/**
+ * Whether the copy on `node` keeps running while the unexpected copies are stopped (`multiple-active=stop_unexpected`).
+ */
 const staysHere = (subject: Subject, node: Node): boolean =>
   subject.stopsUnexpected && subject.isRestarting && subject.nextRole > Role.stopped && subject.assigned === node;
 
@@ -173,7 +176,7 @@ function draftStops(plan: Plan, subject: Subject, isOptionalStep: boolean): void
   for (const node of subject.of.activeNodes) {
     if (staysHere(subject, node)) continue;
     if (subject.migration !== undefined) {
-      // The migration goes on towards this node; a copy anywhere else is stopped.
+      // A partial migration continues to its target; copies on any other node are stopped.
       if (node === subject.migration.target && node === subject.assigned) continue;
       isOptionalHere = false;
     }
@@ -210,9 +213,9 @@ function draftDemotions(plan: Plan, subject: Subject, isOptionalStep: boolean): 
   }
 }
 
-// -------------------------------------------------------------- orders that every primitive has
+// -------------------------------------------------------------- implicit orderings of primitives
 
-/** Stop before start, demote before stop, start before promote, and how it depends on what it runs inside. */
+/** Orders stop before start, demote before stop, and start before promote. */
 export function orderPrimitive(plan: Plan, subject: Subject): void {
   if (!subject.isManaged) return;
   const on = (operation: string): { subject: Subject; key: string } => ({ subject, key: keyOf(operation) });
@@ -224,13 +227,16 @@ export function orderPrimitive(plan: Plan, subject: Subject): void {
   if (plan.newest(subject, 'lrm_delete_0') !== undefined) orderProbeInsteadOf(plan, subject, 'lrm_delete');
 }
 
-/** A history that is about to be written anew by a probe is not deleted. */
+/** Cancels the deletion of a history that a probe on the same node is about to rewrite. */
 function orderProbeInsteadOf(plan: Plan, subject: Subject, deletion: 'delete' | 'lrm_delete'): void {
   const meaning = Means.ifOnSameNode | Means.thenCancelsFirst;
   plan.order({ subject, key: keyOf(deletion) }, { subject, key: 'monitor_0' }, meaning);
 }
 
-/** A resource inside another starts after it and stops before it; a connection stops after its guest is probed. */
+/**
+ * A launched resource starts after its launcher and stops before it. A guest connection stops after its launcher has
+ * been probed.
+ */
 export function orderLaunched(plan: Plan, subject: Subject): void {
   const { launcher } = subject;
   if (launcher === undefined || !subject.isManaged) return;
@@ -238,13 +244,13 @@ export function orderLaunched(plan: Plan, subject: Subject): void {
   if (isConnection) {
     plan.orderActions(launcher, 'monitor', subject, 'stop', Means.ordered);
   } else if (primitive(launcher).isConnection || launcher.launched.some((one) => primitive(one).isConnection)) {
-    return; // it runs on the remote node, whose own orders hold
+    return; // the resource runs on the remote node, whose orderings apply
   }
   plan.orderActions(launcher, 'start', subject, 'start', Means.firstImpliesThen | Means.unrunnableFirstBlocks);
   plan.orderActions(subject, 'stop', launcher, 'stop', Means.thenImpliesFirst);
 }
 
-/** The history of a resource on a node is deleted: between its stop and its start. */
+/** Deletes a resource's history on a node, after its stop and before its start. */
 export function draftCleanUp(plan: Plan, subject: Subject, node: Node, isOptionalStep: boolean): Draft | undefined {
   if (subject.isFailed || plan.isUnclean(node) || !plan.isOnline(node)) return undefined;
   const meaning = isOptionalStep ? Means.firstImpliesThen : Means.ordered;

@@ -1,6 +1,6 @@
 /**
- * Orders that follow from probes: nothing that depends on a resource is disturbed before it is known where that
- * resource runs.
+ * Orderings for probes. Resources that depend on a resource are not disturbed until it is known where that resource is
+ * active.
  */
 import { metaAttribute } from '@systole/cib';
 import { compatibleInstance } from '../graph/collective.ts';
@@ -13,7 +13,7 @@ import type { Draft, Link, Subject } from '../graph/plan-elements.ts';
 
 const probeKey = 'monitor_0';
 
-/** Adds the links; orders must have been applied. */
+/** Adds the probe orderings as links. Call it after `applyOrders`. */
 export function orderProbes(plan: Plan): void {
   if (!plan.subjects.some(({ drafts }) => drafts.has(probeKey))) return;
   const leading = leadingToRestarts(plan);
@@ -22,7 +22,10 @@ export function orderProbes(plan: Plan): void {
   if (plan.clusterState.options.isLive) beforeShutdowns(plan);
 }
 
-/** What migrates may have come to a node without its executor, which would leave it behind (simulator, seed 1705039). */
+/**
+ * Probes migratable resources before a node shuts down. Such a resource may have arrived without the node's executor
+ * knowing, and would be left running.
+ */
 function beforeShutdowns(plan: Plan): void {
   for (const node of plan.clusterState.nodes) {
     const shutdown = plan.single(`do_shutdown-${node.name}`);
@@ -34,7 +37,7 @@ function beforeShutdowns(plan: Plan): void {
   }
 }
 
-/** Every action from which a chain of orders may lead to one whose resource would have to be stopped or demoted. */
+/** All actions from which a chain of orderings can reach a start or promotion that needs a stop or demotion first. */
 function leadingToRestarts(plan: Plan): ReadonlySet<Draft> {
   const leading = new Set<Draft>();
   const waiting: Draft[] = [];
@@ -56,7 +59,7 @@ function leadingToRestarts(plan: Plan): ReadonlySet<Draft> {
   return leading;
 }
 
-/** What must be undone before it is done again. */
+/** The key of the action that must precede a repeated start or promotion: the stop or the demotion. */
 function undoOf(draft: Draft): string | undefined {
   if (draft.subject?.kind !== 'primitive') return undefined;
   if (draft.operation === 'start') return 'stop_0';
@@ -78,7 +81,7 @@ function beforeRestarts(plan: Plan, subject: Subject, leading: ReadonlySet<Draft
   }
 }
 
-/** No instance starts where too many might run because one node could not be asked. */
+/** Blocks instance starts if a probe is unrunnable, because the unprobed node could already be running an instance. */
 function beforeInstanceStarts(plan: Plan, probe: Draft, link: Link): void {
   const { then } = link;
   const collective = then.subject;
@@ -100,8 +103,8 @@ function beforeInstanceStarts(plan: Plan, probe: Draft, link: Link): void {
 }
 
 /**
- * What a start that waits for the probe would force to restart is stopped only after the probe. Follows the chain of
- * actions that force each other; each action is visited once for a probe.
+ * If a start that waits for the probe would force other resources to restart, orders their stops after the probe too.
+ * Follows the chain of implied actions, visiting each action once per probe.
  */
 function beforeDependentRestarts(plan: Plan, probe: Draft, start: Draft, leading: ReadonlySet<Draft>): void {
   const visited = new Set<Draft>();
@@ -138,7 +141,10 @@ function leadsOn(
   return !isCollective(subject) || interleaved === undefined || interleaved.with === chained;
 }
 
-/** What must wait for a resource's stop waits for its probes too: they may show that it must be stopped first. */
+/**
+ * Actions ordered after a resource's stop also wait for its probes, which may show that the resource must be stopped
+ * first.
+ */
 function beforeStops(plan: Plan, request: OrderRequest): void {
   const { first, firstKey, firstDraft, then, thenKey, thenDraft, meaning } = request;
   if (meaning === Means.nothing || first === undefined || first === then) return;
@@ -156,7 +162,7 @@ function beforeStops(plan: Plan, request: OrderRequest): void {
 }
 
 function mustWaitForProbe(probe: Draft, then: Draft): boolean {
-  // A node is probed after its unfencing; and before its own shutdown, not before others'.
+  // A node is probed after it is unfenced. A probe delays the shutdown of its own node only.
   if (then.operation === 'stonith' && then.fencing === 'on' && then.node === probe.node) return false;
   return !(then.operation === 'do_shutdown' && then.node !== probe.node);
 }

@@ -1,4 +1,4 @@
-/** Probes: each resource is looked for on every node where nothing is known of it, before it is started anywhere. */
+/** Probes. Before a resource starts anywhere, it is probed on every node where its state is unknown. */
 import { clear, Flag, isRunnable } from '../graph/draft.ts';
 import { assignedNode, isCollective, isGroupOrMore, primitive, Role } from '../graph/subject.ts';
 import { Means } from '../graph/link-meaning.ts';
@@ -10,7 +10,7 @@ import { remoteState } from './remote-state.ts';
 import { orderAfterUnfencing } from './unfencing.ts';
 import type { Draft, Subject } from '../graph/plan-elements.ts';
 
-/** Drafts all probes; a remote node that cannot be reached any more must be fenced before it can be asked. */
+/** Drafts all probes. A remote node whose connection is unrecoverable cannot be probed and is fenced instead. */
 export function draftProbes(plan: Plan): void {
   if (!plan.clusterState.options.probes) return;
   for (const node of plan.clusterState.nodes) {
@@ -18,7 +18,8 @@ export function draftProbes(plan: Plan): void {
       if (node.kind === 'remote' && node.connection !== undefined && remoteState(plan, node) === 'failed') {
         plan.mustFence(node, 'the connection is unrecoverable');
       }
-      // It will not be connected, and may run anything (simulator, with guests, seed 1702035).
+      // A guest that will not be connected could be running anything, so it gets unrunnable probes that block starts
+      // elsewhere.
       if (node.isUnprobed && node.allowsProbes && !isKnownToBeOff(plan, node))
         for (const root of plan.roots) probe(plan, root, node);
       continue;
@@ -37,7 +38,7 @@ function isKnownToBeOff(plan: Plan, guest: Node): boolean {
   return machine.activeNodes.length === 0 && plan.clusterState.nodes.every(isAsked);
 }
 
-/** Drafts what is needed to know about a resource on a node; true if anything is. */
+/** Drafts the probes of a resource on a node. Returns true if any probe was drafted. */
 function probe(plan: Plan, subject: Subject, node: Node): boolean {
   switch (subject.kind) {
     case 'clone':
@@ -58,7 +59,7 @@ const probeAll = (plan: Plan, subjects: readonly Subject[], node: Node): boolean
 function probeClone(plan: Plan, clone: Subject, node: Node): boolean {
   if (hasExclusiveProbes(plan, clone) && discoveryOn(plan, clone, node) !== 'exclusive') return false;
   if (clone.of.isUnique) return probeAll(plan, clone.children, node);
-  // Instances are alike: one is asked, the one that is known there or will be there.
+  // Anonymous instances are interchangeable, so probe only one: preferably the one known on, or assigned to, the node.
   const instance =
     clone.children.find((child) => isKnownOn(child, node)) ??
     clone.children.find((child) => assignedNode(child) === node) ??
@@ -80,7 +81,7 @@ function probeBundle(plan: Plan, bundle: Subject, node: Node): boolean {
     if (child !== undefined && replica.node === node) isAny = probe(plan, child, node) || isAny;
     if (probe(plan, container, node)) {
       isAny = true;
-      // One container a host: none starts before it is known that no other one runs there.
+      // With one replica per host, no container starts on a node until the other containers have been probed there.
       for (const other of perHost === 1 ? bundle.replicas : []) {
         if (other === replica) continue;
         const meaning = Means.ordered | Means.ifOnSameNode;
@@ -109,7 +110,7 @@ function probeOnNode(plan: Plan, subject: Subject, node: Node): boolean {
   if (subject.children.length > 0) return probeAll(plan, subject.children, node);
   if (subject.kind !== 'primitive') return false; // an empty group
   const instance = primitive(subject);
-  if (subject.launcher !== undefined && !instance.isConnection) return false; // it is where its container is
+  if (subject.launcher !== undefined && !instance.isConnection) return false; // its state follows from its launcher's
   if (instance.isRemoved || instance.probedNodes.has(node)) return false;
   if (instance.isConnection && whyUnsupported(plan.clusterState.options, instance) !== undefined) return false;
   const discovery = discoveryOn(plan, subject, node);
@@ -127,14 +128,17 @@ function canBeOnRemote(subject: Subject, node: Node): boolean {
   return node.kind !== 'guest' || !instance.launched.some((launched) => launched.isConnection);
 }
 
-/** A guest that is down, or will be stopped first, cannot be asked and need not be: nothing runs there. */
+/**
+ * Whether a guest node stays up and must be probed. A guest that is down or will be stopped first runs nothing and
+ * needs no probes.
+ */
 function isGuestStaying(plan: Plan, subject: Subject, node: Node): boolean {
   const guest = plan.launcherOf(node);
   if (guest === undefined) return true;
   const { top } = subject;
   const isOutOfReach = !plan.isOnline(node);
   if (guest.role === Role.stopped) {
-    // It may run on a node where it has not been looked for yet.
+    // The guest may be running on a node where it has not been probed yet.
     if (isOutOfReach || (guest.assigned !== undefined && !guest.of.probedNodes.has(guest.assigned))) {
       plan.orderActions(guest, 'monitor', top, 'start', Means.ordered);
     }
@@ -143,7 +147,7 @@ function isGuestStaying(plan: Plan, subject: Subject, node: Node): boolean {
   const isMoving =
     guest.role > Role.stopped && guest.assigned !== undefined && !guest.of.activeNodes.includes(guest.assigned);
   const isStopping = guest.isFailed || guest.nextRole === Role.stopped || isMoving;
-  // One that is out of reach is not fenced: only a stop that is certain to come makes its probes needless.
+  // An unreachable guest is not fenced, so its probes can be skipped only if it is certain to be stopped.
   const willStop = isOutOfReach
     ? isStopping && guest.isManaged
     : isStopping || plan.needsReset(node) || plan.isUnclean(node);
@@ -154,11 +158,11 @@ function isGuestStaying(plan: Plan, subject: Subject, node: Node): boolean {
 
 function draftProbe(plan: Plan, subject: Subject, node: Node): void {
   const draft = plan.action(subject, 'monitor', { node, isOptional: false });
-  clear(draft, Flag.optional); // even of what is not managed
+  clear(draft, Flag.optional); // unmanaged resources are probed too
   if (!plan.isOnline(node)) clear(draft, Flag.runnable);
   orderAfterUnfencing(plan, subject, node, draft, Means.ordered);
   expect(draft, subject, node);
-  // Of a clone, all of it waits.
+  // For a clone instance, the whole clone waits for the probe.
   const top = isCollective(subject.top) ? subject.top : subject;
   const isActive = isGroupOrMore(top) ? anyActive(top) : top.of.activeNodes.length > 0;
   const holdsBack = !isRunnable(draft) && !isActive ? Means.unrunnableFirstBlocks : 0;
@@ -168,15 +172,15 @@ function draftProbe(plan: Plan, subject: Subject, node: Node): void {
 }
 
 /**
- * Nothing is known of a promotable clone there, as after a refresh. Where its other instances run already, no start makes their
- * promotion wait for the probe (simulator, seed 906267).
+ * Whether a promotable clone's state on the node is unknown, as after a refresh. Promotion must then wait for the probe
+ * explicitly: if the other instances are already active, no start orders it after the probe.
  */
 const mayBePromotedOn = (top: Subject, node: Node): boolean =>
   top.of.kind === 'clone' && top.of.isPromotable && node.isOnline && !isKnownOn(top, node);
 
 const anyActive = (subject: Subject): boolean => subject.of.activeNodes.length > 0 || subject.children.some(anyActive);
 
-/** It is expected to find what is known: nothing, or a promoted instance. */
+/** Sets the probe's expected exit code from the known state: not running, or promoted. */
 function expect(draft: Draft, subject: Subject, node: Node): void {
   if (!subject.of.activeNodes.includes(node)) draft.expectedExitCode = NOT_RUNNING;
   else if (subject.role === Role.promoted) draft.expectedExitCode = RUNNING_PROMOTED;

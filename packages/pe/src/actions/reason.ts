@@ -1,6 +1,6 @@
 /**
- * Why an action is in the graph, in a sentence for an operator: from what settling noted (`required db stop`), or from
- * what the action does with its resource.
+ * Explains to an operator why an action is in the transition. The text comes from the note recorded during settling
+ * (`required db stop`) or, without a note, from the action's effect on its resource.
  */
 import { Flag, isOptional } from '../graph/draft.ts';
 import { has } from '../graph/link-meaning.ts';
@@ -9,11 +9,11 @@ import { Role } from '../graph/subject.ts';
 import { currentNode } from './primitive.ts';
 import type { Draft, Subject } from '../graph/plan-elements.ts';
 
-/** Undefined for points in time that only order others. */
+/** Returns undefined for pseudo-actions that exist only to order other actions. */
 export function reasonFor(plan: Plan, draft: Draft): string | undefined {
   if (draft.reason !== undefined) return noteInWords(draft.reason);
   const { subject, operation } = draft;
-  if (operation === 'do_shutdown') return 'the node asked to leave';
+  if (operation === 'do_shutdown') return 'the node requested shutdown';
   if (subject === undefined) return undefined;
   const isImplied = has(draft.flags, Flag.pseudo);
   if (subject.kind !== 'primitive') return undefined;
@@ -21,30 +21,30 @@ export function reasonFor(plan: Plan, draft: Draft): string | undefined {
     case 'monitor':
       return monitorReason(draft, subject);
     case 'start':
-      return isImplied ? 'a live migration brings it here' : startReason(plan, draft, subject);
+      return isImplied ? 'it arrives by live migration' : startReason(plan, draft, subject);
     case 'stop':
-      return isImplied ? 'its node is fenced, so it is down' : stopReason(plan, draft, subject);
+      return isImplied ? 'implied by the fencing of its node' : stopReason(plan, draft, subject);
     case 'promote':
       return 'it was chosen for the promoted role';
     case 'demote':
-      return isImplied ? 'its node is fenced, so it is down' : demoteReason(subject);
+      return isImplied ? 'implied by the fencing of its node' : demoteReason(subject);
     case 'migrate_to':
     case 'migrate_from':
-      return `it moves from ${draft.extra.get('migrate_source')} to ${draft.extra.get('migrate_target')} while it runs`;
+      return `live migration from ${draft.extra.get('migrate_source')} to ${draft.extra.get('migrate_target')}`;
     case 'notify':
-      return `it is told ${draft.extra.get('notify_type') === 'pre' ? 'before' : 'after'} ${gerund(draft.extra.get('notify_operation') ?? '')}`;
+      return `it is notified ${draft.extra.get('notify_type') === 'pre' ? 'before' : 'after'} ${gerund(draft.extra.get('notify_operation') ?? '')}`;
     case 'cancel':
-      return `${draft.cancels} every ${draft.intervalMs / 1000} s does not belong to its next role`;
+      return `${draft.cancels} every ${draft.intervalMs / 1000} s does not apply to its next role`;
     case 'delete':
     case 'lrm_delete':
-      return 'its history there is out of date';
+      return 'its operation history on that node is out of date';
     default:
       return undefined;
   }
 }
 
 function monitorReason(draft: Draft, subject: Subject): string {
-  if (draft.intervalMs === 0) return 'nothing is known of it there';
+  if (draft.intervalMs === 0) return 'its state on that node is unknown';
   if (has(draft.flags, Flag.reschedule)) return 'its definition has changed';
   if (draft.expectedExitCode === 7) return 'it must not run there';
   return subject.nextRole === Role.promoted ? 'it will be promoted there' : 'it will run there';
@@ -59,8 +59,8 @@ function startReason(plan: Plan, draft: Draft, subject: Subject): string {
 
 function stopReason(plan: Plan, draft: Draft, subject: Subject): string {
   const to = subject.assigned;
-  if (to === undefined || subject.nextRole === Role.stopped) return 'it may not run';
-  if (to !== draft.node) return subject.isFailed ? `it failed there, and goes to ${to.name}` : `it moves to ${to.name}`;
+  if (to === undefined || subject.nextRole === Role.stopped) return 'it is not allowed to run';
+  if (to !== draft.node) return subject.isFailed ? `it failed there and moves to ${to.name}` : `it moves to ${to.name}`;
   if (subject.isFailed) return 'it failed there';
   const start = plan.newest(subject, 'start_0', to);
   return start === undefined || isOptional(start) ? 'it must stop' : 'it restarts there';
@@ -68,10 +68,10 @@ function stopReason(plan: Plan, draft: Draft, subject: Subject): string {
 
 function demoteReason(subject: Subject): string {
   if (subject.isFailed) return 'it failed in the promoted role';
-  if (subject.nextRole === Role.promoted) return 'it is promoted again';
+  if (subject.nextRole === Role.promoted) return 'it is being promoted again';
   return subject.nextRole === Role.stopped
-    ? 'it stops'
-    : 'another instance was chosen for the promoted role, or none may be';
+    ? 'it is stopping'
+    : 'another instance was chosen for the promoted role, or no instance can be promoted';
 }
 
 const gerunds: Readonly<Record<string, string>> = {
@@ -83,17 +83,20 @@ const gerunds: Readonly<Record<string, string>> = {
 const gerund = (operation: string): string => gerunds[operation] ?? operation;
 
 const known: Readonly<Record<string, string>> = {
-  'node availability': 'no node may run it',
+  'node availability': 'no node is eligible to run it',
   'being multiply active': 'it is active on several nodes',
   removed: 'it is no longer configured',
   'maintenance mode': 'maintenance mode is on',
-  'deadman ticket was lost': 'its ticket was lost, and loss-policy says fence',
+  'deadman ticket was lost': 'its ticket was lost and loss-policy is fence',
   'resource definition change': 'its definition has changed',
   'no quorum': 'this partition has no quorum',
-  'quorum freeze': 'without quorum nothing new is started',
+  'quorum freeze': 'no new resources start without quorum (no-quorum-policy=freeze)',
 };
 
-/** `required db stop` → `db stop is needed, and this with it`; other notes are words already. */
+/**
+ * Converts a scheduler note into operator text: `required db stop` → `db stop is required, which implies this action`.
+ * Other notes are returned unchanged.
+ */
 export function noteInWords(note: string): string;
 export function noteInWords(note: string | undefined): string | undefined;
 export function noteInWords(note: string | undefined): string | undefined {
@@ -104,9 +107,9 @@ export function noteInWords(note: string | undefined): string | undefined {
   const other = rest.join(' ');
   switch (kind) {
     case 'required':
-      return `${other} is needed, and this with it`;
+      return `${other} is required, which implies this action`;
     case 'unrunnable':
-      return `${other} cannot be done`;
+      return `${other} cannot run`;
     case 'unmigrateable':
       return `${other} cannot be part of a live migration`;
     default:

@@ -1,4 +1,7 @@
-/** Recurring operations: those of the role it will have are run, others cancelled; those for `Stopped` run elsewhere. */
+/**
+ * Recurring operations. Those for the resource's next role are scheduled and the others are cancelled. Operations with
+ * `role=Stopped` run on all other nodes.
+ */
 import type { OperationConfig } from '../config/operations.ts';
 import { keyOf } from '../graph/action-keys.ts';
 import { clear, Flag, isOptional, isRunnable, note, set } from '../graph/draft.ts';
@@ -9,7 +12,7 @@ import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import { NOT_RUNNING, RUNNING_PROMOTED } from './exit-codes.ts';
 import type { Draft, Subject } from '../graph/plan-elements.ts';
 
-/** Operations that change something are never recurring. */
+/** Operations that change a resource's state and therefore cannot be recurring. */
 const oneShot: ReadonlySet<string> = new Set([
   'stop',
   'start',
@@ -20,7 +23,10 @@ const oneShot: ReadonlySet<string> = new Set([
   'migrate_from',
 ]);
 
-/** The recurring operations that are configured, enabled and make sense. Of two alike neither is clear: none is run. */
+/**
+ * The valid, enabled recurring operations of a resource. Two operations with the same name and interval are ambiguous,
+ * so both are ignored.
+ */
 function recurringOperations(subject: Subject): readonly OperationConfig[] {
   const { operations } = primitive(subject);
   const isClear = (operation: OperationConfig): boolean =>
@@ -84,14 +90,15 @@ function draftForActive(plan: Plan, subject: Subject, start: Draft, node: Node, 
     plan.order({ subject, key: keyOf(what) }, { draft: monitor }, meaning);
   after('start', Means.firstImpliesThen | Means.unrunnableFirstBlocks);
   if (subject.isReloading) after('reload-agent', Means.firstImpliesThen | Means.unrunnableFirstBlocks);
-  // The executor ends monitors before a change of the role, also one that fits the next role (simulator, seed 1736205).
+  // The executor cancels all monitors before a role change, including one for the next role, so the monitor must be
+  // scheduled again.
   const renews = plan.clusterState.options.isLive ? Means.firstImpliesThen : 0;
   const afterRole = Means.ordered | Means.unrunnableFirstBlocks | renews;
   if (subject.nextRole === Role.promoted) after('promote', afterRole);
   else if (subject.role === Role.promoted) after('demote', afterRole);
 }
 
-/** It is active there, is not to be started anew, and its resource is not either. */
+/** Whether the operation is already active on the node, and neither it nor its resource is about to be restarted. */
 function isRunningUnchanged(plan: Plan, subject: Subject, key: string, node: Node, start: Draft): boolean {
   if (!isOptional(start)) return false;
   const running = plan.findOn(subject, key, node);
@@ -109,7 +116,7 @@ function cancelForRoleChange(plan: Plan, subject: Subject, operation: OperationC
   if (before !== undefined) plan.order({ draft: cancel }, { subject, key: keyOf(before) }, Means.unrunnableFirstBlocks);
 }
 
-/** A monitor for `Stopped` makes sure, on every other node, that the resource is not running there. */
+/** A monitor with `role=Stopped` verifies on every other node that the resource is not running there. */
 function draftForStopped(plan: Plan, subject: Subject, home: Node | undefined, operation: OperationConfig): void {
   if (roleOfOperation(operation) !== Role.stopped || !subject.of.isUnique) return;
   const { name, intervalMs } = operation;
@@ -140,7 +147,7 @@ function draftForStopped(plan: Plan, subject: Subject, home: Node | undefined, o
   }
 }
 
-/** Ends a recurring operation: the action of that key becomes its cancellation. */
+/** Cancels a recurring operation by turning the draft with its key into a cancellation. */
 export function draftCancel(plan: Plan, subject: Subject, operation: string, intervalMs: number, node: Node): Draft {
   const cancel = plan.action(subject, 'cancel', {
     node,

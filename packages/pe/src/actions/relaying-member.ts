@@ -1,10 +1,13 @@
-/** Which member relays an action to a remote or guest node: the one that holds the connection at that moment. */
+/**
+ * Chooses the member that relays an action to a remote or guest node: the one that holds the connection when the action
+ * runs.
+ */
 import { currentNode } from './primitive.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import type { Draft } from '../graph/plan-elements.ts';
 import type { Plan } from '../graph/plan.ts';
 
-/** What must be done before a connection moves. */
+/** Operations that run before the connection moves. */
 const beforeMove: ReadonlySet<string> = new Set(['cancel', 'stop', 'demote', 'migrate_from', 'migrate_to']);
 
 export function viaFor(plan: Plan, draft: Draft): Node | undefined {
@@ -15,7 +18,7 @@ export function viaFor(plan: Plan, draft: Draft): Node | undefined {
   const began = currentNode(plan, connection);
   const ends = connection.assigned;
   if (began === undefined || ends === undefined || began === ends) return began ?? ends;
-  // A connection whose migration is half done is at its target already.
+  // A partially migrated connection is already on its target.
   const isHalfway = connection.launcher === undefined && connection.migration !== undefined;
   const operation = draft.operation === 'notify' ? draft.extra.get('notify_operation') : draft.operation;
   return operation !== undefined && beforeMove.has(operation) && !isHalfway ? began : ends;

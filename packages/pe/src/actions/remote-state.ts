@@ -1,22 +1,22 @@
-/** What can be expected of the connection to a remote node during this transition. */
+/** The expected state of a remote node's connection during this transition. */
 import type { Plan } from '../graph/plan.ts';
 import { Role } from '../graph/subject.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import { currentNode } from './primitive.ts';
 
 export type RemoteState =
-  /** It may come up; until then nothing is known. */
+  /** The connection may come up; until then the node's state is unknown. */
   | 'unknown'
-  /** It works. */
+  /** The connection is up. */
   | 'alive'
-  /** It is down for now, and will be up again elsewhere. */
+  /** The connection is temporarily down and will be re-established from another member. */
   | 'resting'
-  /** It is lost and will not come back: what runs behind it can be stopped only by fencing. */
+  /** The connection is unrecoverable. Resources on the node can be stopped only by fencing. */
   | 'failed'
-  /** It is, or will be, taken down in order. */
+  /** The connection has been or will be stopped cleanly. */
   | 'stopped';
 
-/** A remote or guest node with a connection. */
+/** The connection state of a remote or guest node. */
 export function remoteState(plan: Plan, node: Node): RemoteState {
   const connection = plan.connectionOf(node);
   if (connection === undefined) return 'unknown';

@@ -1,6 +1,6 @@
 /**
- * Actions on remote and guest nodes happen through a connection: after it starts, before it stops, and by fencing
- * what cannot be reached any more.
+ * Orders actions on remote and guest nodes after the start of the connection and before its stop. A node whose
+ * connection is unrecoverable is fenced.
  */
 import { isOptional, isPseudo } from '../graph/draft.ts';
 import { Means } from '../graph/link-meaning.ts';
@@ -13,7 +13,7 @@ import type { Draft, Subject } from '../graph/plan-elements.ts';
 
 type Kind = 'up' | 'stop' | 'demote' | 'monitor' | 'recurring' | 'other';
 
-/** Orders every action that was drafted so far. */
+/** Adds these orderings for every action drafted so far. */
 export function orderRemoteActions(plan: Plan): void {
   if (plan.clusterState.nodes.every((node) => node.kind === 'member')) return;
   // Newest first, as in all passes over the drafts.
@@ -27,7 +27,7 @@ export function orderRemoteActions(plan: Plan): void {
     if (node === undefined || node.kind === 'member' || isPseudo(draft)) continue;
     const connection = plan.connectionOf(node);
     if (connection === undefined) continue;
-    // A resource that moves to a remote node stays where it is until that is there.
+    // A resource that moves to a remote node keeps running on its current node until the connection is up.
     if (draft.operation === 'start') {
       for (const stop of subject.drafts.get('stop_0') ?? []) {
         if (stop.node !== node) plan.order({ subject: connection, key: 'start_0' }, { draft: stop }, Means.ordered);
@@ -61,14 +61,14 @@ const startThen = (plan: Plan, first: Subject, draft: Draft, more: number): void
 const thenStop = (plan: Plan, draft: Draft, connection: Subject, more: number): void =>
   plan.order({ draft }, { subject: connection, key: 'stop_0' }, Means.guestAllowed | more);
 
-/** A remote node: its connection may be lost while the node, and what runs there, goes on. */
+/** Orders an action on a remote node. The connection can be lost while the node and its resources keep running. */
 function orderBehindConnection(plan: Plan, draft: Draft, connection: Subject): void {
   const node = draft.node;
   if (node === undefined) return;
   const state = remoteState(plan, node);
   switch (kindOf(draft)) {
     case 'up':
-      // What is started anew behind a connection that failed is recovered with it.
+      // A resource that starts behind a failed connection is recovered together with the connection.
       startThen(plan, connection, draft, state === 'failed' ? Means.firstImpliesThen : 0);
       return;
     case 'stop':
@@ -91,10 +91,10 @@ function orderBehindConnection(plan: Plan, draft: Draft, connection: Subject): v
         plan.mustFence(node, 'resources are in unknown state and connection is unrecoverable');
       }
       if (state === 'stopped' && currentNode(plan, connection) !== undefined) {
-        // The connection goes for good: what must still be found out is found out before.
+        // The connection is being stopped and will not restart, so run probes before it stops.
         thenStop(plan, draft, connection, Means.unrunnableFirstBlocks);
       } else if (draft.operation === 'monitor' && state === 'alive' && isRestarted(plan, connection)) {
-        // Stops there come before the restart, and may wait for this probe.
+        // Stops on the node precede the connection's restart and may wait for this probe.
         thenStop(plan, draft, connection, Means.ordered);
       } else {
         startThen(plan, connection, draft, 0);
@@ -102,30 +102,30 @@ function orderBehindConnection(plan: Plan, draft: Draft, connection: Subject): v
   }
 }
 
-/** In a live cluster, a connection that works is stopped and started again. */
+/** Whether a healthy connection is being restarted. Always false outside a live cluster. */
 function isRestarted(plan: Plan, connection: Subject): boolean {
   const isStarted = plan.find(connection, 'start_0').some((start) => !isOptional(start));
   return plan.clusterState.options.isLive && !connection.isFailed && isStarted;
 }
 
 /**
- * In a live cluster, a stop or demotion in a guest whose connection has ended waits for the next one. Where the machine is to stop
- * none is made before, so that what runs inside can end only with it (simulator, with bundles, seed 1603014). The stop of a machine
- * that migrates ends nothing inside.
+ * In a live cluster, a stop or demotion on a disconnected guest waits for the next connection. If the virtual machine
+ * or container is about to stop, there will be no next connection, so the guest is fenced instead. A migrating virtual
+ * machine is an exception, because its stop does not affect the resources inside it.
  */
 function orderWhileCutOff(plan: Plan, draft: Draft, node: Node, connection: Subject, launcher: Subject): void {
   const mayMigrate = launcher.of.allowsMigration && launcher.assigned !== undefined && !launcher.isFailed;
   if (!mayMigrate && plan.find(launcher, 'stop_0').some((stop) => !isOptional(stop))) {
-    plan.mustFence(node, 'it is to stop, and is not connected');
+    plan.mustFence(node, 'it must stop but is not connected');
     return;
   }
   startThen(plan, connection, draft, 0);
-  // Where there will be no connection, the promoted instance stays that (simulator, with guests, seed 1763174).
+  // If the guest cannot be reconnected, its instance stays promoted, so no other instance may be promoted.
   if (draft.operation === 'demote' && draft.subject !== undefined && !isOptional(draft))
     plan.order({ draft }, { subject: draft.subject.top, key: 'promote_0' }, Means.unrunnableFirstBlocks);
 }
 
-/** A guest node: it starts and stops with the resource that it runs in. */
+/** Orders an action on a guest node, which starts and stops with its launcher (the virtual machine or container). */
 function orderInGuest(plan: Plan, draft: Draft, connection: Subject, launcher: Subject): void {
   if (launcher.isFailed && draft.node !== undefined) plan.mustFence(draft.node, 'container failed');
   switch (kindOf(draft)) {
@@ -137,7 +137,7 @@ function orderInGuest(plan: Plan, draft: Draft, connection: Subject, launcher: S
     case 'demote':
       if (draft.node?.isCutOff === true && plan.clusterState.options.isLive)
         orderWhileCutOff(plan, draft, draft.node, connection, launcher);
-      if (!launcher.isFailed) thenStop(plan, draft, connection, 0); // else the guest's stop implies it
+      if (!launcher.isFailed) thenStop(plan, draft, connection, 0); // otherwise the guest's stop implies this action
       return;
     case 'recurring':
       if (draft.operation === 'monitor') startThen(plan, connection, draft, Means.firstImpliesThen);

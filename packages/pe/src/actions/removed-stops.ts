@@ -1,6 +1,7 @@
 /**
- * Orders between removed resources went with their configuration: a database on a file system on a volume. So they stop in
- * the reverse order of their starts: what was started on a node after another's start had ended stops before that one.
+ * Orders the stops of removed resources. Their ordering constraints were deleted with them (for example, a database on
+ * a file system on a volume), so they stop in reverse start order: a resource that started on a node after another's
+ * start had completed stops first.
  */
 import { startCallsName } from '@systole/cib';
 import { Means } from '../graph/link-meaning.ts';
@@ -26,7 +27,7 @@ export function orderRemovedStops(plan: Plan): void {
   for (const here of onNode.values()) {
     for (const later of here) {
       const before = here.filter(({ ended }) => ended < later.began);
-      // Those with a third one between them and this one wait for that.
+      // Skip orderings that are already implied through a resource that started in between.
       const latest = Math.max(...before.map(({ began }) => began));
       for (const earlier of before) {
         if (earlier.ended < latest) continue;
@@ -38,7 +39,7 @@ export function orderRemovedStops(plan: Plan): void {
 
 interface StartedOn {
   readonly subject: Subject;
-  /** Call ids: its own, and the highest on the node when it had ended. */
+  /** Call id of the start (`began`), and the highest call id on the node when the start completed (`ended`). */
   readonly began: number;
   readonly ended: number;
 }

@@ -1,4 +1,4 @@
-/** Makes the action stage's view of each resource from what was read and what was placed. */
+/** Builds the action stage's view of each resource (a `Subject`) from the cluster state and the placement. */
 import { byNumber } from '@systole/kernel';
 import { INFINITY } from '@systole/cib';
 import type { Placement } from '../placement/placement.ts';
@@ -13,7 +13,7 @@ export interface PlanOptions {
   readonly mayBeMasked?: boolean;
 }
 
-/** What can be filled in only once all subjects are there. */
+/** A writable subject, for the references that can be set only after all subjects exist. */
 type Growing = { -readonly [Key in keyof Subject]: Subject[Key] };
 
 export function planInput(
@@ -67,7 +67,7 @@ function subjectsOf(clusterState: ClusterState, placement: Placement): readonly 
       assigned: place?.node,
       roleReason: undefined,
     };
-    return subject as Growing; // `top` follows below
+    return subject as Growing; // `top` is set below
   });
   const of = (instance: Instance): Growing => subjects[instance.index] as Growing;
   for (const subject of subjects) {
@@ -98,8 +98,8 @@ function subjectsOf(clusterState: ClusterState, placement: Placement): readonly 
 }
 
 /**
- * Which resources must be with which (INFINITY). Colocations of a group's members count for the group, if they were
- * configured.
+ * The dependents of each primary through mandatory (INFINITY) colocations. An explicit colocation with a group member
+ * also counts for the group.
  */
 function dependentsByPrimary(
   colocations: readonly ColocationRule[],
@@ -125,7 +125,7 @@ function dependentsByPrimary(
   return found;
 }
 
-/** As placement sorts nodes: by score, then room, then how many resources are there, then the name. */
+/** Sorts nodes as placement does: by score, free capacity, number of assigned resources, then name. */
 function nodesByScore(clusterState: ClusterState, placement: Placement): (subject: Subject) => readonly Node[] {
   const counts = new Map<Node, number>();
   for (const { node, instance } of placement.places) {
@@ -150,7 +150,7 @@ function nodesByScore(clusterState: ClusterState, placement: Placement): (subjec
   return (subject) => (known[subject.of.index] ??= sorted(subject));
 }
 
-/** Negative if `a` has more free: counted by kinds of capacity in which one has more than the other. */
+/** Negative if `a` has more free capacity, measured by the number of capacity types in which it has more than `b`. */
 function compareRoom(placement: Placement, a: Node, b: Node): number {
   const left = placement.nodes[a.index]?.free ?? new Map<string, number>();
   const right = placement.nodes[b.index]?.free ?? new Map<string, number>();

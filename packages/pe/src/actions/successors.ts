@@ -1,8 +1,8 @@
 /**
- * A removed resource may live on under another name: a primitive that was renamed in a loaded text, a clone whose
- * instances were told apart and are all alike now. Its successor is started only when the removed one has stopped
- * everywhere, and looked for on a node only when it has stopped there: an agent that knows its service by an address or a
- * mount would find the removed one's, and take it for the new one's.
+ * Orders a removed resource before its successor, the same service under another name. This happens when a loaded
+ * configuration renames a primitive, or when a unique clone becomes anonymous. The successor starts only after the
+ * removed resource has stopped everywhere, and is probed on a node only after the stop there. Otherwise an agent that
+ * identifies its service by an IP address or mount point would mistake the old service for the new one.
  */
 import { digestOf } from '@systole/cib';
 import { withoutNumber } from '../config/values.ts';
@@ -32,31 +32,35 @@ export function orderSuccessors(plan: Plan): void {
   }
 }
 
-/** Removed, and running still. */
+/** Whether the resource has been removed from the configuration but is still active. */
 export const isLeaving = (root: Subject): boolean =>
   isPrimitive(root) && root.of.isRemoved && root.of.activeNodes.length > 0 && !primitive(root).isFenceDevice;
 
 const isStartedAnew = ({ of }: Subject): boolean => !of.isRemoved && of.activeNodes.length === 0;
 
-/** Whether another resource is the same service: by its name, or by what the removed one was started with. */
+/**
+ * Returns a test for whether another resource is the same service, judging by its name or by the parameters that the
+ * removed resource was started with.
+ */
 function sameService(
   removed: Subject,
   digestOn: (subject: Subject, node: Node) => string,
 ): (other: Subject) => boolean {
   const name = withoutNumber(removed.of.configId);
   const { agent } = primitive(removed);
-  // Where it may have arrived by a migration nothing is recorded (simulator, with migrations, seed 293).
+  // A node that the resource may have reached by migration can have no recorded digest.
   const node = removed.of.activeNodes.find((one) => startDigest(removed, one) !== undefined);
   const digest = node === undefined ? undefined : startDigest(removed, node);
   return (other) => {
     if (name === other.of.configId) return true;
-    // One script or unit is one service. Of other agents the parameters say which, also to one that replaces another.
+    // An init script or systemd unit identifies one service. For OCF agents the parameters identify it, even if the
+    // agent is replaced.
     if (agent.class !== 'ocf') return isSameAgent(agent, primitive(other).agent);
     return node !== undefined && digest !== undefined && digest !== noParameters && digest === digestOn(other, node);
   };
 }
 
-/** What each would be started with, worked out once. */
+/** Returns a cached lookup of the digest that each resource would be started with. */
 function configuredDigests(plan: Plan): (subject: Subject, node: Node) => string {
   const digests = new Map<Subject, string>();
   return (subject, node) => {
@@ -69,10 +73,12 @@ function configuredDigests(plan: Plan): (subject: Subject, node: Node) => string
   };
 }
 
-/** Agents without parameters know their services by name. */
+/** Digest of an empty parameter list. An agent without parameters identifies its service by the resource name. */
 const noParameters = digestOf({});
 
-/** Everything but a reload is run with what the resource was started with, also a stop that has failed. */
+/**
+ * Digest of the start parameters. Every operation except a reload runs with those parameters, including a failed stop.
+ */
 const startDigest = (subject: Subject, node: Node): string | undefined =>
   historyOn(primitive(subject), node)?.entries.findLast(
     ({ intervalMs, record }) => intervalMs === 0 && record.digest !== undefined,

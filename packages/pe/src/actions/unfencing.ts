@@ -1,4 +1,4 @@
-/** Unfencing: a node is let back to what it shares (a disk, a network) before resources that need that start there. */
+/** Unfencing restores a node's access to a shared disk or network before resources that require it start there. */
 import { fenceParameters, optionValue, readHostList, readHostMap } from '@systole/cib';
 import { parametersOn } from '../cluster-state/parameters.ts';
 import type { Draft, Subject } from '../graph/plan-elements.ts';
@@ -7,12 +7,12 @@ import type { Plan } from '../graph/plan.ts';
 import { primitive } from '../graph/subject.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
 
-/** A time of the last unfencing is known. */
+/** Whether the node has a recorded unfencing time. */
 const wasUnfenced = (node: Node): boolean => (node.attributes.get('#node-unfenced') ?? '0') !== '0';
 
 /**
- * Whether a device may have kept the node out. Where all that unfence name their nodes, and not this one, there is nothing to let
- * it back to, and no device that could: each transition would fail for it.
+ * Whether any unfencing device can fence the node. If every such device has a static host list that omits the node,
+ * there is no access to restore and no device to restore it, so unfencing would fail in every transition.
  */
 function isEverKeptOut({ clusterState, unfencingDevices }: Plan, node: Node): boolean {
   return unfencingDevices.some((device) => {
@@ -26,8 +26,9 @@ function isEverKeptOut({ clusterState, unfencingDevices }: Plan, node: Node): bo
 }
 
 /**
- * Orders an action after the unfencing of its node, if the resource needs that. An optional order, so that adding a
- * resource does not unfence nodes (and stop all that runs there); required where the node never was unfenced.
+ * Orders an action after the unfencing of its node, if the resource requires unfencing. The unfencing is optional, so
+ * that adding a resource does not unfence nodes and restart their resources. It is required if the node has never been
+ * unfenced.
  */
 export function orderAfterUnfencing(plan: Plan, subject: Subject, node: Node, action: Draft, meaning: number): void {
   const isDevice = primitive(subject).isFenceDevice && plan.clusterState.options.hasUnfencing;
@@ -36,7 +37,10 @@ export function orderAfterUnfencing(plan: Plan, subject: Subject, node: Node, ac
   if (!wasUnfenced(node)) requireUnfencing(plan, undefined, node, `required by ${subject.id} ${action.operation}`);
 }
 
-/** Unfences the node (or, if it is not available, all that the device may be used on), if anything needs unfencing. */
+/**
+ * Requires unfencing of the node or, if the node is unavailable, of all nodes where the device is allowed. Does nothing
+ * if the cluster does not use unfencing.
+ */
 export function requireUnfencing(
   plan: Plan,
   device: Subject | undefined,
@@ -55,7 +59,7 @@ export function requireUnfencing(
   for (const one of nodes) plan.fencing(one, { operation: 'on', isOptional: false, reason });
 }
 
-/** Stop, unfence, start: what needs unfencing restarts with it. */
+/** Orders stop → unfence → start, so that a resource that requires unfencing restarts when its node is unfenced. */
 export function orderRestartsAroundUnfencing(plan: Plan, subject: Subject, nodes: readonly Node[]): void {
   for (const node of nodes) {
     const unfencing = plan.fencing(node, { operation: 'on', isOptional: true });

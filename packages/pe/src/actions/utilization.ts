@@ -1,24 +1,27 @@
-/** Where capacity counts, what starts on a node (or migrates to it) waits until what leaves that node has stopped. */
+/**
+ * With a placement strategy, starts on a node and migrations to it wait until the resources leaving that node have
+ * stopped.
+ */
 import { clear, Flag } from '../graph/draft.ts';
 import { Means } from '../graph/link-meaning.ts';
 import type { Plan } from '../graph/plan.ts';
 import type { Draft, Subject } from '../graph/plan-elements.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
 
-/** `allowed`: the nodes that it might have gone to. */
+/** `allowed` lists the nodes that the resource could have been assigned to. */
 export function orderByUtilization(plan: Plan, subject: Subject, allowed: readonly Node[]): void {
   for (const node of subject.of.activeNodes) {
     plan.order({ subject, key: 'stop_0' }, { draft: roomOn(plan, node) }, Means.ifOnSameNodeOrTarget);
   }
   for (const node of allowed) {
     const draft = roomOn(plan, node);
-    if (node !== subject.assigned) continue; // it starts nowhere else
+    if (node !== subject.assigned) continue; // it starts only on its assigned node
     plan.order({ draft }, { subject, key: 'start_0' }, Means.ifOnSameNodeOrTarget);
     if (subject.of.allowsMigration) plan.order({ draft }, { subject, key: 'migrate_to_0' }, Means.ifOnSameNodeOrTarget);
   }
 }
 
-/** The point at which all that leaves a node has left it. */
+/** The `load_stopped` pseudo-action, which completes when all resources leaving the node have stopped. */
 function roomOn(plan: Plan, node: Node): Draft {
   const draft = (plan.rooms[node.index] ??= plan.point(`load_stopped_${node.name}`));
   if (draft.node === undefined) {

@@ -1,9 +1,9 @@
 /**
- * The cluster as it is at one instant, read from the CIB: the input of every later stage, which takes it and returns
- * values of its own. Nothing here changes after `readClusterState` returns it.
+ * The state of the cluster at one instant, read from the CIB. It is the input of every later stage and is immutable
+ * after `readClusterState` returns.
  *
- * Objects refer to each other directly (`instance.parent`, `node.running`); `index` gives each node and instance a
- * small number, so that a stage can keep its values in arrays. Orders are stated: where none is, none is meant.
+ * Objects refer to each other directly (`instance.parent`, `node.running`). Each node and instance has a small `index`,
+ * so that stages can keep their own values in arrays. Collections have no defined order unless their comment gives one.
  */
 import type { Cib, OperationRecord, RuleContext } from '@systole/cib';
 import type { Instance, PrimitiveInstance, Node } from './nodes-and-instances.ts';
@@ -13,46 +13,49 @@ import type { RecordedHistory } from './recorded-history.ts';
 
 export interface ClusterState {
   readonly cib: Cib;
-  /** Seconds since 1970, and the same in milliseconds. */
+  /** The evaluation time, in seconds (`now`) and milliseconds (`nowMs`) since the Unix epoch. */
   readonly now: number;
   readonly nowMs: number;
-  /** For evaluating rules: time, zone, references. Callers add the node or agent. */
+  /** Time, time zone and references for evaluating rules. Callers add the node or agent. */
   readonly ruleContext: RuleContext;
   readonly options: Options;
   readonly hasQuorum: boolean;
 
-  /** Sorted by name, numbers in names compared as numbers and letters without case. `nodes[i].index === i`. */
+  /** Sorted by name, case-insensitively and with embedded numbers compared numerically. `nodes[i].index === i`. */
   readonly nodes: readonly Node[];
   readonly nodeByName: ReadonlyMap<string, Node>;
   readonly nodeById: ReadonlyMap<string, Node>;
 
   /** Every instance, parents before children. `instances[i].index === i`. */
   readonly instances: readonly Instance[];
-  /** Those without a parent: by priority, highest first, then as configured; removed ones at the end. */
+  /** Top-level instances by descending priority, then in configuration order. Removed resources come last. */
   readonly roots: readonly Instance[];
-  /** By `id`; of several the first. */
+  /** Instances by `id`. If an id is duplicated, the first instance wins. */
   readonly instanceById: ReadonlyMap<string, Instance>;
-  /** By `configId`: all instances of a configured resource, in their order (for a group in a clone: the groups). */
+  /**
+   * All instances of a configured resource by `configId`, in instance order. For a cloned group, these are the group
+   * instances.
+   */
   readonly instancesByConfigId: ReadonlyMap<string, readonly Instance[]>;
-  /** Ids of primitives made from a template, by the template's id. */
+  /** Ids of the primitives that use each template, by template id. */
   readonly templateUsers: ReadonlyMap<string, readonly string[]>;
 
   readonly recorded: RecordedHistory;
 
-  /** By id; tickets that only constraints mention are not here (not granted). */
+  /** Tickets by id. A ticket that only constraints mention is absent, which means not granted. */
   readonly tickets: ReadonlyMap<string, Ticket>;
 
-  /** In the order in which they were found. */
+  /** In the order in which the status section was read. */
   readonly demands: readonly Demand[];
   readonly activeRecurring: readonly ActiveRecurring[];
   readonly failedOperations: readonly FailedOperation[];
   readonly postponedChecks: readonly PostponedCheck[];
-  /** Recurring operations whose failure expired: they are to be scheduled again. */
+  /** Recurring operations whose failure has expired and that must be rescheduled. */
   readonly rescheduled: ReadonlySet<OperationRecord>;
   readonly readScores: readonly ReadScore[];
-  /** When something read here will change by itself (seconds since 1970), with the reason; absent: never. */
+  /** When this state will next change through the passage of time alone, and why. Undefined if it never will. */
   readonly recheck: Recheck | undefined;
-  /** What was wrong with the configuration, in words for an operator. */
+  /** Configuration errors and warnings for the operator. */
   readonly messages: readonly Message[];
 }
 
@@ -70,11 +73,11 @@ export interface Ticket {
   readonly id: string;
   readonly isGranted: boolean;
   readonly isStandby: boolean;
-  /** Seconds since 1970; absent: never granted. */
+  /** Seconds since the Unix epoch; absent if the ticket was never granted. */
   readonly lastGranted?: number;
 }
 
-/** The earlier of two times to look again. */
+/** The earlier of two recheck times. */
 export const earlier = (a: Recheck | undefined, b: Recheck | undefined): Recheck | undefined =>
   a === undefined || (b !== undefined && b.at < a.at) ? b : a;
 

@@ -1,12 +1,15 @@
 /**
- * What the present state asks for by itself, whatever placement decides: the reader finds these while it reads the
- * histories, the action stage makes actions of them.
+ * An action that the current state requires regardless of placement. Demands are found while the histories are read,
+ * and the action stage turns them into actions.
  */
 import type { Instance, PrimitiveInstance, Node } from './nodes-and-instances.ts';
 import type { HistoryEntry } from './history.ts';
 
 export type Demand =
-  /** A failure calls for a stop here; `isOptional` if it then turned out to be stopped, so that only more can need it. */
+  /**
+   * A failure requires a stop on this node. `isOptional` is set if the resource later turned out to be stopped, so that
+   * the stop runs only if something else requires it.
+   */
   | {
       readonly type: 'stop';
       readonly instance: PrimitiveInstance;
@@ -15,9 +18,9 @@ export type Demand =
     }
   /** A failure with `on-fail=demote`. */
   | { readonly type: 'demote'; readonly instance: PrimitiveInstance; readonly node: Node }
-  /** The node is unclean and must be fenced. `hasPriorityDelay`: `priority-fencing-delay` may apply. */
+  /** The node is unclean and must be fenced. `hasPriorityDelay` is set if `priority-fencing-delay` may apply. */
   | { readonly type: 'fence'; readonly node: Node; readonly reason: string; readonly hasPriorityDelay: boolean }
-  /** A fail count is to be cleared; after the fencing of the connection's node where one is given. */
+  /** A fail count must be cleared. For a connection, `afterFencing` delays this until its node has been fenced. */
   | {
       readonly type: 'clearFailCount';
       readonly instance: PrimitiveInstance;
@@ -25,10 +28,10 @@ export type Demand =
       readonly reason: string;
       readonly afterFencing?: Node;
     }
-  /** An expired shutdown lock: the history on that node is to be deleted. */
+  /** A shutdown lock has expired, so the history on that node must be deleted. */
   | { readonly type: 'clearHistory'; readonly instance: PrimitiveInstance; readonly node: Node };
 
-/** A recurring operation that is active now. It stays unless the action stage finds that it must go. */
+/** A currently active recurring operation. It keeps running unless the action stage cancels it. */
 export interface ActiveRecurring {
   readonly instance: PrimitiveInstance;
   readonly node: Node;
@@ -36,26 +39,26 @@ export interface ActiveRecurring {
   readonly intervalMs: number;
 }
 
-/** A failed operation, for status and explanation. */
+/** A failed operation, for status output and explanations. */
 export interface FailedOperation {
   readonly instance: Instance;
   readonly node: Node;
   readonly entry: HistoryEntry;
 }
 
-/** The digest of this failure can be compared only when the bundle's place is known. */
+/** A failure whose digest cannot be compared until the bundle has been placed. */
 export interface PostponedCheck {
   readonly instance: PrimitiveInstance;
   readonly node: Node;
   readonly entry: HistoryEntry;
 }
 
-/** A score that the reader put on an instance's allowed nodes, for explanation: the sums are in `allowed` already. */
+/** A score applied while the state was read. Kept only for explanations: `allowed` already includes it. */
 export interface ReadScore {
   readonly instance: Instance;
-  /** Absent: on all nodes. */
+  /** Absent if the score applies to all nodes. */
   readonly node?: Node;
   readonly score: number;
-  /** In words: `stop failed here`, `not managed`, `no longer configured`, … */
+  /** Operator text, such as `not managed` or `no longer configured`. */
   readonly reason: string;
 }

@@ -1,7 +1,8 @@
 /**
- * Whether a resource was started with other parameters than it has now, by the digests that its history carries.
+ * Detects whether a resource was started with parameters other than its current ones, by comparing the digests in its
+ * history.
  *
- * Semantics: Pacemaker's lib/pengine/pe_digest.c; the digests themselves are in @systole/cib.
+ * Semantics: Pacemaker's lib/pengine/pe_digest.c. The digest functions are in @systole/cib.
  */
 import { compareVersionTexts, digestOfPairs, type OperationRecord } from '@systole/cib';
 import { findOperation } from '../config/operations.ts';
@@ -11,10 +12,10 @@ import { metaOf } from './operation-meta.ts';
 
 export interface Digests {
   readonly all: string;
-  /** Of the parameters whose change needs a restart; absent if the record has no such digest. */
+  /** Digest of the parameters that require a restart when changed; undefined if the record has no restart digest. */
   readonly restart: string | undefined;
   readonly secure: () => string;
-  /** The operation has parameters of its own: any difference needs a restart. */
+  /** The operation has its own parameters, so any difference requires a restart. */
   readonly hasOwnParameters: boolean;
 }
 
@@ -30,8 +31,8 @@ const notConfiguration: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * The parameters that count: the resource's and the operation's own, without what only says where it runs. Of meta
- * attributes only a recurring operation's timeout counts.
+ * Digests of the current resource and operation parameters, excluding those that only identify the node. The only meta
+ * attribute included is a recurring operation's timeout.
  */
 export function currentDigests(
   source: ParameterSource,
@@ -40,7 +41,7 @@ export function currentDigests(
   operation: string,
   intervalMs: number,
   record: OperationRecord | undefined,
-  /** Stands for an `addr` of `#uname`: the node that the bundle's container is on. */
+  /** Replaces an `addr` of `#uname` with the node that hosts the bundle's container. */
   hostName?: string,
 ): Digests {
   const config = findOperation(instance.operations, operation, intervalMs);
@@ -64,13 +65,13 @@ export function currentDigests(
   return {
     all,
     restart: record?.restartDigest === undefined ? undefined : restartDigest(values, all, record.forceRestart),
-    // Seldom asked for, and as dear as the other two.
+    // Computed lazily: it is rarely needed and as expensive as the other two digests.
     secure: () => secureDigest(source, instance, values, record),
     hasOwnParameters: intervalMs === 0 && own.size > 0,
   };
 }
 
-/** `counting`: names with blanks between them; all count where there is no such list. */
+/** `counting` is a space-separated list of the parameters to include. Without it, all parameters are included. */
 function restartDigest(values: ReadonlyMap<string, string>, all: string, counting: string | undefined): string {
   if (counting === undefined) return all;
   const names = counting.split(' ');
@@ -102,14 +103,14 @@ function secureDigest(
   );
 }
 
-/** Compares what a recorded operation was given with what it would be given now. */
+/** Compares the parameters of a recorded operation with the ones that it would receive now. */
 export function compareDigests(
   source: ParameterSource,
   instance: PrimitiveInstance,
   node: Node,
   record: OperationRecord,
   hostName?: string,
-  /** In place of the record's own, where the reader asks for the operation to be scheduled again. */
+  /** Overrides the record's restart digest; the status reader uses this to force the operation to be rescheduled. */
   restartDigestOfRecord: string | undefined = record.restartDigest,
 ): DigestComparison {
   const isUsual = hostName === undefined && restartDigestOfRecord === record.restartDigest;
@@ -121,7 +122,7 @@ export function compareDigests(
   return comparison;
 }
 
-/** As those of a clone's instances are, as a rule. */
+/** Whether two records have the same operation and digests, as the records of a clone's instances usually do. */
 const isSameRun = (a: OperationRecord, b: OperationRecord): boolean =>
   a.intervalMs === b.intervalMs &&
   a.operation === b.operation &&
@@ -149,7 +150,9 @@ function compareAnew(
   return now.hasOwnParameters ? 'restart' : 'reload';
 }
 
-/** Whether the device was started on the node with these parameters, by the node's attributes about unfencing. */
+/**
+ * Compares a device's current parameters with the digests stored in the node's attributes when it was last unfenced.
+ */
 export function compareUnfencing(
   source: ParameterSource,
   device: PrimitiveInstance,

@@ -1,6 +1,6 @@
 /**
- * Fail counts: how often a resource has failed on a node, from the node's `fail-count-RESOURCE#OPERATION_INTERVAL`
- * attributes; whether those failures have expired; and whether one of them blocks the resource.
+ * Fail counts, read from a node's `fail-count-RESOURCE#OPERATION_INTERVAL` attributes. Also determines whether the
+ * failures have expired and whether one of them blocks the resource.
  *
  * Semantics: Pacemaker's lib/pengine/failcounts.c.
  */
@@ -11,7 +11,7 @@ import type { RecordedHistory } from './recorded-history.ts';
 
 const form = /^(fail-count|last-failure)-(.+)#(.+)_(\d+)$/;
 
-/** A node's failure attributes, by the name of the resource without an instance number. */
+/** Indexes a node's failure attributes by resource id, without the instance suffix. */
 export function indexFailures(attributes: ReadonlyMap<string, string>): ReadonlyMap<string, readonly FailureRecord[]> {
   const found = new Map<string, Map<string, FailureRecord>>();
   for (const [name, value] of attributes) {
@@ -42,22 +42,25 @@ export function indexFailures(attributes: ReadonlyMap<string, string>): Readonly
 }
 
 export interface FailCount {
-  /** INFINITY at most. */
+  /** At most INFINITY. */
   readonly count: number;
-  /** Seconds since 1970; 0 if there is no failure, or its time is not known. */
+  /** Seconds since the Unix epoch; 0 if there is no failure or its time is unknown. */
   readonly lastFailure: number;
 }
 
 export interface FailCountOptions {
-  /** Failures that have expired do not count. */
+  /** Ignore expired failures. */
   readonly isEffective: boolean;
-  /** Failures of what runs inside it count too (in a bundle only those of a connection that cannot be elsewhere). */
+  /**
+   * Include the failures of launched resources. In a bundle, only connections that cannot run on another node are
+   * included.
+   */
   readonly withLaunched?: boolean;
-  /** The history entry that is being judged: only its own configured operation can block. */
+  /** The history record being evaluated. If given, only its own configured operation can block the resource. */
   readonly record?: OperationRecord;
 }
 
-/** What of the cluster state fail counts depend on. */
+/** The parts of the cluster state that fail counts depend on. */
 interface FailureSource {
   readonly now: number;
   readonly recorded: RecordedHistory;
@@ -96,7 +99,10 @@ export function failCount(
   return { count, lastFailure };
 }
 
-/** `failure-timeout` in milliseconds, 0 where a failure with `on-fail=block` counts: such failures do not expire. */
+/**
+ * `failure-timeout` in milliseconds, or 0 if an operation with `on-fail=block` has failed, because such failures never
+ * expire.
+ */
 export function effectiveTimeoutMs(
   source: FailureSource,
   instance: PrimitiveInstance,
@@ -122,7 +128,7 @@ function blocks(source: FailureSource, instance: PrimitiveInstance, node: Node, 
   });
 }
 
-/** From the transition key, `ACTION:TRANSITION:EXPECTED:ID`; -1 if there is none. */
+/** The expected exit code from the record's transition key (`ACTION:TRANSITION:EXPECTED:ID`); -1 if there is no key. */
 export function expectedExitCode({ transitionKey }: OperationRecord): number {
   if (transitionKey === undefined) return -1;
   const second = transitionKey.indexOf(':', transitionKey.indexOf(':') + 1);

@@ -1,7 +1,7 @@
-/** The operations that ran on a node, parsed and in the order in which they ran. */
+/** Types for the parsed operation history of a resource on a node, in execution order. */
 import type { OperationRecord, ResourceHistory } from '@systole/cib';
 
-/** One record of the status with what every reader of it needs. */
+/** An operation record from the status section, with its commonly used fields parsed. */
 export interface HistoryEntry {
   readonly record: OperationRecord;
   readonly operation: string;
@@ -10,30 +10,36 @@ export interface HistoryEntry {
   readonly key: string;
   /** -1 while pending. */
   readonly callId: number;
-  /** As recorded, -1 pending, 0 done, … */
+  /** The recorded execution status: -1 pending, 0 done, and so on. */
   readonly status: number;
   readonly exitCode: number;
-  /** What the transition expected; -1 if the record does not say. */
+  /** The exit code that the transition expected; -1 if not recorded. */
   readonly expectedExitCode: number;
-  /** Seconds since 1970; 0 if not recorded. */
+  /** Seconds since the Unix epoch; 0 if not recorded. */
   readonly lastChange: number;
 }
 
 /** All of a resource's entries on one node, oldest first. */
 export interface ResourceHistoryOnNode {
   readonly source: ResourceHistory;
-  /** The name in the history: `web`, or `web:1` of a unique clone. */
+  /** The resource's name in the history: `web`, or `web:1` for an instance of a unique clone. */
   readonly id: string;
   readonly entries: readonly HistoryEntry[];
-  /** Positions of the newest start and stop that matter; an entry before the start (or up to the stop) is not active. */
+  /**
+   * Indexes of the latest relevant start and stop. Entries before the start, or up to and including the stop, are no
+   * longer active.
+   */
   readonly startIndex: number;
   readonly stopIndex: number;
 }
 
-/** A history that was read for an instance. */
+/** A history that was attributed to an instance. */
 export interface ReadHistory<Node> {
   readonly node: Node;
   readonly source: ResourceHistory;
-  /** Absent where a probe found nothing and that is all: nearly all histories are such, and never asked for. */
+  /**
+   * Undefined if the history is only a probe that found the resource stopped. Most histories are like that and are
+   * parsed on demand.
+   */
   readonly parsed: ResourceHistoryOnNode | undefined;
 }

@@ -1,15 +1,15 @@
-/** What can be asked of some nodes. They come in the order in which they were added. */
+/** A read-only set of nodes that iterates in insertion order. */
 export interface SomeNodes<Node> extends Iterable<Node> {
   readonly size: number;
   has(node: Node): boolean;
 }
 
-/** Up to so many, going through them is quicker than making a table. */
+/** Up to this size, a linear search is faster than building a hash set. */
 const SHORT_MAX = 32;
 
 /**
- * A set for nodes that are added one after the other, each perhaps several times in a row: as histories are read. Every
- * instance has one, and a `Set` would make its table anew each time it has doubled.
+ * A node set for the access pattern of reading histories: nodes are added one after another, and duplicates are always
+ * consecutive. Every instance has one, and a `Set` would rehash each time it doubled in size.
  */
 export class NodeList<Node> implements SomeNodes<Node> {
   readonly #nodes: Node[] = [];

@@ -1,8 +1,8 @@
 /**
- * What applies to an operation that is to be run or has run: timeout, start delay and the rest of its meta attributes,
- * from the operation itself, its sets and the defaults.
+ * Resolves an operation's timeout, start delay and other meta attributes from the operation, its attribute sets and the
+ * operation defaults.
  *
- * Semantics: Pacemaker's pcmk__unpack_action_meta() and friends (lib/pengine/pe_actions.c).
+ * Semantics: Pacemaker's pcmk__unpack_action_meta() and related functions (lib/pengine/pe_actions.c).
  */
 import {
   mergeSets,
@@ -17,14 +17,14 @@ import { durationOf } from '../config/values.ts';
 import type { PrimitiveInstance, Node } from './nodes-and-instances.ts';
 import { parametersOn, type ParameterSource } from './parameters.ts';
 
-/** The timeout of an operation for which none is configured. */
+/** The timeout used when none is configured. */
 export const defaultTimeoutMs = optionValue(operationAttributes.timeout, undefined);
 const largestMs = 2 ** 31 - 1;
 
 /**
- * The meta attributes of an operation: those written on it, then its sets, then the defaults. `timeout` is always there,
- * in milliseconds; `interval` and `start-delay`, if there, are in milliseconds too; `on-fail` is one that is allowed.
- * `config` is given, not looked up: monitors of two roles may have the same name and interval.
+ * The meta attributes of an operation, from its own attributes, its sets and the defaults. `timeout` is always present;
+ * it, `interval` and `start-delay` are in milliseconds. `on-fail` is removed if it is invalid for the operation. The
+ * caller passes `config` because monitors for two roles can have the same name and interval.
  */
 export function metaOf(
   source: ParameterSource,
@@ -59,7 +59,7 @@ export function metaOf(
   return meta;
 }
 
-/** The operation's own attributes, by their names in XML. */
+/** Copies the attributes set directly on the operation, under their XML names. */
 function setWritten(operation: Operation, meta: Map<string, string>): void {
   const set = (name: string, value: string | boolean | undefined): void => {
     if (value !== undefined) meta.set(name, String(value));
@@ -90,7 +90,10 @@ const onFailWord = (text: string | undefined): string | undefined => optionValue
 
 const notForStop: ReadonlySet<string> = new Set(['standby', 'demote', 'stop']);
 
-/** Takes away what is not allowed for this operation, and gives `demote` what the promoted monitor says. */
+/**
+ * Removes an `on-fail` value that is invalid for the operation. `demote` inherits `on-fail` from the promoted role's
+ * monitor.
+ */
 function checkOnFail(
   owner: PrimitiveInstance,
   name: string,
@@ -116,7 +119,10 @@ function checkOnFail(
   }
 }
 
-/** A start delay as written, or so long that the operation falls on a multiple of its interval from its origin. */
+/**
+ * Sets `start-delay` as configured or, with `interval-origin`, so that the operation runs a whole number of intervals
+ * after the origin.
+ */
 function setStartDelay(source: ParameterSource, intervalMs: number, meta: Map<string, string>): void {
   const delay = meta.get('start-delay');
   const origin = meta.get('interval-origin');

@@ -1,17 +1,19 @@
-/** An instance's parameters (instance attributes) on a node: its own sets by rule, then those of what it is part of. */
+/**
+ * Evaluates an instance's parameters (instance attributes) for a node: its own sets first, then those of its parents.
+ */
 import { type AttributeSet, type Cib, mergeSets, type RuleContext } from '@systole/cib';
 import type { Instance, Node } from './nodes-and-instances.ts';
 
-/** What evaluating attributes needs of the whole; a `ClusterState` is one. */
+/** The inputs needed to evaluate attribute sets. `ClusterState` satisfies this interface. */
 export interface ParameterSource {
   readonly cib: Cib;
-  /** Time, zone and references; callers add the node or the agent. */
+  /** Time, time zone and references. Callers add the node or agent. */
   readonly ruleContext: RuleContext;
 }
 
 /**
- * By name. Without a node, rules on node attributes do not hold. Where no rule chooses, the answer is worked out once:
- * what ran is compared with it for every entry of the history.
+ * An instance's parameters by name. Without a node, rules on node attributes evaluate to false. If no rule is involved,
+ * the result is cached, because it is compared with every history entry.
  */
 export function parametersOn(
   source: ParameterSource,
@@ -30,7 +32,7 @@ export function parametersOn(
   return values;
 }
 
-/** No rule chooses between sets, so that the node does not matter. */
+/** Whether the parameters are independent of the node, because no set has a rule or is a reference. */
 export function hasSameParametersEverywhere(instance: Instance): boolean {
   for (let at: Instance | undefined = instance; at !== undefined; at = at.parent) {
     if (at.parameterSets.some((set) => set.rule !== undefined || set.idRef !== undefined)) return false;
@@ -38,7 +40,7 @@ export function hasSameParametersEverywhere(instance: Instance): boolean {
   return true;
 }
 
-/** Parameters configured for one operation only. */
+/** Evaluates the parameters configured on a single operation. */
 export function operationParameters(
   source: ParameterSource,
   sets: readonly AttributeSet[],

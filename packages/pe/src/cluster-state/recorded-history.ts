@@ -1,7 +1,10 @@
-/** The status as it is recorded, by the node's name and by the resource's name in the history. */
+/** The raw operation history from the status section, by node name and resource name. */
 import type { Cib, ResourceHistory } from '@systole/cib';
 
-/** Few decisions look for a history by its name, and a table of them all is as large as resources times nodes. */
+/**
+ * The per-node lookup tables are built lazily: few decisions look up a history by name, and all tables together have
+ * resources × nodes entries.
+ */
 export class RecordedHistory {
   readonly #lists = new Map<string, readonly ResourceHistory[]>();
   readonly #tables = new Map<string, ReadonlyMap<string, ResourceHistory>>();
@@ -18,7 +21,7 @@ export class RecordedHistory {
     return this.#lists.keys();
   }
 
-  /** Of several with one name only the first counts. */
+  /** All histories on a node. If several have the same name, callers use only the first. */
   on(node: string): readonly ResourceHistory[] {
     return this.#lists.get(node) ?? [];
   }

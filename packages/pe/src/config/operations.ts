@@ -1,14 +1,14 @@
-/** Operations as they are configured for a primitive, references and templates resolved. */
+/** The configured operations of a primitive, with references and templates resolved. */
 import type { Operation } from '@systole/cib';
 import { durationOf } from './values.ts';
 
 export interface OperationConfig {
   readonly id: string | undefined;
   readonly name: string;
-  /** 0: not recurring. */
+  /** 0 for a non-recurring operation. */
   readonly intervalMs: number;
   readonly isEnabled: boolean;
-  /** As written, with its attribute sets; `metaOf()` evaluates them. */
+  /** The operation as configured, with its attribute sets. `metaOf()` evaluates them. */
   readonly source: Operation;
 }
 
@@ -30,7 +30,10 @@ const exactly = (
 ): OperationConfig | undefined =>
   operations.find((one) => one.intervalMs === intervalMs && one.name === name && (withDisabled || one.isEnabled));
 
-/** The configured operation of that name and interval; both ends of a migration may be configured as `migrate`. */
+/**
+ * The configured operation with this name and interval. `migrate_to` and `migrate_from` fall back to an operation named
+ * `migrate`.
+ */
 export function findOperation(
   operations: readonly OperationConfig[],
   name: string,

@@ -1,4 +1,6 @@
-/** The cluster options as the policy engine needs them. Their types and defaults are in the option table of `cib`. */
+/**
+ * The cluster options in the form that the policy engine uses. Types and defaults come from the option table in `cib`.
+ */
 import {
   type AttributeSet,
   type Cib,
@@ -23,22 +25,22 @@ type PlacementStrategy = 'default' | 'utilization' | 'minimal' | 'balanced';
 type HealthStrategy = 'none' | 'migrate-on-red' | 'only-green' | 'progressive' | 'custom';
 
 export interface Options {
-  /** All options as configured, by the names under which they are written; for what is not typed here. */
+  /** All options under their configured names, for those that have no typed field here. */
   readonly raw: ReadonlyMap<string, string>;
   readonly isFencingEnabled: boolean;
-  /** A fence device is configured, or a watchdog is there. Fencing enabled without one makes everything unmanaged. */
+  /** A fence device or a watchdog is configured. If fencing is enabled without either, all resources are unmanaged. */
   readonly hasFencing: boolean;
-  /** Some resource or device asks for unfencing. */
+  /** At least one resource requires unfencing, or one device provides it. */
   readonly hasUnfencing: boolean;
   readonly fencingAction: 'reboot' | 'off';
-  /** As configured, for the graph: `60s`. */
+  /** The configured text, such as `60s`, for the transition graph. */
   readonly fencingTimeout: string;
   readonly fencingTimeoutMs: number;
   readonly hasConcurrentFencing: boolean;
   readonly priorityFencingDelayMs: number;
   readonly isStartupFencing: boolean;
   readonly fencesRemoteWithoutQuorum: boolean;
-  /** After so long a node that joined the membership and not the cluster is fenced; 0: never. */
+  /** How long a node may be in the membership without joining the cluster before it is fenced; 0 means no limit. */
   readonly nodePendingTimeoutMs: number;
   readonly isSymmetric: boolean;
   readonly isMaintenance: boolean;
@@ -53,21 +55,21 @@ export interface Options {
   readonly healthBase: number;
   readonly healthScores: { readonly red: number; readonly yellow: number; readonly green: number };
   readonly hasShutdownLock: boolean;
-  /** 0: locks do not expire. */
+  /** 0 means that locks do not expire. */
   readonly shutdownLockLimitMs: number;
-  /** As configured, for the graph. */
+  /** The configured text, for the transition graph. */
   readonly clusterDelay: string;
   readonly clusterDelayMs: number;
   readonly batchLimit: number;
-  /** 0: no limit. */
+  /** 0 means no limit. */
   readonly nodeActionLimit: number;
-  /** -1: no limit. */
+  /** -1 means no limit. */
   readonly migrationLimit: number;
-  /** To which nodes that are no members the cluster can connect. */
+  /** The kinds of non-member nodes that the cluster can connect to. */
   readonly connections: ReadonlySet<ConnectionKind>;
   /**
-   * It is a live cluster, not a file of Pacemaker's: its members look for a remote node before it is fenced, and note when the
-   * target of a migration has told what it runs.
+   * The CIB belongs to a running Systole cluster rather than a Pacemaker file. Members of such a cluster try to reach a
+   * remote node before it is fenced, and record when a migration's target has reported its state.
    */
   readonly isLive: boolean;
 }
@@ -124,7 +126,10 @@ function readConnections(fact: string | undefined): ReadonlySet<ConnectionKind> 
   return new Set(allConnections.filter((kind) => words === undefined || words.includes(kind)));
 }
 
-/** `fence` needs fencing, and a partition that once had quorum (else every start would fence all nodes). */
+/**
+ * `fence` applies only if fencing is enabled and the partition has had quorum before. Otherwise every cluster start
+ * would fence all nodes.
+ */
 function readNoQuorumPolicy(options: ClusterOptions, { header }: Cib): NoQuorumPolicy {
   const policy = options.get('no-quorum-policy');
   if (policy !== 'fence') return policy;
@@ -173,7 +178,7 @@ function hasFenceDevice(resources: readonly Resource[]): boolean {
     .some((one) => isDevice(one) || (one.kind === 'primitive' && templates.has(one.template ?? '')));
 }
 
-/** As Pacemaker has it: a plain look for `provides` or `requires` = `unfencing`, whatever rules say. */
+/** Like Pacemaker, searches for `provides=unfencing` or `requires=unfencing` without evaluating rules. */
 function asksForUnfencing(cib: Cib): boolean {
   const asks = (set: AttributeSet): boolean =>
     set.pairs.some(

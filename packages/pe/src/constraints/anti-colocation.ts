@@ -1,6 +1,6 @@
 /**
- * Two resources that must never be on one node are also never there at the same moment: what makes one lose its place
- * (or role) goes before what makes the other gain it, on the same node.
+ * Orderings implied by a mandatory anti-colocation. The two resources must not overlap on a node even briefly, so the
+ * action that takes one off the node (or out of its role) precedes the action that puts the other there.
  */
 import type { InstanceRole } from '../cluster-state/nodes-and-instances.ts';
 import type { ColocationRule, OrderAction, OrderRelation } from './constraint.ts';

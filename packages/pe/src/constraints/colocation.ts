@@ -1,10 +1,10 @@
 /**
- * Reads colocation constraints: which resource goes with which.
+ * Reads colocation constraints.
  *
- * In a set with a positive score each member goes with the one before it, so that all are where the first is; with a
- * negative score each avoids all before it. Between two sets the first set depends on the second: of a sequential set
- * only the end that is nearest counts (the first of the dependent set, the last of the primary set), since the rest
- * follows within the set.
+ * In a set with a positive score, each member is colocated with the previous one, so all follow the first. With a
+ * negative score, each member avoids all previous ones. Between two sets, the first set depends on the second. For a
+ * sequential set only the nearest end is used (the first member of the dependent set, the last member of the primary
+ * set), because the rest follows from the colocations within the set.
  *
  * Semantics: Pacemaker Explained, "Colocation Dependencies" and "Resource Sets".
  */
@@ -14,7 +14,7 @@ import { antiColocationOrders } from './anti-colocation.ts';
 import type { ColocationRule, OrderRelation } from './constraint.ts';
 import { ignored, unknown, type References } from './references.ts';
 
-/** The node attribute that makes "the same place" mean the same node. */
+/** The default `node-attribute` of a colocation, which means the same node. */
 const SAME_NODE = '#uname';
 
 interface Ends {
@@ -24,7 +24,7 @@ interface Ends {
   readonly primaryRole?: InstanceRole | undefined;
 }
 
-/** A set with its members found. */
+/** A resource set with its members resolved. */
 interface Members {
   readonly set: ResourceSet;
   readonly resources: readonly Instance[];
@@ -72,7 +72,7 @@ export function readColocation(constraint: Colocation, references: References): 
   return { colocations, orders };
 }
 
-/** `Started` means any role: a promoted or unpromoted instance is started too. */
+/** `Started` matches any role, because promoted and unpromoted instances are started too. */
 const constraintRole = (role: InstanceRole | undefined): InstanceRole =>
   role === undefined || role === 'Started' ? 'Unknown' : role;
 
@@ -83,8 +83,8 @@ function oneEnd(constraint: Colocation, id: string | undefined, references: Refe
 }
 
 /**
- * The constraint's sets; empty if it relates two resources. Where one of its two ends is a template or tag, both
- * become sets: the tagged resources in no order among themselves, each with the other end.
+ * The constraint's resolved sets; empty for a colocation of two resources, undefined if it is invalid. If one side is a
+ * template or tag, both sides become sets, and each tagged resource is colocated with the other side independently.
  */
 function setsIn(constraint: Colocation, references: References): readonly Members[] | undefined {
   if (constraint.sets !== undefined && constraint.sets.length > 0) {

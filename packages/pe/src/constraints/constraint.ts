@@ -1,16 +1,16 @@
 /**
- * Constraints with their references resolved: sets, tags and templates are gone, every end is an instance of the
- * cluster state, every score a number. Later stages read these and never the configuration's constraints.
+ * Types for resolved constraints. Sets, tags and templates have been expanded, every reference is an instance of the
+ * cluster state, and every score is a number. Later stages use only these, never the configured constraints.
  *
- * Implied relations are not here: that members of a group stay together, or an address with its container, follows
- * from the resources themselves and is added by the stage that needs it (`placement/implied-colocations.ts`).
+ * Implicit relations, such as the colocation of a group's members or of a container with its IP address, are not
+ * included. The stage that needs them adds them (`placement/implied-colocations.ts`).
  */
 import type { Instance, InstanceRole, Node, Discovery } from '../cluster-state/nodes-and-instances.ts';
 import type { Message, Recheck } from '../cluster-state/cluster-state.ts';
 
-/** Everything the operator has written about where, beside what, after what and with which ticket. */
+/** All configured location, colocation, ordering and ticket constraints. */
 export interface Constraints {
-  /** In the order of the configuration; what a set or pattern means for several resources stands one after the other. */
+  /** In configuration order. The entries expanded from one set or pattern are consecutive. */
   readonly locations: readonly LocationRule[];
   readonly locationsOf: ReadonlyMap<Instance, readonly LocationRule[]>;
   readonly colocations: readonly ColocationRule[];
@@ -18,19 +18,22 @@ export interface Constraints {
   readonly gates: readonly OrderGate[];
   readonly tickets: readonly TicketRule[];
   readonly ticketsOf: ReadonlyMap<Instance, readonly TicketRule[]>;
-  /** When a rule will change its mind, seconds since 1970. */
+  /** When the result of a date rule will next change. */
   readonly recheck?: Recheck;
-  /** What was ignored, and why. */
+  /** Messages about constraints that were ignored. */
   readonly messages: readonly Message[];
 }
 
-/** Scores for one resource on nodes. */
+/** The node scores that one constraint gives to one resource. */
 export interface LocationRule {
-  /** The constraint's id, or the rule's where a rule made it. */
+  /** The constraint's id, or the rule's id if the scores come from a rule. */
   readonly id: string;
   readonly constraintId: string;
   readonly resource: Instance;
-  /** `Promoted` counts when a role is chosen; `Unknown`: always (`Started` and `Unpromoted` mean that too). */
+  /**
+   * `Promoted` applies only when instances are chosen for promotion. `Unknown` always applies; `Started` and
+   * `Unpromoted` map to it.
+   */
   readonly role: 'Unknown' | 'Stopped' | 'Promoted';
   readonly discovery: Discovery;
   readonly scores: readonly NodeScore[];
@@ -41,48 +44,51 @@ export interface NodeScore {
   readonly score: number;
 }
 
-/** `dependent` goes where `primary` is; with a negative score, where it is not. */
+/** `dependent` is placed with `primary` or, if the score is negative, away from it. */
 export interface ColocationRule {
   /** The constraint's id, or the set's for a relation within a set. */
   readonly id: string;
   readonly dependent: Instance;
   readonly primary: Instance;
-  /** Only instances in this role; `Unknown`: any. */
+  /** Restricts the colocation to instances in this role; `Unknown` matches any role. */
   readonly dependentRole: InstanceRole;
   readonly primaryRole: InstanceRole;
-  /** Never 0: such constraints mean nothing. */
+  /** Never 0, because such constraints have no effect and are dropped. */
   readonly score: number;
   readonly nodeAttribute: string;
-  /** The dependent's preferences count for the primary even when that is active. */
+  /** The dependent's preferences affect the primary even when the primary is already active. */
   readonly hasInfluence: boolean;
-  /** Written by the operator. */
+  /** Configured by the operator, rather than implied by a group or bundle. */
   readonly isExplicit: boolean;
 }
 
 export type OrderAction = 'start' | 'stop' | 'promote' | 'demote';
 
-/** What the relation between two actions does. */
+/** The effects that an ordering between two actions can have. */
 export type OrderEffect =
-  /** If both are carried out, the first goes first. */
+  /** If both actions run, the first completes before the second starts. */
   | 'ordered'
-  /** Only this direction: if the second is carried out and the first is not possible, the second waits for ever. */
+  /** The ordering has no inverse. If the first action is unrunnable, the second is blocked. */
   | 'asymmetric'
-  /** Not at the same time, in whichever order. */
+  /** The actions must not run concurrently, in either order. */
   | 'serialized'
-  /** If the first is carried out, the second is needed too. */
+  /** If the first action is required, so is the second. */
   | 'firstImpliesThen'
-  /** If the second is carried out, the first is needed too. */
+  /** If the second action is required, so is the first. */
   | 'thenImpliesFirst'
-  /** If the first cannot be carried out, neither can the second. */
+  /** If the first action is unrunnable, so is the second. */
   | 'unrunnableFirstBlocks'
-  /** The second counts how many firsts can be carried out (gates). */
+  /** The second action, a gate, counts how many of its predecessors are runnable. */
   | 'minRunnable'
-  /** If the first is in the graph, so is the second. */
+  /** If the first action is in the graph, so is the second. */
   | 'firstImpliesThenGraphed'
-  /** Counts only if both are needed and on the same node (anti-colocation). */
+  /** Applies only if both actions are required and on the same node (anti-colocation). */
   | 'ifRequiredOnSameNode';
 
-/** A point that opens once enough of its firsts can be carried out: `require-all=false`, `clone-min`. */
+/**
+ * A pseudo-action that becomes runnable once enough of its predecessors are. Implements `require-all=false` and
+ * `clone-min`.
+ */
 export interface OrderGate {
   /** `one-or-more:SET` or `clone-one-or-more:CONSTRAINT`. */
   readonly name: string;
@@ -102,7 +108,7 @@ export interface OrderRelation {
 
 export type LossPolicy = 'stop' | 'demote' | 'fence' | 'freeze';
 
-/** `resource` (in `role`) needs the ticket. */
+/** `resource`, in `role`, requires the ticket. */
 export interface TicketRule {
   readonly id: string;
   readonly ticket: string;

@@ -1,8 +1,8 @@
 /**
- * Reads location constraints: the score of a resource on each node that a constraint names. A rule is asked for
- * every node; a node for which it does not hold gets no score from it.
+ * Reads location constraints into node scores. A rule is evaluated for every node and contributes no score where it is
+ * false.
  *
- * The role `Started` or `Unpromoted` means any role, because an instance is unpromoted before it is promoted.
+ * The roles `Started` and `Unpromoted` match any role, because an instance is unpromoted before it is promoted.
  *
  * Semantics: Pacemaker Explained, "Deciding Which Nodes a Resource Can Run On" and "Rules".
  */
@@ -22,12 +22,12 @@ import type { ClusterState } from '../cluster-state/cluster-state.ts';
 import type { LocationRule, NodeScore } from './constraint.ts';
 import { ignored, unknown, type References } from './references.ts';
 
-/** A resource that a constraint is for, and what the constraint says of just this one. */
+/** A resource that a constraint applies to, with the role and score specific to that resource. */
 interface Target {
   readonly resource: Instance;
   readonly role?: Role | undefined;
   readonly score?: number | undefined;
-  /** What the constraint's pattern matched: the whole id, then its parts in parentheses. */
+  /** The result of matching the constraint's pattern: the whole match, then the capture groups. */
   readonly submatches?: readonly (string | undefined)[];
 }
 
@@ -72,7 +72,7 @@ function targetsOf(constraint: Location, clusterState: ClusterState, references:
   }
 }
 
-/** The outermost resources whose id the pattern matches (or, after `!`, does not match). */
+/** The top-level resources whose id matches the pattern or, with a leading `!`, does not match it. */
 function matching(
   constraint: Location,
   pattern: string,
@@ -82,7 +82,7 @@ function matching(
   const isInverted = pattern.startsWith('!');
   const expression = compilePosixRegex(isInverted ? pattern.slice(1) : pattern);
   if (!expression.ok) {
-    references.messages.push(ignored(constraint.id, `"${pattern}" is not a regular expression: ${expression.error}`));
+    references.messages.push(ignored(constraint.id, `"${pattern}" is not a valid regular expression: ${expression.error}`));
     return [];
   }
   const targets: Target[] = [];
@@ -102,7 +102,7 @@ function onNamedNode(
   clusterState: ClusterState,
 ): readonly LocationRule[] {
   const node = clusterState.nodeByName.get(name);
-  // A constraint for a node that has left for good is common and harmless: not a message.
+  // A constraint that names a removed node is common and harmless, so it is not reported.
   if (node === undefined) return [];
   return [
     {
@@ -126,7 +126,7 @@ function byRule(
 ): readonly LocationRule[] {
   const rule = given.idRef === undefined ? given : clusterState.ruleContext.references.rule(given.idRef);
   if (rule === undefined) {
-    references.messages.push(ignored(constraint.id, `there is no rule "${given.idRef}"`));
+    references.messages.push(ignored(constraint.id, `rule "${given.idRef}" does not exist`));
     return [];
   }
   const { resource, submatches } = target;
@@ -135,7 +135,7 @@ function byRule(
   );
   const scores: NodeScore[] = [];
   let at = clusterState.nodes[0];
-  // One context for all nodes: there are as many evaluations as rules times nodes.
+  // Reuse one context for all nodes, because there are rules × nodes evaluations.
   const context: RuleContext = {
     ...clusterState.ruleContext,
     get nodeAttributes() {
@@ -174,7 +174,7 @@ function byRule(
 
 const nothing: ReadonlyMap<string, string> = new Map();
 
-/** Where the container of a guest node is now; other nodes are their own hosts. */
+/** The current host of a guest node. Any other node is its own host. */
 function hostOf(node: ClusterState['nodes'][number]): ClusterState['nodes'][number] | undefined {
   const connection = node.connection;
   if (connection?.kind !== 'primitive' || connection.launcher === undefined) return node;

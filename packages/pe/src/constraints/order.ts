@@ -1,9 +1,9 @@
 /**
- * Reads order constraints: which action waits for which. A symmetrical order stands for two relations, the second
- * with both actions inverted and in the opposite direction (start A then B; stop B then A).
+ * Reads ordering constraints. A symmetrical ordering produces two relations; the second has the actions inverted and
+ * the direction reversed (start A then B; stop B then A).
  *
- * A gate stands between where not all firsts are needed: `require-all=false` and `clone-min`. Its firsts count up to
- * what it requires; what comes after waits for the gate.
+ * If only some predecessors are required (`require-all=false`, `clone-min`), a gate is inserted. The gate counts its
+ * runnable predecessors, and the successors wait for the gate.
  *
  * Semantics: Pacemaker Explained, "Specifying the Order in which Resources Should Start/Stop" and "Resource Sets".
  */
@@ -50,7 +50,7 @@ const inverses: Readonly<Record<OrderAction, OrderAction>> = {
   demote: 'promote',
 };
 
-/** The kind that is written; a score of 0 is an older way to say Optional. */
+/** The configured kind. A score of 0 is the legacy form of Optional. */
 function kindOf(from: {
   readonly orderKind?: OrderKind;
   readonly kind?: unknown;
@@ -68,7 +68,7 @@ function symmetryOf(from: { readonly symmetrical?: boolean }, kind: OrderKind): 
 
 const action = (resource: Instance, name: OrderAction): OrderEnd => ({ type: 'action', resource, action: name });
 
-/** What a relation does, by its kind, its first action and whether it is one of a pair. */
+/** The effects of a relation, given its kind, first action and symmetry. */
 function effectsOf(kind: OrderKind, first: OrderAction, symmetry: Symmetry): readonly OrderEffect[] {
   switch (kind) {
     case 'Optional':
@@ -133,7 +133,7 @@ const intoGate = (id: string, resource: Instance, name: OrderAction, gate: Order
 const blocking = (effects: readonly OrderEffect[]): readonly OrderEffect[] =>
   effects.includes('unrunnableFirstBlocks') ? effects : [...effects, 'unrunnableFirstBlocks'];
 
-/** How many instances of a clone must be up before what comes after; 0: all that will be. */
+/** How many instances of a clone must be runnable before its successor may start; 0 means all. */
 function requiredInstances(first: Instance, constraint: Order): number {
   if (first.kind !== 'clone') return 0;
   if (first.meta.has('clone-min')) return first.min;
@@ -142,7 +142,7 @@ function requiredInstances(first: Instance, constraint: Order): number {
 
 function oneEnd(constraint: Order, id: string | undefined, references: References): Instance | undefined {
   if (id === undefined) {
-    references.messages.push(ignored(constraint.id, 'it does not say what is first and what is then'));
+    references.messages.push(ignored(constraint.id, 'it must specify both "first" and "then"'));
     return undefined;
   }
   const found = references.resource(id);
@@ -150,7 +150,10 @@ function oneEnd(constraint: Order, id: string | undefined, references: Reference
   return found;
 }
 
-/** The constraint's sets; a template or tag at either end makes sets of both. Empty if it relates two resources. */
+/**
+ * The constraint's resolved sets; empty for an ordering of two resources, undefined if it is invalid. A template or tag
+ * on either side turns both sides into sets.
+ */
 function setsIn(constraint: Order, references: References): readonly Members[] | undefined {
   const sets = constraint.sets ?? [];
   const members = (given: ResourceSet): Members | undefined => {
@@ -231,7 +234,7 @@ function betweenSets(id: string, from: Members, to: Members, kind: OrderKind, sy
       gates: [gate],
     };
   }
-  // Only of a set that says so is the order within it known; else every member counts.
+  // An explicitly sequential set is represented by its nearest member. For any other set, every member is ordered.
   const firsts = nearest(from, isInverse ? 'first' : 'last');
   const thens = nearest(to, isInverse ? 'last' : 'first');
   return {

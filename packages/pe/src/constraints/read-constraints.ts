@@ -1,6 +1,6 @@
 /**
- * Resolves the configuration's constraints against the cluster state: (cluster state) → constraints. What cannot be resolved
- * is left out and reported, so that one wrong line does not take the cluster's other rules with it.
+ * Resolves the configured constraints against the cluster state. A constraint that cannot be resolved is ignored and
+ * reported, so that one mistake does not disable the others.
  */
 import { unreachable } from '@systole/kernel';
 import type { Instance } from '../cluster-state/nodes-and-instances.ts';

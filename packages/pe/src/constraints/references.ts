@@ -1,16 +1,16 @@
 /**
- * What a constraint's text refers to. An id names a resource, or, where there is none, a template (all primitives
- * made from it) or a tag (all its members). The name under which a clone's instances appear in the history (`web` for
- * `web:0`) refers to the clone.
+ * Resolves the ids in constraints. An id names a resource or, failing that, a template (all primitives that use it) or
+ * a tag (all its members). The history name of a clone's instances (`web` for `web:0`) refers to the clone.
  *
- * Look-ups are by map: constraints grow with the resources, and a search for each would make reading quadratic.
+ * Lookups use maps: the number of constraints grows with the number of resources, so linear searches would be
+ * quadratic.
  */
 import { valuesOf, type Primitive, type Resource, type ResourceSet, type Template } from '@systole/cib';
 import { unreachable } from '@systole/kernel';
 import { topOf, type Instance, type Node } from '../cluster-state/nodes-and-instances.ts';
 import type { Message, ClusterState } from '../cluster-state/cluster-state.ts';
 
-/** What an id stands for. */
+/** The result of resolving an id. */
 type Reference =
   | { readonly type: 'resource'; readonly resource: Instance }
   | { readonly type: 'several'; readonly ids: readonly string[] }
@@ -19,11 +19,11 @@ type Reference =
 export interface References {
   resource(id: string): Instance | undefined;
   lookUp(id: string): Reference;
-  /** The set itself, or the one elsewhere that it refers to. */
+  /** The set itself, or the set that its `id-ref` points to. */
   set(set: ResourceSet): ResourceSet | undefined;
-  /** The set's members, with templates and tags replaced by what they stand for; undefined if a member is unknown. */
+  /** The set's members with templates and tags expanded; undefined if a member does not exist. */
   members(set: ResourceSet, constraintId: string): readonly Instance[] | undefined;
-  /** A primitive's parameters on a node, for rules that compare with them. */
+  /** A primitive's parameters on a node, for rules that compare against them. */
   parameters(resource: Instance, node: Node): ReadonlyMap<string, string>;
   readonly messages: Message[];
 }
@@ -79,7 +79,7 @@ export function referencesIn(clusterState: ClusterState): References {
   return { resource, lookUp, set, members, parameters, messages };
 }
 
-/** A message for an operator: this constraint names something that does not exist, and so does nothing. */
+/** The error for a constraint that is ignored because it refers to an unknown id. */
 export const unknown = (constraintId: string, id: string): Message => ({
   level: 'error',
   text: `constraint ${constraintId} is ignored: there is no resource, template or tag "${id}"`,

@@ -1,4 +1,4 @@
-/** What depends on tickets, and whether the loss of a ticket would really stop it. */
+/** Determines which resources depend on each ticket, and whether losing the ticket would actually stop them. */
 import { INFINITY } from '@systole/cib';
 import type { ClusterState } from '../cluster-state/cluster-state.ts';
 import type { Instance } from '../cluster-state/nodes-and-instances.ts';
@@ -6,16 +6,16 @@ import type { Constraints, TicketRule } from './constraint.ts';
 
 interface TicketUse {
   readonly ticket: string;
-  /** Something that needs the ticket is active. */
+  /** At least one resource that requires the ticket is active. */
   readonly isActive: boolean;
-  /** Why the loss policy could not stop what needs the ticket; absent if it could. */
+  /** Why the loss policy could not stop the dependent resources; absent if it could. */
   readonly obstacle?: string;
 }
 
 const leaves = (instance: Instance): readonly Instance[] =>
   instance.children.length === 0 ? [instance] : instance.children.flatMap(leaves);
 
-/** One entry for each ticket that a constraint names. */
+/** One entry for each ticket that is used in a constraint. */
 export function ticketUses(clusterState: ClusterState, { tickets }: Constraints): readonly TicketUse[] {
   return [...Map.groupBy(tickets, ({ ticket }) => ticket)].map(([ticket, rules]) => {
     const obstacle = rules.map((rule) => obstacleTo(rule, clusterState)).find((each) => each !== undefined);
@@ -26,7 +26,7 @@ export function ticketUses(clusterState: ClusterState, { tickets }: Constraints)
   });
 }
 
-/** What is stopped counts as well: an operator may start by hand what the cluster does not manage. */
+/** Stopped resources count too, because an operator may start an unmanaged resource manually. */
 function obstacleTo({ id, resource, lossPolicy }: TicketRule, { options, nodes }: ClusterState): string | undefined {
   if (options.isMaintenance) return 'the cluster is in maintenance';
   if (lossPolicy === 'freeze') return `constraint ${id} has loss-policy=freeze`;
@@ -43,8 +43,9 @@ function obstacleTo({ id, resource, lossPolicy }: TicketRule, { options, nodes }
 }
 
 /**
- * The primitives that cannot run without a ticket, with that ticket, by configuration id: those that a constraint names, and
- * those that must run with or after them. A ticket that only the promoted role needs keeps just its followers from running.
+ * Maps the configuration id of each primitive that cannot run without a ticket to that ticket. Includes the resources
+ * named in ticket constraints and those that must run with or after them. If only the promoted role requires the
+ * ticket, only the resources that depend on that role are included.
  */
 export function ticketDependents({ tickets, colocations, orders }: Constraints): ReadonlyMap<string, string> {
   const started = new Map<string, string>();

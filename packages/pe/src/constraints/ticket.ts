@@ -1,5 +1,5 @@
 /**
- * Reads ticket constraints: which resources need a ticket that this site may not hold.
+ * Reads ticket constraints, which make resources depend on a ticket that this site may not hold.
  *
  * Semantics: Pacemaker Explained, "Multi-Site Clusters and Tickets".
  */
@@ -55,7 +55,7 @@ function lossPolicy(
   if (wanted === 'fence' && !clusterState.options.isFencingEnabled) {
     references.messages.push({
       level: 'error',
-      text: `loss-policy of constraint ${constraint.id} is "stop" in place of "fence": fencing is not enabled`,
+      text: `constraint ${constraint.id} uses loss-policy "stop" instead of "fence" because fencing is disabled`,
     });
     return 'stop';
   }

@@ -1,4 +1,4 @@
-/** Why each action of a resource is in the transition, and what it waits for. */
+/** Explains why each action of a resource is in the transition, and what it waits for. */
 import { noteInWords } from '../actions/reason.ts';
 import { isProbe } from '../config/operations.ts';
 import type { PrimitiveInstance } from '../cluster-state/nodes-and-instances.ts';
@@ -10,13 +10,15 @@ export interface ActionExplanation {
   readonly operation: string;
   readonly node?: string;
   readonly sentence: string;
-  /** Keys of the actions that must be complete before: real ones only. */
+  /** Keys of the actions that must complete first, excluding pseudo-actions. */
   readonly waitsFor: readonly string[];
 }
 
 export type Waits = (index: number) => readonly number[];
 
-/** For each action the real ones that must be complete before it, through points in time. */
+/**
+ * Returns a lookup of the real actions that must complete before an action, following orderings through pseudo-actions.
+ */
 export function waitsFor({ transition }: Decision): Waits {
   const direct = new Map<number, number[]>();
   for (const [first, then] of transition.orderings) {
@@ -57,43 +59,43 @@ export function actionsOf(decision: Decision, instance: PrimitiveInstance, waits
 const describe = (action: TransitionAction | undefined): string =>
   action === undefined ? '' : `${action.key}${action.node === undefined ? '' : ` on ${action.node}`}`;
 
-/** Why an action is in the graph. */
+/** Describes an action's purpose and, if known, its cause. */
 function actionSentence(action: TransitionAction, instance: PrimitiveInstance, note: string | undefined): string {
   const because = note === undefined ? '' : `, because ${note}`;
   const { operation, node = 'its node', intervalMs = 0 } = action;
   if (isProbe(operation, intervalMs)) {
     return instance.probedNodes.size > 0 && instance.activeNodes.some((one) => one.name === node)
-      ? `look again at the state on ${node}${because}`
-      : `it is not known whether it runs on ${node}: look before anything is started${because}`;
+      ? `check its state on ${node} again${because}`
+      : `its state on ${node} is unknown: probe it before starting it anywhere${because}`;
   }
   switch (operation) {
     case 'monitor':
-      return `watch it on ${node} every ${intervalMs / 1000}s${because}`;
+      return `monitor it on ${node} every ${intervalMs / 1000}s${because}`;
     case 'start':
-      return `it is to run on ${node}${because}`;
+      return `it should run on ${node}${because}`;
     case 'stop':
       return because === '' && action.reason !== undefined
         ? `stopped on ${node}: ${action.reason}`
-        : `it must leave ${node}, or be started anew there${because}`;
+        : `it must leave ${node} or restart there${because}`;
     case 'promote':
-      return `it is to be promoted on ${node}${because}`;
+      return `it should be promoted on ${node}${because}`;
     case 'demote':
-      return `it is not to stay promoted on ${node}${because}`;
+      return `it must not stay promoted on ${node}${because}`;
     case 'migrate_to':
-      return `it moves from ${action.source} to ${action.target} without being stopped${because}`;
+      return `it migrates live from ${action.source} to ${action.target}${because}`;
     case 'migrate_from':
       return `${action.target} takes it over from ${action.source}${because}`;
     case 'notify':
-      return `it asked to be told of changes to its clone${because}`;
+      return `its clone has notify=true${because}`;
     case 'cancel':
-      return `this monitor does not fit its role or configuration any more${because}`;
+      return `this monitor no longer matches its role or configuration${because}`;
     case 'reload-agent':
-      return `its parameters have changed, and it can take them without a restart${because}`;
+      return `its parameters have changed and can be reloaded without a restart${because}`;
     case 'clear_failcount':
-      return `its failures on ${node} count no longer${because}`;
+      return `its failures on ${node} no longer count${because}`;
     case 'delete':
     case 'lrm_delete':
-      return `its history on ${node} is not needed any more${because}`;
+      return `its operation history on ${node} is no longer needed${because}`;
     default:
       return `${operation} on ${node}${because}`;
   }

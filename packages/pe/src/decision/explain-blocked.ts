@@ -1,4 +1,7 @@
-/** What forbids to act on a resource, whatever placement says: blocked, in maintenance, no quorum, failed. */
+/**
+ * Lists the conditions that prevent actions on a resource regardless of placement: blocked, maintenance, no quorum,
+ * failures.
+ */
 import { printable } from '@systole/kernel';
 import type { Place } from '../placement/placement.ts';
 import type { Node, PrimitiveInstance } from '../cluster-state/nodes-and-instances.ts';
@@ -17,7 +20,7 @@ export function whatBlocks(
       held.push(`${instance.id} is blocked on ${node.name}, which is not fenced because ${reason}`);
   } else if (place?.isBlocked ?? instance.isBlocked) {
     held.push(
-      `${instance.id} is blocked: a failure that the configuration says not to act on, or one that needs fencing. Clean it up after the cause is gone`,
+      `${instance.id} is blocked by a failure that has on-fail=block or requires fencing. Fix the cause, then clean up the resource`,
     );
   } else if (instance.isMaintenance) {
     held.push(
@@ -27,7 +30,7 @@ export function whatBlocks(
     held.push(`${instance.id} is not managed (is-managed=false)`);
   }
   if (options.isFencingEnabled && !options.hasFencing) {
-    held.push('fencing is enabled and no fence device is configured: nothing is started or stopped');
+    held.push('fencing is enabled but no fence device is configured: no resource is started or stopped');
   }
   if (
     !clusterState.hasQuorum &&
@@ -39,7 +42,7 @@ export function whatBlocks(
   for (const guest of unreachableGuests(decision, instance)) {
     const machine = guest.connection?.launcher?.id ?? guest.name;
     held.push(
-      `it may run on ${guest.name}, which has not been connected since the cluster started: it waits until the cluster manages ${machine}, or that is stopped`,
+      `it may be running on ${guest.name}, which has not been connected since the cluster started: it waits until ${machine} is managed by the cluster or is stopped`,
     );
   }
   for (const failed of clusterState.failedOperations) {
@@ -52,7 +55,7 @@ export function whatBlocks(
   return held;
 }
 
-/** Where an instance that is to start has to be probed first, and cannot be. */
+/** The unreachable guest nodes on which the instance must be probed before it can start. */
 function unreachableGuests({ planned: { plan } }: Decision, instance: PrimitiveInstance): readonly Node[] {
   const subject = plan.subjects[instance.index];
   if (subject?.assigned === undefined || instance.activeNodes.length > 0) return [];

@@ -1,6 +1,6 @@
 /**
- * Why a resource will be on its node, by which score or tie-break, and why not on another; with every constraint that
- * added to a score. Tie-breaks are those of `placement/compare-nodes.ts`.
+ * Explains which score or tie-break put a resource on its node and why the other nodes lost, with every contribution to
+ * each score. The tie-breaks mirror `placement/compare-nodes.ts`.
  */
 import { formatScore, INFINITY } from '@systole/cib';
 import { type Contribution, type ContributionSource, formatLacking, type Place } from '../placement/placement.ts';
@@ -18,7 +18,7 @@ import { whyUnsupported } from '../read-configuration/unsupported-connections.ts
 export interface NodeExplanation {
   readonly node: string;
   readonly isChosen: boolean;
-  /** Absent: not allowed there at all. */
+  /** Absent if the resource is not allowed on the node. */
   readonly score?: number;
   readonly sentence: string;
   readonly contributions: readonly ContributionExplanation[];
@@ -27,7 +27,7 @@ export interface NodeExplanation {
 interface ContributionExplanation {
   readonly score: number;
   readonly type: ContributionSource['type'];
-  /** The constraint it came from, where one did. */
+  /** The constraint that contributed the score, if any. */
   readonly constraint?: string;
   readonly sentence: string;
 }
@@ -37,18 +37,18 @@ export function whyHere(decision: Decision, instance: PrimitiveInstance, place: 
   if (chosen === undefined) return `${instance.id} will not run: ${whyUnplaced(decision, instance, place)}`;
   const score = place?.allowed[chosen.index]?.score ?? 0;
   const others = decision.clusterState.nodes.filter((node) => node !== chosen && isPossible(decision, place, node));
-  if (others.length === 0) return `${instance.id} will run on ${chosen.name}, the only node where it can`;
+  if (others.length === 0) return `${instance.id} will run on ${chosen.name}, the only eligible node`;
   const best = Math.max(...others.map((node) => place?.allowed[node.index]?.score ?? -INFINITY));
   if (score > best) {
     return `${instance.id} will run on ${chosen.name}: its score there, ${formatScore(score)}, is the highest (next: ${formatScore(best)})`;
   }
   if (score < best) {
-    return `${instance.id} will run on ${chosen.name} with score ${formatScore(score)}, because what it belongs to was placed there`;
+    return `${instance.id} will run on ${chosen.name} with score ${formatScore(score)}, because its parent resource was placed there`;
   }
   return `${instance.id} will run on ${chosen.name}: ${whyTie(decision, instance, place, chosen, others)}`;
 }
 
-/** Equal scores: the rest of the order in `placement/compare-nodes.ts` decides, unless it is there already. */
+/** Explains a tie: the current node wins, otherwise the tie-breaks in `placement/compare-nodes.ts` decide. */
 function whyTie(
   decision: Decision,
   instance: PrimitiveInstance,
@@ -59,27 +59,27 @@ function whyTie(
   const score = place?.allowed[chosen.index]?.score ?? 0;
   const equal = others.filter((node) => place?.allowed[node.index]?.score === score).map((node) => node.name);
   const scores = `its score, ${formatScore(score)}, is the same on ${equal.join(', ')}`;
-  if (instance.activeNodes.includes(chosen)) return `${scores}; it is there already, and nothing asks it to move`;
+  if (instance.activeNodes.includes(chosen)) return `${scores}; it is already there and has no reason to move`;
   const criteria = tieBreaks[decision.clusterState.options.placementStrategy];
-  return `${scores}; among equals ${criteria} wins`;
+  return `${scores}; ties go to ${criteria}`;
 }
 
 const tieBreaks = {
-  default: 'the node with fewer resources placed on it so far, then the smaller name',
-  utilization: 'the node with fewer resources placed on it so far, then the smaller name',
-  balanced: 'the node with more free capacity, then with fewer resources, then the smaller name',
-  minimal: 'the smaller name',
+  default: 'the node with fewer resources placed so far, then to the name that sorts first',
+  utilization: 'the node with fewer resources placed so far, then to the name that sorts first',
+  balanced: 'the node with more free capacity, then with fewer resources, then to the name that sorts first',
+  minimal: 'the name that sorts first',
 } as const satisfies Record<Options['placementStrategy'], string>;
 
 function whyUnplaced(decision: Decision, instance: PrimitiveInstance, place: Place | undefined): string {
   const { clusterState, placement } = decision;
   const top = topOf(instance, false);
-  if (instance.isRemoved && top.kind === 'clone') return `${top.id} is to have no more than ${top.max} (clone-max)`;
+  if (instance.isRemoved && top.kind === 'clone') return `${top.id} is limited to ${top.max} instances (clone-max)`;
   if (instance.isRemoved) return 'it is no longer configured';
-  if (isToBeStopped(instance)) return 'target-role says Stopped';
+  if (isToBeStopped(instance)) return 'target-role is Stopped';
   if (clusterState.options.stopsAll) return 'stop-all-resources is set';
   if (place?.lock !== undefined) {
-    return `it is locked to ${place.lock.node.name}, which was shut down, and waits for it (shutdown-lock); "systole resource refresh ${instance.id}" releases the lock`;
+    return `it is locked to ${place.lock.node.name}, which was shut down, until that node returns (shutdown-lock); "systole resource refresh ${instance.id}" releases the lock`;
   }
   const own = placement.contributions.filter((one) => isOwn(one.instance, instance) && one.score <= -INFINITY);
   const everywhere = own.find((one) => one.node === undefined && one.source.type !== 'targetRole');
@@ -90,20 +90,20 @@ function whyUnplaced(decision: Decision, instance: PrimitiveInstance, place: Pla
   const possible = available.filter((node) => isPossible(decision, place, node));
   if (possible.length > 0) {
     const names = possible.map((node) => node.name).join(', ');
-    return `${names} could run it, but what it needs (a colocated resource, a free instance, capacity) is not there`;
+    return `${names} could run it, but a requirement is not met (a colocated resource, a free instance or capacity)`;
   }
   const bans = available.flatMap((node) => {
     const ban = own.find((one) => one.node === node);
     return ban === undefined ? [] : [`${node.name} (${contributionText(ban.source, node)})`];
   });
   if (bans.length === 0 && !clusterState.options.isSymmetric)
-    return 'with symmetric-cluster=false it needs a location constraint for a node that is available';
+    return 'with symmetric-cluster=false it needs a location constraint for an available node';
   const shown =
     bans.length === 0 ? '' : `: ${bans.slice(0, NODES_SHOWN).join(', ')}${bans.length > NODES_SHOWN ? ', …' : ''}`;
-  return `it is allowed on none of the nodes that are available${shown}`;
+  return `it is not allowed on any available node${shown}`;
 }
 
-/** Enough to see the pattern in a sentence; each node's own explanation follows. */
+/** Maximum number of nodes listed in one sentence. Each node also gets its own explanation. */
 const NODES_SHOWN = 4;
 
 function isPossible(decision: Decision, place: Place | undefined, node: Node): boolean {
@@ -131,7 +131,7 @@ export function explainNode(
   };
 }
 
-/** Its own, or of what it is part of: a group's preference is that of its members. */
+/** Whether `of` is the instance or one of its ancestors. A group's preferences apply to its members. */
 function isOwn(of: Instance, instance: Instance): boolean {
   for (let at: Instance | undefined = instance; at !== undefined; at = at.parent) if (at === of) return true;
   return false;
@@ -162,10 +162,10 @@ function nodeSentence(
   const best = place?.allowed[chosen.index]?.score ?? 0;
   return allowed.score < best
     ? `possible, but its score, ${formatScore(allowed.score)}, is below the ${formatScore(best)} on ${chosen.name}`
-    : `possible, with the same score as on ${chosen.name}, which came first`;
+    : `possible, with the same score as ${chosen.name}, which won the tie`;
 }
 
-/** Why a node takes no resources now; undefined if it does. */
+/** Why a node cannot run resources now; undefined if it can. */
 function unavailability(decision: Decision, node: Node): string | undefined {
   const placed = decision.placement.nodes[node.index];
   if (placed === undefined || placed.isAvailable) return undefined;
@@ -177,9 +177,9 @@ function unavailability(decision: Decision, node: Node): string | undefined {
     return node.isPending ? 'has not finished joining' : 'is offline';
   }
   if (placed.isShutdown) return 'is shutting down';
-  if (node.isStandbyByFailure) return 'is in standby since an operation with on-fail=standby failed';
+  if (node.isStandbyByFailure) return 'is in standby because an operation with on-fail=standby failed';
   if (node.isStandby) return 'is in standby';
-  return node.isMaintenance ? 'is in maintenance' : 'takes no resources now';
+  return node.isMaintenance ? 'is in maintenance' : 'cannot run resources now';
 }
 
 function explainContribution({ score, source }: Contribution, node: Node): ContributionExplanation {
@@ -201,29 +201,29 @@ function contributionText(source: ContributionSource, node: Node): string {
       return `stickiness: it is on ${node.name} now`;
     case 'failures':
       return source.count >= INFINITY
-        ? `it failed on ${node.name} in a way that counts as too often: clean it up when the cause is gone`
-        : `it failed ${source.count} times on ${node.name}, and may only ${source.threshold} times (migration-threshold)`;
+        ? `it failed on ${node.name} and its fail count is INFINITY: fix the cause, then clean up the resource`
+        : `its fail count on ${node.name} is ${source.count}, and migration-threshold is ${source.threshold}`;
     case 'health':
-      return `the health of ${node.name}`;
+      return `node health of ${node.name}`;
     case 'ticket':
       return `ticket ${source.ticket} is not granted (constraint ${source.constraint})`;
     case 'lock':
-      return 'it is locked to the node that it was stopped on by a shutdown';
+      return 'it is locked to the node that was shut down (shutdown-lock)';
     case 'exclusiveDiscovery':
-      return 'it is allowed only where resource-discovery=exclusive names it';
+      return 'it is allowed only on nodes with a resource-discovery=exclusive constraint';
     case 'remote':
-      return 'such a resource does not run on remote nodes';
+      return 'this kind of resource cannot run on remote nodes';
     case 'utilization':
-      return `it needs more than is left on ${node.name} (${formatLacking(source.lacking)})`;
+      return `not enough free capacity on ${node.name} (${formatLacking(source.lacking)})`;
     case 'targetRole':
-      return 'it is to be stopped (target-role, or on-fail after a failure)';
+      return 'it must be stopped (target-role, or on-fail after a failure)';
     case 'limit':
-      return 'there are as many instances as there may be';
+      return 'the maximum number of instances has been reached';
     case 'promotion':
       return `promotion score of the agent on ${node.name}`;
     case 'colocation':
       return source.direction === 'dependent'
         ? `colocation ${source.constraint} with ${source.other.id}`
-        : `colocation ${source.constraint}: ${source.other.id} wants to be with it`;
+        : `colocation ${source.constraint}: ${source.other.id} is colocated with it`;
   }
 }

@@ -1,9 +1,9 @@
 /**
- * Why: for a resource, where it will be and with which numbers, why not on each other node, what holds it back, and why
- * each of its actions is in the transition. Values for tools; `sentence` fields are for people.
+ * Explains the decision for one resource: where it will run and with which scores, why not on each other node, what
+ * blocks it, and why each of its actions is in the transition. The `sentence` fields are for people and the other
+ * fields for tools.
  *
- * The numbers are those that placement recorded (`schedule(cib, { explains: true })`); without them there are verdicts
- * and no contributions.
+ * Score contributions are available only from `schedule(cib, { explains: true })`.
  */
 import type { Instance, PrimitiveInstance } from '../cluster-state/nodes-and-instances.ts';
 import type { Decision } from './schedule.ts';
@@ -15,7 +15,7 @@ import { explainNode, type NodeExplanation, whyHere } from './explain-placement.
 export interface Explanation {
   readonly resource: string;
   readonly kind: Instance['kind'];
-  /** One for each primitive instance: a group has its members, a clone its instances. */
+  /** One entry per primitive instance: each member of a group, each instance of a clone. */
   readonly instances: readonly InstanceExplanation[];
 }
 
@@ -23,17 +23,17 @@ interface InstanceExplanation {
   readonly instance: string;
   readonly before: { readonly nodes: readonly string[]; readonly role: string };
   readonly after: { readonly node?: string; readonly role: string };
-  /** What will happen to it; absent if nothing. */
+  /** The planned change; absent if there is none. */
   readonly change?: Change;
-  /** Why it will be where it will be, or nowhere. */
+  /** Why the instance will run on its node, or will not run. */
   readonly sentence: string;
-  /** What forbids to act on it, whatever placement says. */
+  /** Conditions that prevent actions on the instance regardless of placement. */
   readonly held: readonly string[];
   readonly nodes: readonly NodeExplanation[];
   readonly actions: readonly ActionExplanation[];
 }
 
-/** Undefined if there is no such resource (or instance). With `node`, only that node is looked at. */
+/** Returns undefined if there is no such resource or instance. With `node`, explains only that node. */
 export function explain(decision: Decision, resource: string, node?: string): Explanation | undefined {
   const { clusterState } = decision;
   const exact = clusterState.instanceById.get(resource);

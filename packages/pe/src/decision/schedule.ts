@@ -1,19 +1,17 @@
 /**
- * The policy engine's pipeline, in order. Each stage is a function of what the stages before it returned; none changes
- * what it was given, and nothing but `cib` and `now` comes from outside.
+ * The policy engine's pipeline. Each stage is a pure function of the earlier stages' results, and the only external
+ * inputs are `cib` and `now`.
  *
- *   readClusterState   read-configuration/   nodes and instances as configured
- *                      read-status/          in which state they are, and what that demands
- *   readConstraints    constraints/          locations, colocations, orders, tickets, with sets, tags and rules resolved
- *   assign             placement/            which instance goes to which node, in which role, by which scores
- *   planActions        actions/              what must be done: start, stop, probe, monitor, fence, …
- *                      graph/                what waits for what, what is optional, what cannot be done
+ * 1. `readClusterState` reads nodes and instances (`read-configuration/`), then their state and its demands
+ * (`read-status/`).
+ * 2. `readConstraints` resolves sets, tags and rules in all constraints (`constraints/`).
+ * 3. `assign` chooses a node and role for each instance (`placement/`).
+ * 4. `planActions` drafts the actions (`actions/`), then orders them and drops optional and unrunnable ones (`graph/`).
  *
- * `summarize.ts` and `explain.ts` put the result in words.
+ * `summarize.ts` and `explain.ts` describe the result for operators.
  *
- * A stage that needs to remember something about a node or an instance keeps an array indexed by
- * `node.index` or `instance.index`, or a Map keyed by the object, and returns it. The cluster state stays as it was read,
- * so that "before" and "after" can be compared and a decision can be explained from its inputs.
+ * A stage keeps per-node and per-instance data in its own array, indexed by `index`, or in a Map. The cluster state is
+ * never modified, so that "before" and "after" can be compared and a decision can be explained from its inputs.
  */
 import type { Cib } from '@systole/cib';
 import { planActions, type Planned } from '../actions/plan-actions.ts';
@@ -27,30 +25,34 @@ import { readClusterState } from '../read-status/read-cluster-state.ts';
 import type { Transition } from '../graph/transition.ts';
 
 export interface ScheduleOptions {
-  /** Milliseconds since 1970. */
+  /** Milliseconds since the Unix epoch. */
   readonly now: number;
-  /** For dates in rules; UTC unless said otherwise. */
+  /** Time zone for dates in rules. Default: UTC. */
   readonly timeZone?: string;
-  /** Keep where each score comes from, for `explain()`; costs time and memory. */
+  /** Record the source of each score for `explain()`. Costs time and memory. */
   readonly explains?: boolean;
-  /** Secrets in the CIB may have been replaced by asterisks (stored inputs): their digests are not compared. */
+  /**
+   * Secrets in the CIB may have been masked, as in stored inputs. Digests of secret parameters are then not compared.
+   */
   readonly mayBeMasked?: boolean;
 }
 
-/** All that was read and decided. `transition` is plain data; the rest is linked objects, for use where it was made. */
+/**
+ * The results of all stages. `transition` is plain data; the other fields are linked objects that cannot be serialized.
+ */
 export interface Decision {
   readonly transition: Transition;
   readonly clusterState: ClusterState;
   readonly constraints: Constraints;
   readonly placement: Placement;
   readonly planned: Planned;
-  /** What is wrong with the configuration, or was ignored, in words for an operator. */
+  /** Errors and warnings about the configuration, for the operator. */
   readonly messages: readonly Message[];
-  /** When something will change by itself; absent: never. */
+  /** When the decision may change through the passage of time alone; absent if never. */
   readonly recheck?: Recheck;
 }
 
-/** A pure function: the same CIB and time give the same decision, to the byte. */
+/** A pure function: the same CIB and time always produce a byte-identical decision. */
 export function schedule(cib: Cib, options: ScheduleOptions): Decision {
   const { now, timeZone, explains = false, mayBeMasked = false } = options;
   const clusterState = readClusterState(cib, now, timeZone === undefined ? {} : { timeZone });
@@ -61,7 +63,7 @@ export function schedule(cib: Cib, options: ScheduleOptions): Decision {
   const circles = planned.circles.map((keys): Message => {
     return {
       level: 'error',
-      text: `these actions wait for each other, so their order is not kept: ${keys.join(', ')}`,
+      text: `ordering cycle: these actions wait for each other, so their order is not enforced: ${keys.join(', ')}`,
     };
   });
   return {

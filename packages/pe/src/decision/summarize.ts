@@ -1,6 +1,6 @@
 /**
- * The changes that a decision makes, one for each resource and each node that is fenced, as an administrator would say
- * them: "move web from alpha to beta, because alpha is in standby". Fields are those of `systole-simulate/1`, `summary`.
+ * Summarizes a decision as one change per resource and per fenced node, such as "move web from alpha to beta, because
+ * alpha is in standby". The fields are those of `summary` in the `systole-simulate/1` format.
  *
  * Semantics: Pacemaker's rsc_action_default() (lib/pacemaker/pcmk_output.c).
  */
@@ -28,22 +28,22 @@ type ChangeKind =
 
 export interface Change {
   readonly change: ChangeKind;
-  /** The resource or instance; with a fence, the resource whose recovery fences the guest node. */
+  /** The resource or instance. For the fencing of a guest node, the launcher whose recovery implies it. */
   readonly rsc?: string;
   readonly from?: string;
   readonly to?: string;
-  /** Only where promotion is involved. */
+  /** Set only if the promoted or unpromoted role is involved. */
   readonly from_role?: string;
   readonly to_role?: string;
-  /** It should happen and cannot. */
+  /** The change is required but unrunnable. */
   readonly blocked?: true;
   readonly reason?: string;
-  /** With a fence: the node, and `reboot`, `off` or `on`. */
+  /** For fencing: the target node, and `reboot`, `off` or `on`. */
   readonly node?: string;
   readonly fence?: string;
 }
 
-/** What is done to nodes first, then to resources in their order. */
+/** Lists fencing first, then resource changes in resource order. */
 export function summarize({ planned }: { readonly planned: Planned }): readonly Change[] {
   const { plan } = planned;
   const fences = plan.drafts.flatMap((draft) => fencing(draft));
@@ -78,7 +78,7 @@ function changesOf(plan: Plan, subject: Subject): readonly Change[] {
     : subject.children.flatMap((child) => changesOf(plan, child));
 }
 
-/** The newest draft of an operation, on one node or on any. */
+/** The first draft of an operation on the given node, or on any node if `node` is undefined. */
 function draftOf(subject: Subject, operation: string, node: Node | undefined): Draft | undefined {
   const drafts = subject.drafts.get(keyOf(operation)) ?? [];
   return drafts.find((draft) => node === undefined || draft.node === undefined || draft.node === node);
@@ -106,7 +106,7 @@ function changesOfPrimitive(plan: Plan, subject: Subject): readonly Change[] {
     draftOf(subject, 'stop', stopNode) ?? (subject.stopsUnexpected ? draftOf(subject, 'stop', undefined) : undefined);
   const view: View = {
     subject,
-    // What is being recovered may have been called stopped on the way.
+    // A resource under recovery can be marked as stopped although it is still active.
     role: isActive && subject.role === Role.stopped ? Role.started : subject.role,
     current,
     next,
@@ -162,7 +162,7 @@ function inOtherRole(view: View): readonly Change[] {
 
 const roleNames: readonly string[] = ['Unknown', 'Stopped', 'Started', 'Unpromoted', 'Promoted'];
 
-/** `why`: the draft whose reason counts, if it is not `done`'s own. */
+/** The change takes its reason from the draft `why`, which defaults to `done`. */
 function change(
   view: View,
   kind: ChangeKind,
@@ -177,7 +177,8 @@ function change(
   const after = roleNames[subject.nextRole];
   const isInPlace = kind !== 'stop' && to === undefined;
   const target = isInPlace ? from : to;
-  // Started and promoted at once is called a promotion in place; a guest's failed host restarts where it was to start.
+  // Without a current node, any change except a start is reported in place: a start with promotion, or the restart of a
+  // guest's failed launcher.
   const origin = from ?? (kind === 'start' ? undefined : to);
   const isStop = to === undefined && kind === 'stop';
   const isBlocked = done !== undefined && (done.flags & Flag.runnable) === 0;

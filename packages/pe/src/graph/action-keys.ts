@@ -1,16 +1,16 @@
-/** The names of actions in the transition: `RESOURCE_OPERATION_INTERVAL`. */
+/** Action keys in the transition: `RESOURCE_OPERATION_INTERVAL`. */
 import type { Draft } from './plan-elements.ts';
 
 const usualOperations = ['start', 'stop', 'promote', 'demote', 'monitor', 'running', 'stopped', 'promoted', 'demoted'];
 
-/** Made once: a text that is put together anew must be hashed anew for each search. */
+/** Precomputed, because a newly concatenated string must be hashed again on every map lookup. */
 const usualKeys = new Map(usualOperations.map((operation) => [operation, `${operation}_0`]));
 
-/** The key of an action among those of its resource: `OPERATION_INTERVAL`. */
+/** An action's key within its resource: `OPERATION_INTERVAL`. */
 export const keyOf = (operation: string, intervalMs = 0): string =>
   (intervalMs === 0 ? usualKeys.get(operation) : undefined) ?? `${operation}_${intervalMs}`;
 
-/** The key by the name that the history knows, and by the instance's own name where that is another. */
+/** An action's key under the resource's history name and, if that differs, under the instance id. */
 export function keysOf(draft: Draft): { key: string; instanceKey?: string } {
   const { subject } = draft;
   if (subject === undefined) return { key: draft.key };

@@ -1,21 +1,21 @@
 /**
- * What a meaning does to two actions: which flags one takes from the other.
+ * Applies one ordering flag to a pair of actions by clearing action flags on either side.
  *
- * Semantics: Pacemaker's pcmk__update_ordered_actions() for primitives, and the parts of it that concern restarts and
- * orders without an inverse (lib/pacemaker/pcmk_sched_actions.c).
+ * Semantics: Pacemaker's pcmk__update_ordered_actions() for primitives, including its handling of restarts and
+ * asymmetric orderings (lib/pacemaker/pcmk_sched_actions.c).
  */
 import { clear, Flag, giveReason, isOptional, isRunnable } from './draft.ts';
 import { has, Means } from './link-meaning.ts';
 import { Role, roleOf } from './subject.ts';
 import type { Draft, Link } from './plan-elements.ts';
 
-/** Which of two actions a meaning has changed, as bits. */
+/** Result bits that indicate which of the two actions changed. */
 export const First = 1;
 export const Then = 2;
 
 /**
- * Whether a meaning can change anything, given the flags of the first: a clone has many instances, and most of what
- * leads to it (a probe for each node) changes none of them.
+ * Whether an ordering flag can change anything, given the first action's flags. This is a fast path: a clone has many
+ * instances, and most of its predecessors (one probe per node) affect none of them.
  */
 export function canMatter(meaning: number, flags: number): boolean {
   switch (meaning) {
@@ -34,11 +34,17 @@ export function canMatter(meaning: number, flags: number): boolean {
 const atRest = Flag.optional | Flag.runnable;
 const meansMoreAtRest = Means.unmigratableThenBlocks | Means.minRunnable | Means.firstImpliesSameNodeThen;
 
-/** Between two actions that can be done and need not be, as most are, few meanings do anything. */
+/**
+ * Whether a link has no effect. Most links join two optional, runnable actions, and few ordering flags affect such a
+ * pair.
+ */
 export const isAtRest = ({ first, then, active }: Link): boolean =>
   (first.flags & then.flags & atRest) === atRest && !has(active, meansMoreAtRest);
 
-/** Carries one meaning out; `flags` are the first's as they count here, `filter` those that the meaning is about. */
+/**
+ * Applies one ordering flag. `flags` are the first action's effective flags; `filter` selects the action flags to
+ * propagate.
+ */
 export function applyMeaning(first: Draft, then: Draft, flags: number, filter: number, meaning: number): number {
   const thenBefore = then.flags;
   const firstBefore = first.flags;
@@ -101,7 +107,7 @@ export function applyMeaning(first: Draft, then: Draft, flags: number, filter: n
   return changed;
 }
 
-/** Takes a flag away because of another action, and says so if that is another resource's. */
+/** Clears a flag because of another action, and records that action as the reason if it belongs to another resource. */
 function take(draft: Draft, flag: number, because: Draft): void {
   if (!has(draft.flags, flag)) return;
   clear(draft, flag);
@@ -111,7 +117,10 @@ function take(draft: Draft, flag: number, because: Draft): void {
   giveReason(draft, `${what}${whose} ${because.operation}`);
 }
 
-/** "Then" waits for ever for a first that cannot run, unless it is as the order wants it already. */
+/**
+ * Asymmetric ordering: an unrunnable `first` blocks `then`, unless the resource of `then` is already in the desired
+ * state.
+ */
 function followAsymmetric(first: Draft, then: Draft): void {
   if (then.subject === undefined || isRunnable(first)) return;
   if (isOptional(then)) {
@@ -125,10 +134,10 @@ function followAsymmetric(first: Draft, then: Draft): void {
   take(then, Flag.runnable, first);
 }
 
-/** A stop on the way to a start (or to an earlier member's stop) is needed if that is. */
+/** Restart ordering: a stop is required if the start (or the earlier group member's stop) that follows it is. */
 function followRestart(first: Draft, then: Draft, filter: number): void {
   const isThenRequired = has(filter, Flag.optional) && !isOptional(then);
-  // What should restart and cannot start is stopped all the same.
+  // A resource that should restart but cannot start is still stopped.
   const isThenStuck =
     has(filter, Flag.runnable) &&
     !isRunnable(then) &&

@@ -1,6 +1,6 @@
 /**
- * Turns asked-for orders into links, once all actions are drafted. An order whose second action does not exist means
- * nothing; one whose first does not exist may still mean that the second cannot be done.
+ * Turns ordering requests into links once all actions are drafted. A request whose second action does not exist has no
+ * effect. One whose first action does not exist can still make the second unrunnable.
  */
 import { clear, Flag } from './draft.ts';
 import { has, Means } from './link-meaning.ts';
@@ -9,7 +9,7 @@ import type { Plan } from './plan.ts';
 import { Role, roleOf } from './subject.ts';
 import type { Draft, Subject } from './plan-elements.ts';
 
-/** In the order of creation: a first that is made for one order is there for the later ones. */
+/** Applies requests in creation order, so that an action created for one request is visible to later ones. */
 export function applyOrders(plan: Plan): void {
   for (const request of plan.requests) apply(plan, request);
 }
@@ -30,7 +30,10 @@ function link(plan: Plan, first: Draft, request: OrderRequest): void {
   else orderAfter(plan, first, request.then, request);
 }
 
-/** The first actions that an order is about; made, unrunnable, where their absence must hold others back. */
+/**
+ * The `first` actions of a request. If none exists and its absence must block other actions, an unrunnable one is
+ * created.
+ */
 function firstsOf(plan: Plan, subject: Subject, { firstKey: key, then }: OrderRequest): readonly Draft[] {
   const found = plan.find(subject, key);
   if (found.length > 0 || subject === then) return found;
@@ -45,7 +48,7 @@ function firstsOf(plan: Plan, subject: Subject, { firstKey: key, then }: OrderRe
 function orderAfter(plan: Plan, first: Draft | undefined, subject: Subject, request: OrderRequest): void {
   const { thenKey, thenDraft, meaning } = request;
   let means = meaning;
-  // The stop that cleans up a half-done migration is no reason to restart.
+  // The stop that cleans up a dangling migration must not cause a restart.
   if (first?.subject === subject && has(first.flags, Flag.migrationAbort)) means &= ~Means.firstImpliesThen;
   if (first === undefined && !has(means, Means.firstImpliesThen)) return;
   if (thenDraft !== undefined) linkOrBlock(plan, first, thenDraft, means);

@@ -1,10 +1,11 @@
 /**
- * Makes sure that no action waits for itself.
+ * Breaks ordering cycles, so that no action waits for itself.
  *
- * Orders that an operator has configured may contradict each other (A before B, B before A), and then nothing in the
- * circle could ever begin. Such orders are not kept, and the circle is reported by name. What keeps data safe is kept
- * whatever happens: that a resource stops before it starts elsewhere or under another name, that a node is fenced first, that
- * a guest is there for what runs inside. If a circle is made of these alone, its actions are left out, with all that follows.
+ * Configured orderings can contradict each other (A before B, B before A), and no action in such a cycle could ever
+ * start. These orderings are dropped and the cycle is reported. Orderings that protect data are never dropped: a
+ * resource stops before it starts elsewhere or under another name, a node is fenced before recovery, and a guest is up
+ * while its resources run. If a cycle consists only of those, its actions and all their successors are removed from the
+ * transition.
  */
 import type { Draft } from './plan-elements.ts';
 import { circles, isAcyclic } from './find-circles.ts';
@@ -21,7 +22,7 @@ export function withoutCircles(drafts: readonly Draft[], pairs: readonly Pair[])
   if (isAcyclic(drafts.length, pairs)) return { drafts, pairs, circles: [] };
   const found = findCircles(drafts.length, pairs);
   const named = found.map((circle) => circle.map((index) => drafts[index] as Draft));
-  // First those against the order in which things were thought of, then all that may be given up.
+  // First drop the orderings that run against the drafting order, then all that can safely be dropped.
   const fewer = cut(drafts, pairs, found, ([first, then]) => first >= then);
   if (isAcyclic(drafts.length, fewer)) return { drafts, pairs: fewer, circles: named };
   const fewest = cut(drafts, fewer, findCircles(drafts.length, fewer), () => true);
@@ -35,7 +36,7 @@ function findCircles(count: number, pairs: readonly Pair[]): readonly (readonly 
   return circles(count, (index) => after[index] as number[]);
 }
 
-/** Without those pairs inside circles that may be given up and that `isChosen` names. */
+/** Removes the orderings inside cycles that `isChosen` selects and that can safely be dropped. */
 function cut(
   drafts: readonly Draft[],
   pairs: readonly Pair[],
@@ -50,25 +51,26 @@ function cut(
   });
 }
 
-/** An order between two resources that do not depend on each other for being safe. */
+/** Whether an ordering can be dropped, because neither resource's safety depends on the other. */
 function mayBeGivenUp(first: Draft, then: Draft): boolean {
   const a = first.subject;
   const b = then.subject;
   if (a === undefined || b === undefined || a.top === b.top) return false;
   if (a.bundle !== undefined && a.bundle === b.bundle) return false;
-  // Its successor, which is the same service (`actions/successors.ts`; simulator, with guests, seed 1712054).
+  // The second resource may be the same service under a new name (`actions/successors.ts`), so the old one must stop
+  // first.
   if (a.of.isRemoved && first.operation === 'stop' && !b.of.isRemoved && then.operation !== 'stop') return false;
   const runsInside = a.launcher === b || b.launcher === a;
   const isBehind = first.node?.connection === b.of || then.node?.connection === a.of;
   return !runsInside && !isBehind;
 }
 
-/** Without the circles that are left, and without all that waits for them. */
+/** Removes the actions in the remaining cycles and all their successors. */
 function leaveOut(drafts: readonly Draft[], pairs: readonly Pair[]): Pick<Straightened, 'drafts' | 'pairs'> {
   const out = new Set(findCircles(drafts.length, pairs).flat());
   const after: number[][] = Array.from({ length: drafts.length }, () => []);
   for (const [first, then] of pairs) after[first]?.push(then);
-  for (const index of out) for (const then of after[index] ?? []) out.add(then); // the set grows while it is gone through
+  for (const index of out) for (const then of after[index] ?? []) out.add(then); // the set grows during iteration
   const kept = drafts.filter((_, index) => !out.has(index));
   const indexOf = new Map(kept.map((draft, index) => [draft, index]));
   const keptPairs = pairs.flatMap(([first, then]): readonly Pair[] => {

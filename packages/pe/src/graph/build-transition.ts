@@ -1,4 +1,4 @@
-/** The end of the action stage: settled drafts become the transition that is carried out. */
+/** Last step of the action stage: converts the settled drafts into the transition to execute. */
 import { type Recheck } from '../cluster-state/cluster-state.ts';
 import type { Transition, TransitionAction, TransitionSettings } from './transition.ts';
 import { INFINITY } from '@systole/cib';
@@ -10,9 +10,9 @@ import { forEachBefore, isInGraph, isWaitedFor } from './prune.ts';
 
 export interface BuiltTransition {
   readonly transition: Transition;
-  /** The drafts that the transition's actions came from, by their index there. */
+  /** The draft of each transition action, at the same index. */
   readonly drafts: readonly Draft[];
-  /** Actions that waited for each other in a circle, by their keys. */
+  /** The action keys in each ordering cycle that was found. */
   readonly circles: readonly (readonly string[])[];
 }
 
@@ -32,7 +32,7 @@ export function buildTransition(
 
 type Pair = readonly [number, number];
 
-/** What waits for what, as indexes into `chosen`. */
+/** The orderings, as pairs of indexes into `chosen`. */
 function pairsOf(plan: Plan, chosen: readonly Draft[]): readonly Pair[] {
   const indexOf = new Int32Array(plan.drafts.length).fill(-1);
   for (const [index, draft] of chosen.entries()) indexOf[draft.id] = index;

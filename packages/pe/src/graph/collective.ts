@@ -1,6 +1,6 @@
 /**
- * Actions of groups, clones and bundles: points in time that stand for what their parts do. Whether such a point is
- * needed, and can be reached, follows from the parts; and what it means for others is passed on to the parts.
+ * Pseudo-actions of collective resources (groups, clones and bundles). Whether such an action is required and runnable
+ * follows from the actions of the children, and its orderings are propagated to the children.
  */
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import { keyOf } from './action-keys.ts';
@@ -9,7 +9,9 @@ import { assignedNode, presentNode, instancesOf } from './subject.ts';
 import type { Plan } from './plan.ts';
 import type { Draft, ReplicaSubject, Subject } from './plan-elements.ts';
 
-/** `running` of a clone is about its instances' `start`, and so on. */
+/**
+ * Maps a completion pseudo-action to the children's operation: a clone's `running` refers to its instances' `start`.
+ */
 const undone: Readonly<Record<string, string>> = {
   running: 'start',
   stopped: 'stop',
@@ -23,29 +25,29 @@ const done: Readonly<Record<string, string>> = {
   demote: 'demoted',
 };
 
-/** `start` → `running`; undefined for what has no completion of its own. */
+/** `start` → `running`; undefined for an operation without a completion pseudo-action. */
 export const completionOf = (operation: string): string | undefined => done[operation];
 
-/** What a part of it does: a group is a collection itself, a primitive knows no `running`. */
+/** The corresponding operation of a child. A group has completions such as `running`; a primitive does not. */
 const forPart = (part: Subject, operation: string): string =>
   part.kind === 'primitive' ? (undone[operation] ?? operation) : operation;
 
-/** The operation that a collective's action is about, notifications seen through. */
+/** The operation that an action refers to. For a notification, this is the operation being notified. */
 export function plainOperation(draft: Draft): string {
   if (draft.operation !== 'notify' && draft.operation !== 'notified') return draft.operation;
   const at = draft.key.indexOf('_notify_');
   return at < 0 ? draft.operation : draft.key.slice(at + '_notify_'.length, draft.key.lastIndexOf('_'));
 }
 
-/** As `plainOperation`, in the words of the instances. */
+/** Like `plainOperation`, but mapped to the corresponding operation of the instances. */
 export function instanceOperation(draft: Draft): string {
   const part = draft.subject?.children[0];
   return part === undefined ? draft.operation : forPart(part, plainOperation(draft));
 }
 
 /**
- * The flags of an action as they follow from its parts. With `node`, instances elsewhere do not count. As a side
- * effect, the action itself becomes required or unrunnable where all its parts together make it so.
+ * An action's flags as derived from its children. With `node`, instances on other nodes are ignored. Side effect: the
+ * action itself becomes required or unrunnable if its children make it so.
  */
 export function flagsOf(plan: Plan, draft: Draft, node?: Node): number {
   const { subject } = draft;
@@ -79,7 +81,7 @@ function groupFlags(plan: Plan, draft: Draft, group: Subject, node: Node | undef
         clear(draft, Flag.runnable);
       }
     } else if (operation !== 'stop' && operation !== 'demote') {
-      flags &= ~Flag.runnable; // it comes up as a whole or not at all
+      flags &= ~Flag.runnable; // a group starts completely or not at all
     }
   }
   return flags;
@@ -106,7 +108,10 @@ function instanceFlags(plan: Plan, draft: Draft, instances: readonly Subject[], 
   return flags;
 }
 
-/** Roles are taken by what is inside the containers, all else by the containers. */
+/**
+ * The children that determine a bundle action: the bundled resource for role changes, the containers for everything
+ * else.
+ */
 function partsOfBundle(draft: Draft, bundle: Subject): readonly Subject[] {
   const inner = bundle.replicas.find((replica) => replica.child !== undefined)?.child?.parent;
   switch (draft.operation) {
@@ -122,8 +127,8 @@ function partsOfBundle(draft: Draft, bundle: Subject): readonly Subject[] {
 }
 
 /**
- * The instance of `collective` that goes with `instance`, because it is on the same node; without a node of its own,
- * the first found on any of the nodes that `instance` might have run on, the best first.
+ * The instance of `collective` on the same node as `instance`. If `instance` has no node, its allowed nodes are
+ * searched in order of score.
  */
 export function compatibleInstance(
   plan: Plan,
@@ -142,6 +147,6 @@ export function compatibleInstance(
   return undefined;
 }
 
-/** What runs inside, if the instance is a bundle's container. */
+/** The bundled resource inside the instance, if the instance is a bundle's container. */
 export const insideOf = (instance: Subject): Subject | undefined =>
   instance.bundle?.replicas.find((replica: ReplicaSubject) => replica.container === instance)?.child;

@@ -1,6 +1,6 @@
 /**
- * What a node is told when it is fenced or unfenced: digests of the devices that unfence, so that later it can be seen
- * whether their parameters have changed and the node must be unfenced anew.
+ * Digests of the unfencing devices, stored when a node is fenced or unfenced. They later show whether a device's
+ * parameters have changed, in which case the node must be unfenced again.
  */
 import { metaAttribute } from '@systole/cib';
 import type { ClusterState } from '../cluster-state/cluster-state.ts';
@@ -14,7 +14,7 @@ export interface DeviceDigests {
   readonly all: string;
   /** The same without secret parameters. */
   readonly secure: string;
-  /** Some device is not as it was when the node was unfenced. */
+  /** At least one device has changed since the node was unfenced. */
   readonly hasChanged: boolean;
 }
 
@@ -34,7 +34,10 @@ export function deviceDigests(clusterState: ClusterState, devices: readonly Subj
   return { all, secure, hasChanged };
 }
 
-/** The devices that let nodes back. The last configured first, as nodes have always been told. */
+/**
+ * The devices that provide unfencing, in reverse configuration order to match the digests that nodes have already
+ * stored.
+ */
 export function unfencingDevicesOf(subjects: readonly Subject[]): readonly Subject[] {
   const found: Subject[] = [];
   const add = (subject: Subject): void => {

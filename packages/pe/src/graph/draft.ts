@@ -1,22 +1,22 @@
-/** Drafts of actions: the flags that say what is known of one, and how they are set. */
+/** The flags of a draft action, and the functions that read and change them. */
 import type { Draft, Subject } from './plan-elements.ts';
 
 export const Flag = {
-  /** Runs nothing; a point in time that others are ordered by, or an action that another one implies. */
+  /** Executes nothing. Either a synchronization point for orderings, or an action that is implied by another. */
   pseudo: 1 << 0,
-  /** Can be done. */
+  /** The action can be executed. */
   runnable: 1 << 1,
-  /** Need not be done. */
+  /** The action is not required. */
   optional: 1 << 2,
-  /** In the graph even if optional. */
+  /** Included in the graph even if optional. */
   always: 1 << 3,
   /** Can be part of a live migration. */
   migratable: 1 << 4,
-  /** A stop that cleans up after a migration that was left halfway. */
+  /** A stop that cleans up after a dangling migration. */
   migrationAbort: 1 << 5,
-  /** A recurring operation that must be started anew although it is active. */
+  /** A recurring operation that must be rescheduled although it is active. */
   reschedule: 1 << 6,
-  /** Done by the DC, so its node need not be there. */
+  /** Executed by the DC, so the action's node need not be online. */
   onDc: 1 << 7,
 } as const;
 
@@ -35,19 +35,19 @@ export function clear(draft: Draft, flags: number): void {
   changed(draft.subject);
 }
 
-/** Tells what a resource is part of that its actions have changed. */
+/** Invalidates the cached flags of a resource's ancestors after its actions have changed. */
 export function changed(subject: Subject | undefined): void {
   for (let parent = subject?.parent; parent !== undefined; parent = parent.parent) parent.version++;
 }
 
-/** The first reason stays: it is the nearest to the cause. */
+/** Records a reason unless one is set. The first reason is kept because it is closest to the cause. */
 export function giveReason(draft: Draft, reason: string): void {
   draft.reason ??= reason;
 }
 
-/** Adds a meta attribute of this action alone. */
+/** Adds a meta attribute to this action only. */
 export function note(draft: Draft, name: string, value: string): void {
-  // Most actions have none and share one empty map, which must stay so.
+  // Most actions share one empty map, which must not be modified.
   if (draft.extra.size === 0) draft.extra = new Map([[name, value]]);
   else (draft.extra as Map<string, string>).set(name, value);
 }

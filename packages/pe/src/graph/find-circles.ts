@@ -1,9 +1,9 @@
-/** Finds actions that wait for each other in a circle, so that the circle can be named and cut rather than waited in. */
+/** Finds ordering cycles, so that they can be reported and broken instead of causing a deadlock. */
 
-/** Whether all of the pairs' elements can be put in order. Cheap: to be asked before `circles`. */
+/** Whether the graph has a topological order. Cheap, so call it before `cycles`. */
 export function isAcyclic(count: number, pairs: readonly (readonly [number, number])[]): boolean {
   const waitsFor = new Int32Array(count);
-  const starts = new Int32Array(count + 1); // where the followers of each begin in `followers`
+  const starts = new Int32Array(count + 1); // offset of each vertex's successors in `followers`
   for (const [first, then] of pairs) {
     waitsFor[then] = (waitsFor[then] as number) + 1;
     starts[first + 1] = (starts[first + 1] as number) + 1;
@@ -31,8 +31,8 @@ export function isAcyclic(count: number, pairs: readonly (readonly [number, numb
 }
 
 /**
- * The strongly connected parts of more than one element (or with a link to itself), each in the order of its numbers.
- * `after(i)` lists what comes after i. Iterative, so that long chains do not exhaust the stack; linear in the links.
+ * The strongly connected components that have several vertices or a self-loop, each sorted. `after(i)` lists the
+ * successors of vertex i. Linear in the number of edges, and iterative so that long chains cannot overflow the stack.
  */
 export function circles(count: number, after: (index: number) => readonly number[]): readonly (readonly number[])[] {
   const found: number[][] = [];

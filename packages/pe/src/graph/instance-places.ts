@@ -3,10 +3,10 @@ import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import type { Subject } from './plan-elements.ts';
 import { assignedNode, instancesOf, presentNode } from './subject.ts';
 
-/** Of a collective, by node: the first of its instances that is (or will be) there as a whole and is not blocked. */
+/** For each node, the first unblocked instance of a clone or bundle that is (or will be) entirely on that node. */
 type InstancesByNode = ReadonlyMap<Node, Subject>;
 
-/** Remembers for each collective where its instances are, as long as none of them loses its place. */
+/** Caches the instance locations of each clone or bundle until one of its instances is unassigned. */
 export class InstancePlaces {
   readonly #now = new Map<Subject, InstancesByNode>();
   readonly #next = new Map<Subject, { readonly version: number; readonly byNode: InstancesByNode }>();

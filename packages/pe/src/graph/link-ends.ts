@@ -1,6 +1,6 @@
 /**
- * The ends of a link as the other end sees them: an order with a group, clone or bundle is about the completion of all of
- * it, or about its part on one node, or about one instance after the other.
+ * Resolves the ends of a link that involves a group, clone or bundle. Such an ordering refers to the completion of the
+ * whole resource, to its part on one node, or to each instance in turn (interleaving).
  */
 import { metaAttribute } from '@systole/cib';
 import { keyOf } from './action-keys.ts';
@@ -11,7 +11,7 @@ import type { Plan } from './plan.ts';
 import { assignedNode, isCollective, isWithin } from './subject.ts';
 import type { Draft } from './plan-elements.ts';
 
-/** The action that `then` really waits for: the completion of a collective's action, with its notifications. */
+/** The action that `then` actually waits for: the completion of a collective's action, including its notifications. */
 export function resolveEnd(plan: Plan, first: Draft, then: Draft): Draft {
   const { subject } = first;
   if (subject === undefined || then.subject === undefined || subject.kind === 'primitive') return first;
@@ -29,11 +29,14 @@ export function resolveEnd(plan: Plan, first: Draft, then: Draft): Draft {
 const isCompletion = (operation: string): boolean =>
   operation === 'running' || operation === 'stopped' || operation === 'promoted' || operation === 'demoted';
 
-/** Where an action counts as being: a group starts where its members are placed. */
+/** The effective node of an action. A group's start is on the node that its members are assigned to. */
 export const placeFor = (draft: Draft): Node | undefined =>
   draft.subject?.kind === 'group' && draft.operation === 'start' ? assignedNode(draft.subject) : draft.node;
 
-/** A clone's flags on one node, except that it can run if it can run anywhere. */
+/**
+ * An action's flags for ordering. A clone's flags are those on `node`, except that it is runnable if it is runnable
+ * anywhere.
+ */
 export function orderingFlags(plan: Plan, draft: Draft, node: Node | undefined): number {
   const flags = flagsOf(plan, draft);
   if (node === undefined || draft.subject?.kind !== 'clone') return flags;

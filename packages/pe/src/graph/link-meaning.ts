@@ -1,16 +1,17 @@
 /**
- * What it means that one action comes before another.
+ * The ordering flags of a link between two actions, called "first" and "then".
  *
- * "First, then" alone is an order in time. Most pairs mean more: that one needs the other, that one makes no sense
- * without the other, that both matter only on one node. Each such meaning is a bit here, and `settle.ts` carries the
- * meanings out until nothing changes. Bits combine: a restart is `ordered | firstImpliesThen | restart`.
+ * The simplest ordering only fixes their sequence. Most orderings imply more: that one action requires the other, that
+ * one is pointless without the other, or that the ordering applies only on the same node. Each implication is one bit,
+ * and `settle.ts` propagates them until nothing changes. Bits combine: a restart is `ordered | firstImpliesThen |
+ * restart`.
  *
- * Semantics: the action relations of Pacemaker's scheduler, whose results these bits must reproduce.
+ * Semantics: the action relations of Pacemaker's scheduler, whose results these flags must reproduce.
  */
 export const Means = {
-  /** Nothing: a link that was found not to apply. */
+  /** No effect. Marks a link that was found not to apply. */
   nothing: 0,
-  /** If both are done, the first is complete before the second starts. */
+  /** If both actions run, the first completes before the second starts. */
   ordered: 1 << 0,
   /** Applies only while the first cannot be part of a live migration. */
   ifFirstUnmigratable: 1 << 1,
@@ -18,39 +19,42 @@ export const Means = {
   thenImpliesFirst: 1 << 2,
   /** If the first is required, so is the second; a blocked first stop blocks the second. */
   firstImpliesThen: 1 << 3,
-  /** As `thenImpliesFirst`, where the second belongs to a promoted instance. */
+  /** Like `thenImpliesFirst`, but only if the second action belongs to a promoted instance. */
   promotedThenImpliesFirst: 1 << 4,
-  /** The first can run only if the second can and may migrate, and is required if the second is. */
+  /** The first is runnable only if the second is runnable and migratable, and is required if the second is. */
   unmigratableThenBlocks: 1 << 5,
-  /** The second can run only if the first can. */
+  /** The second is runnable only if the first is. */
   unrunnableFirstBlocks: 1 << 6,
-  /** If the first cannot run, the second becomes a real action outside a migration. */
+  /** If the first is unrunnable, the second becomes a real action instead of part of a migration. */
   firstElseThen: 1 << 7,
   /** If the first is required, so is the second on the first's node. */
   firstImpliesSameNodeThen: 1 << 8,
   /** A connection's probe waits for its container's start, unless that container is active and cannot be started. */
   nestedRemoteProbe: 1 << 9,
-  /** A stop that is needed whenever the second is: stop before start, later member before earlier one. */
+  /**
+   * The first is a stop that is required whenever the second is: stop before start, or a later group member before an
+   * earlier one.
+   */
   restart: 1 << 10,
-  /** Not at the same time. (Done as `first` before `then`.) */
+  /** The actions must not run concurrently. Implemented as `first` before `then`. */
   serialize: 1 << 11,
-  /** Applies only where both are on one node. */
+  /** Applies only if both actions are on the same node. */
   ifOnSameNode: 1 << 12,
-  /** If the second is required, the first is in the graph, if only as a point in time. */
+  /** If the second is required, the first is included in the graph even if it is optional. */
   thenImpliesFirstGraphed: 1 << 13,
-  /** If the first is required and can run, the second is in the graph. */
+  /** If the first is required and runnable, the second is included in the graph. */
   firstImpliesThenGraphed: 1 << 14,
-  /** An order constraint that has no inverse. */
+  /** An ordering constraint with `symmetrical=false`. */
   asymmetric: 1 << 15,
-  /** Applies on one node only, which for `migrate_to` is the node that is migrated to. */
+  /** Applies only if both actions are on the same node; for `migrate_to`, the migration target counts as its node. */
   ifOnSameNodeOrTarget: 1 << 16,
-  /** The second can run once enough such firsts can. */
+  /** The second is runnable once enough predecessors with this flag are. */
   minRunnable: 1 << 17,
-  /** Made by the cluster: applies although one runs inside the guest that the other starts or stops. */
+  /** Marks an internal ordering as valid even though one action runs on the guest that the other starts or stops. */
   guestAllowed: 1 << 18,
-  /** If the second is required, the first is not wanted any more. */
+  /** If the second is required, the first is cancelled. */
   thenCancelsFirst: 1 << 19,
-  /** Applies only if the first is required, and both are on one node. */
+  /** Applies only if the first is required and both actions are on the same node. */
   ifRequiredOnSameNode: 1 << 20,
 } as const;
 

@@ -1,24 +1,24 @@
 /**
- * Orders that are asked for while actions are drafted. They become links once all actions are there (`apply-orders.ts`), since
- * an order may be about actions that do not exist yet, or never will.
+ * Ordering requests, collected while actions are drafted. They become links only after drafting (`apply-orders.ts`),
+ * because a request can refer to actions that do not exist yet or never will.
  */
 import type { Draft, Subject } from './plan-elements.ts';
 import { keyOf } from './action-keys.ts';
 import { Means } from './link-meaning.ts';
 import { isWithin } from './subject.ts';
 
-/** One side of an order: actions of a resource by key, or one action. */
+/** One side of an ordering: a resource's actions with a given key, or one specific action. */
 export interface Side {
   readonly subject?: Subject;
   readonly key?: string;
   readonly draft?: Draft;
 }
 
-/** An order between actions that may not exist (yet). Applied in the order of creation. */
+/** An ordering between actions that may not exist yet. Requests are applied in creation order. */
 export interface OrderRequest {
   readonly first: Subject | undefined;
   readonly firstKey: string;
-  /** In place of whatever the key finds. */
+  /** If set, used instead of looking up `firstKey`. */
   readonly firstDraft: Draft | undefined;
   readonly then: Subject | undefined;
   readonly thenKey: string;
@@ -55,8 +55,9 @@ export const requestByOperation = (
 const none: readonly OrderRequest[] = [];
 
 /**
- * A resource that migrates is not started and stopped where orders say so: what waits for a start must wait for the
- * migration, and a migration begins with what a stop would have waited for. These are the orders that follow.
+ * The additional orderings that a request implies for migratable resources. A migration replaces the resource's stop
+ * and start, so successors of the start must wait for the migration, and the migration must wait for the predecessors
+ * of the stop.
  */
 export function requestsOfMigration(request: OrderRequest): readonly OrderRequest[] {
   const a = request.first;
@@ -96,5 +97,5 @@ export function requestsOfMigration(request: OrderRequest): readonly OrderReques
   return found;
 }
 
-/** The operation in a key, without its interval. */
+/** The operation part of a key, without the interval. */
 const operationOf = (key: string): string => key.slice(0, key.lastIndexOf('_'));

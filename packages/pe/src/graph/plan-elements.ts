@@ -1,53 +1,57 @@
 /**
- * What a plan is made of. A *subject* is a resource or instance while its actions are being drafted, a *draft* an action
- * while it is not yet decided whether it is needed and can be done, a *link* the order of two drafts. They refer to each
- * other, so they stand together; what can be asked of each is in `subject.ts`, `draft.ts` and `link-meaning.ts`.
+ * The elements of an action plan. A *subject* is a resource or instance whose actions are being drafted. A *draft* is
+ * an action not yet known to be required and runnable. A *link* orders two drafts. The types share a file because they
+ * refer to each other; their functions are in `subject.ts`, `draft.ts` and `order-flags.ts`.
  *
- * Objects are made with every field there from the start: there are many, and objects of one shape are quick to use.
+ * Every field is initialized at creation, because there are many of these objects and V8 is fastest when they share one
+ * shape.
  */
 import type { Instance, Node, Replica } from '../cluster-state/nodes-and-instances.ts';
 
-/** One for each `Instance`, by its index: what was read and placed, and what the action stage itself finds out. */
+/**
+ * The action stage's view of an `Instance`: its state, its placement and what drafting has found. Indexed by
+ * `Instance.index`.
+ */
 export interface Subject {
   readonly of: Instance;
   readonly id: string;
   readonly kind: Instance['kind'];
   readonly parent: Subject | undefined;
-  /** Members, instances, or what a bundle implies. */
+  /** Group members, clone instances, or a bundle's implicit resources. */
   readonly children: readonly Subject[];
   readonly replicas: readonly ReplicaSubject[];
-  /** What this runs inside, and what runs inside this. */
+  /** The resource that this one runs inside (`launcher`), and those that run inside this one (`launched`). */
   readonly launcher: Subject | undefined;
   readonly launched: readonly Subject[];
-  /** The outermost resource below a bundle: a member's clone, not its bundle. */
+  /** The outermost ancestor below any bundle: a bundled instance's clone, not its bundle. */
   readonly top: Subject;
-  /** The bundle that this is part of. */
+  /** The bundle that contains this resource. */
   readonly bundle: Subject | undefined;
 
   readonly isManaged: boolean;
   readonly isBlocked: boolean;
   readonly role: number;
-  /** A live migration that is half done, and goes on. */
+  /** A partial live migration that will be completed. */
   migration: { readonly source: Node; readonly target: Node } | undefined;
 
   nextRole: number;
   assigned: Node | undefined;
   isFailed: boolean;
   mustStopIfFailed: boolean;
-  /** Its start is pending, or must be followed by a restart anyway. */
+  /** A start is pending, or a restart is needed in any case. */
   hasPendingStart: boolean;
   isReloading: boolean;
   isRestarting: boolean;
-  /** Active on several nodes, and to be stopped on all but the one where it belongs. */
+  /** The resource is multiply active and is stopped on every node except its assigned one. */
   stopsUnexpected: boolean;
 
-  /** Counts the times when a part of it lost its place: an index of its parts by place is made anew only then. */
+  /** Incremented when a descendant is unassigned. Invalidates the cached index of instances by node. */
   placesVersion: number;
-  /** Counts changes of its parts' actions: what follows from them is worked out anew only then. */
+  /** Incremented when a descendant's actions change. Invalidates the flags derived from them. */
   version: number;
-  /** Its actions by key (`start_0`), in the order of their creation. */
+  /** The resource's actions by key (`start_0`), in creation order. */
   readonly drafts: Map<string, Draft[]>;
-  /** Why its next role is what it is, if not by placement. */
+  /** The reason for `nextRole`, if placement did not choose it. */
   roleReason: string | undefined;
 }
 
@@ -61,48 +65,48 @@ export interface ReplicaSubject {
 }
 
 export interface Draft {
-  /** Position in `Plan.drafts`, the order of creation. */
+  /** Position in `ActionPlan.drafts`, which is in creation order. */
   readonly id: number;
-  /** Absent for fencing, shutdowns and points in time that belong to no resource. */
+  /** Undefined for fencing, shutdowns and pseudo-actions that belong to no resource. */
   readonly subject: Subject | undefined;
-  /** `start_0`, `monitor_10000`, `pre_notify_start_0`; for drafts without subject the whole key. */
+  /** `start_0`, `monitor_10000`, `pre_notify_start_0`. For a draft without a subject, the complete action key. */
   readonly key: string;
-  /** What is done: `start`, `monitor`, `notify`, `stonith`, …; `cancel` where a recurring operation is cancelled. */
+  /** `start`, `monitor`, `notify`, `stonith`, …, or `cancel` if a recurring operation is cancelled. */
   operation: string;
-  /** What it was made as: a recurring operation that became a `cancel` keeps its configuration. */
+  /** The operation at creation. A recurring operation that becomes a `cancel` keeps its original configuration. */
   readonly madeAs: string;
   readonly intervalMs: number;
-  /** The recurring operation that a `cancel` ends. */
+  /** The recurring operation that a `cancel` cancels. */
   cancels: string | undefined;
   node: Node | undefined;
   /** `Flag` bits. */
   flags: number;
-  /** What a start or promotion on a lost node's account needs first. */
+  /** The prerequisite of a start or promotion, from the resource's `requires` setting. */
   needs: 'nothing' | 'quorum' | 'fencing';
   priority: number;
-  /** So many `minRunnable` firsts must be runnable; 0: not counted. */
+  /** How many `minRunnable` predecessors must be runnable; 0 if they are not counted. */
   requiredBefore: number;
-  /** Further meta attributes: what is notified, migrated, cancelled, expected. */
+  /** Additional meta attributes, such as the details of a notification, migration or cancellation. */
   extra: ReadonlyMap<string, string>;
-  /** The exit code that is expected, where that is not 0: of a probe, or a monitor of a promoted or stopped one. */
+  /** The expected exit code if it is not 0: for probes, and for monitors of the promoted or stopped role. */
   expectedExitCode: number | undefined;
-  /** Fencing: `reboot`, `off` or `on`. */
+  /** The fencing action: `reboot`, `off` or `on`. */
   readonly fencing: string | undefined;
   reason: string | undefined;
-  /** Waits in the work list of `settle`. */
+  /** The draft is in the work list of `settle`. */
   isQueued: boolean;
-  /** For `flagsOf`: its answers, by node, while the version of the resource is this. */
+  /** Results of `flagsOf` by node, valid while the subject has this version. */
   memo: { readonly version: number; readonly byNode: Map<Node | undefined, number> } | undefined;
   readonly before: Link[];
   readonly after: Link[];
 }
 
-/** A pair of actions, and what their order means (`Means` bits). */
+/** An ordering between two actions, with its `OrderFlag` bits. */
 export interface Link {
   readonly first: Draft;
   readonly then: Draft;
-  /** As it was made. */
+  /** The flags that the link was created with. */
   readonly meaning: number;
-  /** What still applies of it; cleared where it is found not to. */
+  /** The flags that still apply. Settling clears those that turn out not to. */
   active: number;
 }

@@ -1,13 +1,13 @@
 /**
- * The working state of the action stage: actions, the links between them, and the orders that are still to be turned into
- * links once all actions are known.
+ * The mutable state of the action stage: draft actions, the links between them, and ordering requests that become links
+ * once all actions are known.
  *
- * A plan is made by `draftActions`, settled by `settle` and read by `buildTransition`; nothing outside sees it change.
- * It is one growing value rather than many, because drafts depend on each other in both directions: whether a node
- * must be fenced may turn out when a stop is drafted, and which action an order is about when all are there.
+ * `draftActions` creates the plan, `settle` propagates its flags and `buildTransition` reads it; no other stage sees it
+ * change. It is one growing object because drafts depend on each other in both directions. For example, drafting a stop
+ * can reveal that a node must be fenced, and an ordering can be resolved only after all actions exist.
  *
- * Everything is found by index (a resource's drafts by key, a pair's links by the two numbers), so that each step
- * costs what it touches: Pacemaker's lists make the same steps quadratic.
+ * All lookups are indexed (drafts by resource and key, links by action), so that each step costs only what it touches.
+ * Pacemaker's linked lists make the same steps quadratic.
  */
 import type { Placement } from '../placement/placement.ts';
 import type { ClusterState } from '../cluster-state/cluster-state.ts';
@@ -27,12 +27,12 @@ import {
 } from './order-request.ts';
 import { judge } from './runnable.ts';
 
-/** A resource that must be with another one, wherever that is. */
+/** A resource with a mandatory colocation on another resource, the primary. */
 export interface Dependent {
   readonly subject: Subject;
-  /** It depends on the primary's being promoted, not just started. */
+  /** The dependent requires the primary to be promoted, not just started. */
   readonly onPromotion: boolean;
-  /** Only its own promotion depends on the primary. */
+  /** Only the dependent's promotion depends on the primary. */
   readonly forPromotion: boolean;
 }
 
@@ -40,16 +40,16 @@ export interface PlanInput {
   readonly clusterState: ClusterState;
   readonly placement: Placement;
   /**
-   * The CIB may have had its secrets masked (in a report): a change of secret parameters alone is then
-   * no change. Never for a live cluster.
+   * Secrets in the CIB may have been masked, as in a report, so a difference in secret parameters alone is not a
+   * change. Never set for a live cluster.
    */
   readonly mayBeMasked: boolean;
-  /** By `Instance.index`. */
+  /** Indexed by `Instance.index`. */
   readonly subjects: readonly Subject[];
   readonly roots: readonly Subject[];
-  /** Resources that must be with this one (score INFINITY), by its index; only outermost resources have any. */
+  /** The resources with a mandatory (INFINITY) colocation on this one. Only top-level resources have any. */
   readonly dependentsOf: (subject: Subject) => readonly Dependent[];
-  /** The nodes that a resource might have run on, the best first. */
+  /** The nodes that a resource is allowed on, best first. */
   readonly nodesByScore: (subject: Subject) => readonly Node[];
 }
 
@@ -67,11 +67,11 @@ export class Plan {
   readonly drafts: Draft[] = [];
   readonly requests: OrderRequest[] = [];
   readonly instancePlaces = new InstancePlaces();
-  /** Nodes on which resources were looked for. */
+  /** Nodes that were considered for probes. */
   readonly probedNodes = new Set<Node>();
-  /** By `Node.index`: the point at which all that leaves the node has left it, once it has been asked for. */
+  /** The `load_stopped` pseudo-action of each node, by `Node.index`. Created on first use. */
   readonly rooms: (Draft | undefined)[] = [];
-  /** Nodes found to need fencing while drafting, beyond those that were unclean before. */
+  /** Unclean nodes by `Node.index`, including those found to need fencing during drafting. */
   readonly #unclean: Uint8Array;
   readonly #reset: Uint8Array;
   readonly #singles = new Map<string, Draft>();
@@ -90,12 +90,12 @@ export class Plan {
     this.#reset = Uint8Array.from(input.clusterState.nodes, (node) => Number(node.needsReset));
   }
 
-  /** Takes part, or will once its connection is up. */
+  /** Whether the node is online, or will be once its connection starts. */
   isOnline(node: Node): boolean {
     return this.placement.nodes[node.index]?.isOnline === true;
   }
 
-  /** Is to leave. */
+  /** Whether the node is shutting down. */
   isLeaving(node: Node): boolean {
     return this.placement.nodes[node.index]?.isShutdown === true;
   }
@@ -104,19 +104,19 @@ export class Plan {
     return this.#unclean[node.index] === 1;
   }
 
-  /** A guest that is recovered with its resource, or a remote node that is fenced. */
+  /** Whether the node is a guest whose launcher is being recovered, or a remote node that is being fenced. */
   needsReset(node: Node): boolean {
     return this.#reset[node.index] === 1;
   }
 
-  /** Could run resources: online, clean, not leaving, and not in standby or maintenance. */
+  /** Whether the node can run resources: online, clean, not shutting down, and not in standby or maintenance. */
   isAvailable(node: Node): boolean {
     return (
       this.isOnline(node) && !this.isLeaving(node) && !this.isUnclean(node) && !node.isStandby && !node.isMaintenance
     );
   }
 
-  /** Looked for once: whatever starts or is probed asks for them where there are any. */
+  /** Cached, because every start and probe needs the list when unfencing is in use. */
   get unfencingDevices(): readonly Subject[] {
     return (this.#unfencingDevices ??= unfencingDevicesOf(this.roots));
   }
@@ -127,21 +127,24 @@ export class Plan {
 
   // ---------------------------------------------------------------- actions
 
-  /** Actions of a resource by key, oldest first; with `node` those there, where a draft without a node gets it. */
+  /**
+   * A resource's actions with this key, oldest first. With `node`, only those on that node; a draft without a node is
+   * assigned to it.
+   */
   find(subject: Subject, key: string, node?: Node): readonly Draft[] {
     const all = subject.drafts.get(key) ?? none;
     if (node === undefined || all.length === 0) return all;
     return all.filter((draft) => this.#isOn(draft, node));
   }
 
-  /** As `find`, and a draft without a node does not count. */
+  /** Like `find`, but ignores drafts without a node. */
   findOn(subject: Subject, key: string, node: Node | undefined): readonly Draft[] {
     const all = subject.drafts.get(key) ?? none;
     if (node === undefined || all.length === 0) return none;
     return all.filter((draft) => draft.node === node);
   }
 
-  /** The newest of its actions by that key, on that node if one is given. */
+  /** A resource's newest action with this key, restricted to `node` if given. */
   newest(subject: Subject, key: string, node?: Node): Draft | undefined {
     const all = subject.drafts.get(key);
     if (all === undefined) return undefined;
@@ -162,7 +165,7 @@ export class Plan {
     return draft.node === node;
   }
 
-  /** Finds or makes an action of a resource, and looks again at whether it can be done. */
+  /** Finds or creates an action of a resource, and re-evaluates whether it is runnable. */
   action(
     subject: Subject,
     operation: string,
@@ -184,7 +187,7 @@ export class Plan {
     return draft;
   }
 
-  /** A point in time of a resource: `running`, `stopped`, … */
+  /** Finds or creates a pseudo-action of a resource, such as `running` or `stopped`. */
   pseudo(
     subject: Subject,
     operation: string,
@@ -198,7 +201,7 @@ export class Plan {
     return draft;
   }
 
-  /** A point in time that belongs to no resource, by its name. */
+  /** Finds or creates a named pseudo-action that belongs to no resource. */
   point(name: string): Draft {
     let draft = this.#singles.get(name);
     if (draft === undefined) {
@@ -209,7 +212,7 @@ export class Plan {
     return draft;
   }
 
-  /** An action on a node: `stonith`, `do_shutdown`. Optional at first. */
+  /** Finds or creates an action on a node (`stonith`, `do_shutdown`). A new action is optional. */
   nodeAction(key: string, operation: string, node: Node, fencing?: string): Draft {
     let draft = this.#singles.get(key);
     if (draft === undefined) {
@@ -224,17 +227,20 @@ export class Plan {
     return this.#singles.get(key);
   }
 
-  /** Stops that were drafted for a node, whatever their resource. */
+  /** The stops drafted on a node, for all resources. */
   stopsOn(node: Node): readonly Draft[] {
     return this.#stopsOn.get(node) ?? [];
   }
 
-  // ---------------------------------------------------------------- links and orders
+  // ---------------------------------------------------------------- links and orderings
 
-  /** Links two actions; false if a link that means some of it is there already, or there is nothing to link. */
+  /**
+   * Links two actions. Returns false if there is nothing to link, or if an existing link already has any of these
+   * flags.
+   */
   link(first: Draft | undefined, then: Draft | undefined, meaning: number): boolean {
     if (meaning === Means.nothing || first === undefined || then === undefined || first === then) return false;
-    // Both lists have the pair's links; the shorter one is gone through.
+    // Both lists contain the links of this pair, so search the shorter one.
     if (first.after.length <= then.before.length) {
       for (const link of first.after) if (link.then === then && (link.meaning & meaning) !== 0) return false;
     } else {
@@ -246,12 +252,12 @@ export class Plan {
     return true;
   }
 
-  /** Asks for an order between actions that are found when all are there. */
+  /** Requests an ordering, to be resolved after all actions are drafted. */
   order(first: Side, then: Side, meaning: number): void {
     this.#request(requestBetween(first, then, meaning));
   }
 
-  /** Orders actions of two resources by their operations. */
+  /** Requests an ordering between operations of two resources. */
   orderActions(first: Subject, firstOperation: string, then: Subject, thenOperation: string, meaning: number): void {
     this.#request(requestByOperation(first, firstOperation, then, thenOperation, meaning));
   }
@@ -263,7 +269,7 @@ export class Plan {
 
   // ---------------------------------------------------------------- fencing
 
-  /** Whether this partition may and can fence the node. */
+  /** Whether this partition is allowed and able to fence the node. */
   canFence(node: Node): boolean {
     const { options, hasQuorum, nodes } = this.clusterState;
     if (node.kind === 'guest') {
@@ -271,7 +277,8 @@ export class Plan {
       return (launcher?.of.activeNodes ?? []).every((host) => this.isOnline(host) || this.canFence(host));
     }
     if (!options.isFencingEnabled || !options.hasFencing) return false;
-    // Nobody may connect just now, so nobody has tried; and nothing is to be started on a member that would have to wait for it.
+    // If no member can connect at the moment, none has tried to reach the node, and no member has a start waiting for
+    // the fencing.
     if (node.kind === 'remote' && options.isLive && !this.#isConnected(node) && !this.#mayAnyMemberConnect)
       return false;
     if (hasQuorum || options.noQuorumPolicy === 'ignore') return true;
@@ -295,7 +302,7 @@ export class Plan {
     return this.clusterState.nodes.some((node) => node.kind === 'member' && this.isAvailable(node));
   }
 
-  /** The resource that a guest node runs in. */
+  /** The resource that a guest node runs in: its virtual machine or container. */
   launcherOf(node: Node): Subject | undefined {
     return node.connection === undefined ? undefined : this.subjectOf(node.connection).launcher;
   }
@@ -304,7 +311,7 @@ export class Plan {
     return node.connection === undefined ? undefined : this.subjectOf(node.connection);
   }
 
-  /** Marks a node as one that must be fenced; a guest is marked by failing the resource it runs in. */
+  /** Marks a node for fencing. For a guest node, this marks its launcher as failed instead. */
   mustFence(node: Node, reason: string): void {
     if (node.kind === 'guest') {
       const launcher = this.launcherOf(node);
@@ -323,7 +330,10 @@ export class Plan {
     this.fencing(node, { isOptional: true, reason });
   }
 
-  /** The fencing (or with `operation: 'on'`, unfencing) of a node; required if it can be done and is not optional. */
+  /**
+   * Finds or creates the fencing of a node, or its unfencing with `operation: 'on'`. The action becomes required if
+   * `isOptional` is false and the node can be fenced.
+   */
   fencing(node: Node, options: { operation?: string; isOptional: boolean; reason?: string | undefined }): Draft {
     const operation = options.operation ?? this.clusterState.options.fencingAction;
     const key = `stonith-${node.name}-${operation}`;
@@ -341,7 +351,7 @@ export class Plan {
     return draft;
   }
 
-  // ---------------------------------------------------------------- inside
+  // ---------------------------------------------------------------- internals
 
   #make(
     fields: Pick<Draft, 'operation' | 'key' | 'intervalMs' | 'needs'> & {
@@ -388,7 +398,7 @@ export class Plan {
   }
 }
 
-/** What must be sure before a start or promotion: other actions need nothing. */
+/** The prerequisite of an operation. Only starts and promotions have one. */
 function needsOf(subject: Subject, operation: string): Draft['needs'] {
   if (operation !== 'start' && operation !== 'promote') return 'nothing';
   if (subject.of.needsFencing) return 'fencing';

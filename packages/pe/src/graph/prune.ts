@@ -1,15 +1,15 @@
-/** Which of the settled actions are carried out, and which links between them count. */
+/** Selects the settled actions and links that go into the transition graph. */
 import { Flag, isOptional, isPseudo, isRunnable } from './draft.ts';
 import { has, Means } from './link-meaning.ts';
 import type { Plan } from './plan.ts';
 import type { Draft, Link } from './plan-elements.ts';
 
-/** Whether an action is in the graph. */
+/** Whether an action belongs in the transition graph. */
 export function isInGraph(plan: Plan, draft: Draft): boolean {
   if (!isRunnable(draft)) return false;
   if (isOptional(draft) && !has(draft.flags, Flag.always)) return false;
   const { subject, node } = draft;
-  // What is not managed is looked at, and nothing else.
+  // Unmanaged resources are only probed and monitored.
   if (subject !== undefined && !subject.isManaged && draft.operation !== 'monitor' && draft.intervalMs === 0)
     return false;
   if (isPseudo(draft) || draft.operation === 'stonith' || draft.operation === 'do_shutdown') return true;
@@ -19,7 +19,7 @@ export function isInGraph(plan: Plan, draft: Draft): boolean {
   return plan.isOnline(node) && !plan.isUnclean(node);
 }
 
-/** What each action before this one means to it, its links taken together. */
+/** Calls `use` once for each predecessor of an action, with the combined active flags of its links. */
 export function forEachBefore(draft: Draft, use: (first: Draft, meaning: number) => void): void {
   const { before } = draft;
   if (before.length === 1) {
@@ -34,7 +34,7 @@ export function forEachBefore(draft: Draft, use: (first: Draft, meaning: number)
 
 const onlyOrder = Means.thenImpliesFirstGraphed | Means.firstImpliesThenGraphed | Means.ordered;
 
-/** Whether `then` waits for `first`, given what their links mean in all and that both are in the graph. */
+/** Whether `then` waits for `first`, given the combined flags of their links. Both actions must be in the graph. */
 export function isWaitedFor(first: Draft, then: Draft, meaning: number): boolean {
   if (meaning === Means.nothing) return false;
   if (!isRunnable(first)) {
@@ -53,7 +53,7 @@ export function isWaitedFor(first: Draft, then: Draft, meaning: number): boolean
     const isElsewhere = first.node !== undefined && then.node !== undefined && first.node !== then.node;
     return !isElsewhere && !isOptional(first);
   }
-  // A failed instance that is not managed does not keep its clone from stopping.
+  // A failed, unmanaged instance does not prevent its clone from stopping.
   const owner = first.subject;
   if (owner !== undefined && owner !== then.subject && owner.isFailed && !owner.isManaged && isStop) {
     if (then.subject?.kind === 'clone') return false;
@@ -61,7 +61,10 @@ export function isWaitedFor(first: Draft, then: Draft, meaning: number): boolean
   return !isOptional(first) || has(first.flags, Flag.always);
 }
 
-/** Takes back orders that an operator must not give: between a guest's resource and what runs inside that guest. */
+/**
+ * Disables invalid links: configured orderings between a guest's launcher and resources on that guest, and cycles
+ * between migrations.
+ */
 export function dropInvalid(plan: Plan): void {
   const hasGuests = plan.clusterState.nodes.some(({ kind }) => kind !== 'member');
   for (const draft of plan.drafts.toReversed()) {
@@ -71,7 +74,7 @@ export function dropInvalid(plan: Plan): void {
       if (link.active === Means.nothing) continue;
       if (isInsideOwnGuest(plan, draft, link)) link.active = Means.nothing;
       else if (link.active === Means.ifOnSameNodeOrTarget && draft.operation === 'migrate_to') {
-        // Two resources that change places by migration cannot both wait for the other to have gone.
+        // Two resources that swap nodes by migration cannot both wait for the other to leave.
         if (isWaitedFor(link.first, draft, link.active) && leadsTo(draft, link.first)) link.active = Means.nothing;
       }
     }
@@ -83,7 +86,7 @@ function isInsideOwnGuest(plan: Plan, draft: Draft, { first, active }: Link): bo
   return first.node.kind !== 'member' && draft.subject !== undefined && plan.launcherOf(first.node) === draft.subject;
 }
 
-/** Whether `from` comes before `to` along links that count. */
+/** Whether `from` precedes `to` through active links. */
 function leadsTo(from: Draft, to: Draft): boolean {
   const visited = new Set<Draft>();
   const waiting = [to];

@@ -1,4 +1,7 @@
-/** Whether an action can be done at all, before orders are looked at: its node is there, and quorum allows it. */
+/**
+ * Determines whether an action is runnable before orderings are considered: its node must be available and the quorum
+ * policy must allow it.
+ */
 import type { OperationRecord } from '@systole/cib';
 import type { ClusterState } from '../cluster-state/cluster-state.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
@@ -6,7 +9,7 @@ import { clear, Flag, isPseudo, set } from './draft.ts';
 import { Role } from './subject.ts';
 import type { Draft, Subject } from './plan-elements.ts';
 
-/** What a plan knows of its nodes. */
+/** The node queries that this module needs from the action plan. */
 interface PlanNodes {
   readonly clusterState: ClusterState;
   readonly isOnline: (node: Node) => boolean;
@@ -16,7 +19,10 @@ interface PlanNodes {
   readonly mustFence: (node: Node, reason: string) => void;
 }
 
-/** Marks it as runnable or not; a node that can neither be asked nor trusted turns out to need fencing. */
+/**
+ * Sets or clears an action's runnable flag. An offline node on which a managed resource must stop is marked for
+ * fencing.
+ */
 export function judge(plan: PlanNodes, draft: Draft, subject: Subject): void {
   if (isPseudo(draft)) return;
   const { node } = draft;
@@ -56,8 +62,8 @@ function judgeByQuorum(plan: PlanNodes, draft: Draft, subject: Subject): void {
 }
 
 /**
- * It was sent to a node that is out of reach, and has not told since. Only a partition with quorum can fence that node: a
- * restart in place would make a second copy (simulator, with migrations, seed 1605716).
+ * Whether the resource was migrating to an offline node that has not reported since. Only a quorate partition can fence
+ * that node, so restarting in place could create a second active copy.
  */
 function mayHaveLeft({ clusterState }: PlanNodes, { of: instance }: Subject): boolean {
   if (!clusterState.options.isLive || instance.kind !== 'primitive') return false;

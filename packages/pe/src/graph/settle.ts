@@ -1,13 +1,13 @@
 /**
- * Decides which actions are needed and which can be done, by following what the links between them mean.
+ * Determines which actions are required and runnable by propagating ordering flags along the links.
  *
- * Each action is looked at with all links that lead to it. Where that changes it, or one before it, all that come
- * after a changed action are looked at again, until nothing changes. Changes go one way (optional becomes required,
- * runnable becomes unrunnable), so the end is reached after few visits of each action.
+ * Each action is visited with all its incoming links. When that changes the action or a predecessor, the successors of
+ * the changed action are visited again, until nothing changes. Changes are monotonic (optional → required, runnable →
+ * unrunnable), so each action is visited only a few times.
  *
- * A change is followed at once, before the next link is looked at, and newer links before older ones, as Pacemaker does:
- * the first that changes an action is said to be its reason, and where several could be, the same one is said. A chain
- * too long for the call stack goes on from a work list, in which an action waits at most once.
+ * As in Pacemaker, a change is propagated immediately, before the next link, and newer links come before older ones.
+ * The first link that changes an action is reported as its reason, so this order yields the same reasons as Pacemaker.
+ * A chain too long for the call stack continues from a work list, which holds each action at most once.
  */
 import { invariant } from '@systole/kernel';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
@@ -22,13 +22,19 @@ import type { Draft, Link, Subject } from './plan-elements.ts';
 import { isInterleaved, orderingFlags, placeFor, resolveEnd } from './link-ends.ts';
 import { withdraw } from './withdraw.ts';
 
-/** Dependents of dependents that are followed by recursion. */
+/** Maximum recursion depth when blocking colocated dependents. */
 const DEPTH_MAX = 400;
 
-/** Changes of changes that are followed by recursion: some six frames each, so that the stack stays below a third. */
+/**
+ * Maximum recursion depth when propagating changes. At about six frames per level, this uses less than a third of the
+ * stack.
+ */
 const LOOK_DEPTH_MAX = 200;
 
-/** An action has some eight flags that each change once; each change visits those linked to it. With room to spare. */
+/**
+ * A generous bound for detecting non-termination: an action has about eight flags, each changes once, and each change
+ * visits the linked actions.
+ */
 const VISITS_PER_ACTION = 200;
 
 /** Settles all drafts of the plan in place. */
@@ -60,7 +66,7 @@ class Settlement {
     }
   }
 
-  /** Looks at an action now, or where changes have led too deep, when those are done. */
+  /** Visits an action immediately, or queues it if the recursion is too deep. */
   #again(draft: Draft): void {
     if (this.#lookDepth >= LOOK_DEPTH_MAX) {
       this.#later(draft);
@@ -89,12 +95,12 @@ class Settlement {
     for (let at = after.length - 1; at >= 0; at--) this.#again((after[at] as Link).then);
   }
 
-  /** Looks at one action with everything before it. */
+  /** Visits one action and applies all its incoming links. */
   #look(then: Draft): void {
-    invariant(--this.#visitsLeft > 0, `settling does not end; last looked at ${then.subject?.id ?? ''} ${then.key}`);
+    invariant(--this.#visitsLeft > 0, `settling does not terminate; last visited ${then.subject?.id ?? ''} ${then.key}`);
     const before = then.flags;
     const counts = then.requiredBefore > 0 ? { runnable: 0 } : undefined;
-    if (counts !== undefined) clear(then, Flag.runnable); // until enough are counted
+    if (counts !== undefined) clear(then, Flag.runnable); // until enough runnable predecessors are counted
     let changed = 0;
     const links = then.before;
     for (let at = links.length - 1; at >= 0; at--) {
@@ -117,7 +123,7 @@ class Settlement {
     }
   }
 
-  /** Follows one link; says which of its two actions changed. */
+  /** Applies one link. Returns which of its two actions changed (`First`, `Then`). */
   #follow(link: Link, then: Draft, counts: { runnable: number } | undefined): number {
     const plan = this.#plan;
     const { first } = link;
@@ -139,7 +145,7 @@ class Settlement {
     if (first.subject?.kind === 'primitive' && then.subject?.kind === 'primitive' && isAtRest(link)) return 0;
     const real = resolveEnd(plan, first, then);
     if (real !== first) {
-      // Others wait until all of a collective is done, not for its beginning.
+      // Successors wait for the completion of a collective's action, not for its beginning.
       if (!plan.link(real, then, link.active)) return 0;
       link.active = Means.nothing;
       return Then;
@@ -149,7 +155,7 @@ class Settlement {
     return this.#apply(link, then, firstFlags, thenFlags, counts);
   }
 
-  /** Everything that a link means, in turn. */
+  /** Applies each active flag of a link in turn. */
   #apply(
     link: Link,
     then: Draft,
@@ -211,7 +217,7 @@ class Settlement {
     }
     if (has(link.active, Means.thenImpliesFirstGraphed) && !has(thenFlags, Flag.optional)) set(first, Flag.always);
 
-    // A stop that an operator must do first keeps everything back that would follow from it.
+    // A blocked stop needs operator intervention, so every action that it implies is blocked too.
     const implies = Means.firstImpliesThen | Means.thenImpliesFirst | Means.restart;
     if (
       has(link.active, implies) &&
@@ -239,7 +245,7 @@ class Settlement {
     return has(link.active, meaning) ? this.#update(subject, link.first, link.then, node, flags, filter, meaning) : 0;
   }
 
-  /** Applies one meaning in the way of the resource's kind. */
+  /** Applies one ordering flag, dispatching on the kind of resource. */
   #update(
     subject: Subject,
     first: Draft,
@@ -300,7 +306,7 @@ class Settlement {
     return changed;
   }
 
-  /** Each instance waits only for the other clone's instance on its node. */
+  /** Interleaved clones: each instance waits only for the other clone's instance on the same node. */
   #updateInterleaved(first: Draft, then: Draft, node: Node | undefined, filter: number, meaning: number): number {
     const plan = this.#plan;
     const firstSubject = first.subject as Subject;
@@ -311,7 +317,7 @@ class Settlement {
     for (const thenInstance of instancesOf(thenSubject)) {
       const firstInstance = compatibleInstance(plan, thenInstance, firstSubject, isDown ? 'now' : 'next');
       if (firstInstance === undefined) {
-        // Nothing to go with: an instance that needs a partner cannot come up.
+        // An instance that requires a counterpart on its node and has none cannot start.
         if (!isDown && has(meaning, Means.unrunnableFirstBlocks | Means.firstImpliesThen)) {
           const withdrawn = withdraw(thenInstance);
           for (const draft of withdrawn.drafts) this.#touch(draft);
@@ -338,7 +344,10 @@ class Settlement {
     this.#againAfter(draft);
   }
 
-  /** Of a bundle's instance, the container acts for some operations and what is inside it for others. */
+  /**
+   * An instance's action for interleaving. In a bundle, some operations belong to the container and others to the
+   * resource inside it.
+   */
   #instanceAction(
     of: Draft,
     instance: Subject,
@@ -355,20 +364,20 @@ class Settlement {
 
   #updatePair(first: Draft, then: Draft, flags: number, filter: number, meaning: number): number {
     const changed = applyMeaning(first, then, flags, filter, meaning);
-    if (has(changed, Then) && then.subject?.parent !== undefined) this.#again(then); // members of cloned groups restart with it
+    if (has(changed, Then) && then.subject?.parent !== undefined) this.#again(then); // members of a cloned group restart with the group
     return changed;
   }
 
-  /** What must run beside something that cannot start (or be promoted) cannot either. */
+  /** If a resource cannot start or be promoted, blocks the resources that have a mandatory colocation on it. */
   #blockDependents(draft: Draft): void {
     if (isRunnable(draft) || draft.subject === undefined) return;
     if (draft.operation !== 'start' && draft.operation !== 'promote') return;
     const whole = draft.subject.bundle ?? draft.subject.top;
     for (const child of whole.children) {
       const own = this.#plan.newest(child, keyOf(draft.operation));
-      if (own === undefined || isRunnable(own)) return; // a part of it can
+      if (own === undefined || isRunnable(own)) return; // at least one child can still run
     }
-    // What depends on it, and on that, and so on; a chain that is too long for the stack goes on from the list.
+    // Block dependents transitively. A chain too long for the call stack continues from the list.
     if (this.#depth >= DEPTH_MAX) {
       this.#blocking.push(draft);
       return;

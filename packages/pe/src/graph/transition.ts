@@ -1,13 +1,13 @@
 /**
- * What the policy engine decides: a graph of actions that leads from the present status to the wanted one. The
- * transition engine carries it out; the shell shows it. Field names follow the format `systole-simulate/1`.
+ * The policy engine's output: a graph of actions that takes the cluster from its current state to the desired one. The
+ * transition engine executes it and the shell displays it. Field names follow the `systole-simulate/1` format.
  */
 import { md5 } from '@systole/cib';
 
 export interface Transition {
   readonly settings: TransitionSettings;
   readonly actions: readonly TransitionAction[];
-  /** Pairs of indexes into `actions`: the first must be complete before the second may start. Without loops. */
+  /** Pairs of indexes into `actions`: the first must complete before the second may start. Acyclic. */
   readonly orderings: readonly (readonly [number, number])[];
   /** Only in a running cluster, and only while operations are pending. */
   readonly pending?: readonly PendingDependents[];
@@ -15,10 +15,10 @@ export interface Transition {
 
 /** An operation that was already in flight when the transition was planned, and the actions that must wait for it. */
 export interface PendingDependents {
-  /** The name of the resource in the history. */
+  /** The resource's name in the operation history. */
   readonly resource: string;
   readonly node: string;
-  /** The timeout that is configured for the pending operation. */
+  /** The configured timeout of the pending operation. */
   readonly timeoutMs: number;
   /** Indexes of the actions that depend on it directly. */
   readonly actions: readonly number[];
@@ -27,16 +27,16 @@ export interface PendingDependents {
 export interface TransitionSettings {
   readonly clusterDelayMs: number;
   readonly fencingTimeoutMs: number;
-  /** At most so many actions at a time; 0 or less: no limit. */
+  /** Maximum number of concurrent actions; 0 or less means no limit. */
   readonly batchLimit: number;
-  /** At most so many operations of agents at a time on one node; absent: no limit. */
+  /** Maximum number of concurrent agent operations per node; absent means no limit. */
   readonly nodeActionLimit?: number;
-  /** At most so many live migrations at a time on one node; -1: no limit. */
+  /** Maximum number of concurrent live migrations per node; -1 means no limit. */
   readonly migrationLimit: number;
-  /** What a failed stop (start) adds to the fail count: INFINITY, or 1. */
+  /** The amount that a failed stop or start adds to the fail count: INFINITY or 1. */
   readonly failedStopOffset: number;
   readonly failedStartOffset: number;
-  /** When something will change by itself (a failure expires, a rule's time comes), in seconds since 1970. */
+  /** When to recompute because a failure expires or a date rule changes, in seconds since the Unix epoch. */
   readonly recheckBy?: number;
 }
 
@@ -45,23 +45,23 @@ export type ActionKind =
   | 'rsc'
   /** Fencing or unfencing a node. */
   | 'fence'
-  /** Something the cluster manager does itself: `do_shutdown`, `clear_failcount`, `lrm_delete`. */
+  /** An action of the cluster manager itself: `do_shutdown`, `clear_failcount` or `lrm_delete`. */
   | 'cluster'
-  /** Runs nothing; orders other actions. */
+  /** Executes nothing and only orders other actions. */
   | 'pseudo';
 
 export interface TransitionAction {
   readonly kind: ActionKind;
   /** `start`, `stop`, `monitor`, `promote`, …; `reboot`, `off`, `on`; `do_shutdown`, …; `running`, `stopped`, … */
   readonly operation: string;
-  /** `RESOURCE_OPERATION_INTERVAL`, with the name that the resource has in the history. */
+  /** `RESOURCE_OPERATION_INTERVAL`, using the resource's name in the history. */
   readonly key: string;
-  /** Where it runs; for fencing, the node that is fenced. Absent for pseudo-actions. */
+  /** The node that runs the action or, for fencing, the target. Absent for pseudo-actions. */
   readonly node?: string;
   readonly nodeId?: string;
-  /** The cluster node that relays to a remote or guest node. */
+  /** The cluster member that relays the action to a remote or guest node. */
   readonly via?: string;
-  /** The resource's id in the configuration, and the instance's name where it is a clone's. */
+  /** The resource's configured id (`resource`) and, for a clone instance, the instance name (`instance`). */
   readonly resource?: string;
   readonly instance?: string;
   readonly instanceKey?: string;
@@ -69,40 +69,46 @@ export interface TransitionAction {
   readonly agent?: string;
   readonly intervalMs?: number;
   readonly timeoutMs?: number;
-  /** Of what makes a resource run: how long its stop may take, in case its configuration is gone when it is stopped. */
+  /**
+   * On starts, probes and `migrate_from`: the stop timeout, in case the resource is no longer configured when it is
+   * stopped.
+   */
   readonly stopTimeoutMs?: number;
-  /** The exit code that means success: 0, or for probes 7 (not running), for promoted monitors 8. */
+  /** The exit code that means success: 0, 7 (not running) for probes, or 8 for monitors of the promoted role. */
   readonly expectedExitCode?: number;
   readonly role?: string;
   readonly mode?: string;
-  /** Higher goes first where a limit makes actions wait. */
+  /** When a limit makes actions wait, higher priorities run first. */
   readonly priority?: number;
-  /** A fencing that happens by recovering the resource that the guest node runs in. */
+  /** The fencing of a guest node, implied by the recovery of its launcher. */
   readonly isImplied?: boolean;
-  /** The transition goes on if it fails. */
+  /** The transition continues even if this action fails. */
   readonly canFail?: boolean;
-  /** The two nodes of a live migration. */
+  /** Source and target node of a live migration. */
   readonly source?: string;
   readonly target?: string;
   /** Ids of nodes that this action takes down. */
   readonly downed?: readonly string[];
-  /** Remote nodes, by id, that are to be told that they are in maintenance, or not any more. */
+  /** The new maintenance state to send to each remote node, by node id. */
   readonly maintenance?: Readonly<Record<string, boolean>>;
-  /** The resource stays locked to this node; since when, in seconds since 1970. */
+  /** The resource stays locked to this node. The value is the lock time in seconds since the Unix epoch. */
   readonly shutdownLock?: number;
   /** The agent's parameters, by name. */
   readonly parameters: Readonly<Record<string, string>>;
-  /** The resource's, where the operation has parameters of its own: what was started before may have had others. */
+  /**
+   * The resource's parameters alone. Present if the operation has its own parameters, which may differ from those used
+   * for the start.
+   */
   readonly resourceParameters?: Readonly<Record<string, string>>;
-  /** Meta attributes of the resource and operation, by name, without `CRM_meta_`. */
+  /** Meta attributes of the resource and operation, without the `CRM_meta_` prefix. */
   readonly meta: Readonly<Record<string, string>>;
-  /** Why this action is in the graph, in words for an operator. */
+  /** Why this action is in the graph, as operator text. */
   readonly reason?: string;
 }
 
 /**
- * The meta attributes that the executor gets and passes on to the agent: those of `meta`, and those that the
- * transition has fields for. (What every operation has, such as its timeout, the executor knows by itself.)
+ * The meta attributes that the executor passes to the agent: `meta` plus those with dedicated action fields. The
+ * executor itself adds the ones common to all operations, such as the timeout.
  */
 export function executorMeta(action: TransitionAction): Readonly<Record<string, string>> {
   const { role, source, target, expectedExitCode } = action;
@@ -115,6 +121,6 @@ export function executorMeta(action: TransitionAction): Readonly<Record<string, 
   };
 }
 
-/** A fingerprint, to see whether a decision that is made again is the same: settings, actions and orderings, to the byte. */
+/** A hash of the settings, actions and orderings, for checking that a recomputed decision is identical. */
 export const transitionDigest = ({ settings, actions, orderings }: Transition): string =>
   md5(JSON.stringify([settings, actions, orderings]));

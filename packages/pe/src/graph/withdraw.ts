@@ -1,11 +1,11 @@
-/** Takes a resource's place away while actions are settled: it stops where it is, and starts nowhere. */
+/** Unassigns a resource during settling, so that it stops where it is active and starts nowhere. */
 import { clear, Flag } from './draft.ts';
 import { Role } from './subject.ts';
 import type { Draft, Subject } from './plan-elements.ts';
 
 export interface Withdrawn {
   readonly wasPlaced: boolean;
-  /** The actions that changed. */
+  /** The actions whose flags changed. */
   readonly drafts: readonly Draft[];
 }
 

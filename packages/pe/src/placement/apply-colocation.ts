@@ -1,6 +1,6 @@
 /**
- * Applies a colocation to its dependent once the primary is placed: to the dependent's scores while it has no node,
- * and to its promotion priority once it has one and only its role is open.
+ * Applies a colocation to its dependent after the primary has been placed. It changes the dependent's node scores if
+ * the dependent is still unassigned, and its promotion priority if only its role remains to be chosen.
  */
 import { INFINITY } from '@systole/cib';
 import {
@@ -26,7 +26,7 @@ import { sortedNodeSlots } from './compare-nodes.ts';
 import { explainChange } from './colocation-scores.ts';
 import { placeValue } from './same-place.ts';
 
-/** Applies `link` to `dependent`; the result is what was added to its promotion priority. */
+/** Applies `link` to `dependent`. Returns the amount added to the dependent's promotion priority. */
 export function applyLink(
   state: PlacementState,
   dependent: Slot,
@@ -59,7 +59,7 @@ function applyToPrimitive(state: PlacementState, dependent: Slot, primary: Slot,
   }
 }
 
-/** The first member of a group leads the others where the group must go. */
+/** Applies a colocation whose dependent is a group. It affects the first member, which the other members follow. */
 function applyToGroup(state: PlacementState, group: Slot, primary: Slot, link: Link): number {
   const { instance } = group;
   let delta = 0;
@@ -68,7 +68,7 @@ function applyToGroup(state: PlacementState, group: Slot, primary: Slot, link: L
     if (first === undefined) return 0;
     delta = applyLink(state, first, primary, link, true);
   } else {
-    // Members that may be anywhere cannot all be forced to one place.
+    // The members of a non-colocated group cannot all be forced onto one node.
     if (link.score >= INFINITY) return 0;
     for (const member of group.children) delta = sum(delta, applyLink(state, member, primary, link, false));
   }
@@ -76,7 +76,10 @@ function applyToGroup(state: PlacementState, group: Slot, primary: Slot, link: L
   return delta;
 }
 
-/** What must be with a group must be with its last member, which is there only if all are; what would like to, with its first. */
+/**
+ * Applies a colocation whose primary is a group. A mandatory colocation uses the last member, which runs only if all
+ * members do; an optional one uses the first.
+ */
 function applyWithGroup(state: PlacementState, dependent: Slot, group: Slot, link: Link): number {
   if (group.isProvisional) return 0;
   const { instance } = group;
@@ -151,12 +154,12 @@ function applyWithBundle(state: PlacementState, dependent: Slot, bundle: Slot, l
   return delta;
 }
 
-/** Scores with every other node banned. */
+/** A copy of `scores` with every node except `hosts` banned. */
 function onlyOn(scores: Int32Array, hosts: ReadonlySet<number>): Int32Array {
   return scores.map((score, at) => (score === ABSENT || hosts.has(at) ? score : -INFINITY));
 }
 
-/** Adds a link's score where the primary is; a link that must hold bans all other places. */
+/** Adds the colocation's score on the primary's node. A mandatory colocation bans all other nodes instead. */
 function applyToScores(state: PlacementState, dependent: Slot, primary: Slot, link: Link): void {
   const { score, nodeAttribute } = link;
   const nodeSlot = primary.place === NOWHERE ? undefined : state.nodeSlots[primary.place];
@@ -176,13 +179,13 @@ function applyToScores(state: PlacementState, dependent: Slot, primary: Slot, li
       scores[at] = -INFINITY;
     }
   }
-  // A finite score that leaves no node is dropped; an infinite one is not.
+  // Ignore a finite colocation that would leave no eligible node. An infinite one always applies.
   if (Math.abs(score) < INFINITY && !anyAvailable(state, scores)) return;
   dependent.scores = scores;
   explainChange(state, dependent, before, link, 'dependent');
 }
 
-/** Changes the promotion priority of a placed dependent by where the primary is. */
+/** Adjusts the promotion priority of an assigned dependent according to the primary's node and role. */
 function applyToPriority(state: PlacementState, dependent: Slot, primary: Slot, link: Link): number {
   const here = state.nodeSlots[dependent.place];
   if (here === undefined) return 0;
@@ -205,7 +208,10 @@ function applyToPriority(state: PlacementState, dependent: Slot, primary: Slot, 
   return delta;
 }
 
-/** With the promoted (or unpromoted) instances of a clone: where they are, and how much they are wanted there. */
+/**
+ * Applies a colocation with the promoted or unpromoted instances of a clone, using their nodes and their scores on
+ * those nodes.
+ */
 function applyWithRole(state: PlacementState, dependent: Slot, clone: Slot, link: Link): void {
   const before = dependent.scores;
   let scores = before;
@@ -245,7 +251,7 @@ function addedAt(
   });
 }
 
-/** Promoted with another clone's promoted (or unpromoted) instance. */
+/** Applies a colocation of a promoted instance with another clone's promoted or unpromoted instance. */
 function applyPromotedWithRole(state: PlacementState, dependent: Slot, clone: Slot, link: Link): number {
   if (compatibleInstance(state, dependent, clone, link.primaryRole, link.nodeAttribute) !== undefined) {
     dependent.priority = sum(dependent.priority, link.score);
@@ -256,7 +262,10 @@ function applyPromotedWithRole(state: PlacementState, dependent: Slot, clone: Sl
   return -INFINITY;
 }
 
-/** Instance by instance: the dependent says so, and both have as many on a node. */
+/**
+ * Whether the colocation applies instance by instance: the dependent has `interleave=true`, and both clones allow the
+ * same number of instances per node.
+ */
 function canInterleave(link: Link): boolean {
   const { instance } = link.dependent;
   if (instance.kind !== 'clone' && instance.kind !== 'bundle') return false;
@@ -270,7 +279,7 @@ function maxPerNode(slot: Slot): number {
   return instance.kind === 'bundle' ? instance.perHost : 1;
 }
 
-/** The clone's instance where the dependent is, or on the best node where it may be. */
+/** The clone's instance on the dependent's node or, if the dependent is unassigned, on its best allowed node. */
 function compatibleInstance(
   state: PlacementState,
   dependent: Slot,
@@ -302,7 +311,7 @@ function compatibleInstance(
   return undefined;
 }
 
-/** The bundle's container on the dependent's host, or on the best node where it may be. */
+/** The bundle's container on the dependent's host or, if the dependent is unassigned, on its best allowed node. */
 function compatibleContainer(state: PlacementState, dependent: Slot, bundle: Slot): Slot | undefined {
   const { instance } = bundle;
   if (instance.kind !== 'bundle') return undefined;

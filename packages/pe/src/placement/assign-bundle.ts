@@ -1,6 +1,6 @@
 /**
- * Places a bundle: its containers first, as instances; then what belongs to each (address, connection), then the
- * primitive inside, which can only be on the node that its container makes.
+ * Places a bundle: first its containers, like clone instances; then each container's IP address and connection; finally
+ * the bundled primitive, which can run only on its container's guest node.
  */
 import { INFINITY } from '@systole/cib';
 import type { Replica } from '../cluster-state/nodes-and-instances.ts';
@@ -40,7 +40,8 @@ function assignReplica(state: PlacementState, replica: Replica, prefer: number, 
   const host = container.place === NOWHERE ? undefined : state.nodeSlots[container.place];
   if (replica.remote !== undefined) {
     if (host?.connection !== undefined) {
-      // A node has one connection at a time: where the container is on a remote node, both connections are together.
+      // If the container runs on a remote node, the replica's connection must be on the same member as that node's
+      // connection.
       addLink(state, {
         id: '#replica-remote-with-host-remote',
         dependent: replica.remote,

@@ -1,4 +1,4 @@
-/** Places a clone: what it goes with first, then its instances, then, if it is promotable, their roles. */
+/** Places a clone: first the primaries of its colocations, then its instances and, if it is promotable, their roles. */
 import { NOWHERE, type PlacementState, type Slot } from './placement-state.ts';
 import { stayInPlace } from './stay-in-place.ts';
 import { assignInstances, sortInstances } from './assign-instances.ts';

@@ -1,9 +1,9 @@
-/** Places a group: its members in order, each going with the one before it by the implied colocation. */
+/** Places a group's members in order. An implicit colocation keeps each member with the previous one. */
 import { NOWHERE, type PlacementState, type Slot } from './placement-state.ts';
 import { showScores } from './score-rows.ts';
 
 export function assignGroup(state: PlacementState, slot: Slot, prefer: number, isFinal: boolean): number {
-  // A group has no place of its own: `NOWHERE` once it is done, as for everything that is not a primitive.
+  // Only primitives have their own node, so a group that is already placed returns `NOWHERE`.
   if (!slot.isProvisional || slot.isAssigning) return NOWHERE;
   const first = slot.children[0];
   if (first === undefined) {

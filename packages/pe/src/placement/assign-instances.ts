@@ -1,9 +1,10 @@
 /**
- * Places the instances of a clone, or the containers of a bundle: who comes first, and on which nodes how many.
+ * Places the instances of a clone or the containers of a bundle, deciding their order and how many go on each node.
  *
- * First each active instance is tried on its node, as long as that has no more than its fair share; then the rest.
- * A try can show that another node wants an instance more: then one is reserved there and the try is repeated, so
- * that nodes get instances by preference, but those that are running move as little as possible.
+ * Each active instance is first tried on its current node, unless that node already has its fair share; the remaining
+ * instances are placed afterwards. If the attempt shows that another node is preferred, an instance is reserved for
+ * that node and the attempt is repeated. Nodes therefore get instances in order of preference, while active instances
+ * move as little as possible.
  */
 import { INFINITY } from '@systole/cib';
 import { byNumber, inTurn, by, type Compare } from '@systole/kernel';
@@ -13,13 +14,13 @@ import { hasInfluence, linksAsDependent, linksAsPrimary } from './colocation-lin
 import { factorOf } from './colocation-factor.ts';
 import { mergeScores } from './colocation-scores.ts';
 
-/** What decides an instance's turn, worked out once for a sort. */
+/** The sort key of an instance, computed once per sort. */
 interface Turn {
   readonly slot: Slot;
   readonly activeCount: number;
   readonly isOnForbiddenNode: boolean;
   readonly priority: number;
-  /** The node it is on and may stay on. */
+  /** The instance's current node, or `NOWHERE` if it is inactive or banned there. */
   readonly current: number;
   readonly isNodeUsable: boolean;
   readonly isParentAllowed: boolean;
@@ -29,12 +30,12 @@ interface Turn {
   readonly number: number;
 }
 
-/** The instances in the order in which they are placed. */
+/** Sorts instances into the order in which they are placed. */
 export function sortInstances(state: PlacementState, instances: readonly Slot[]): Slot[] {
   return sortTurns(state, instances, compareTurns);
 }
 
-/** As `sortInstances`, after another comparison that comes first. */
+/** Like `sortInstances`, with `first` as the primary comparison. */
 export function sortInstancesAfter(state: PlacementState, instances: readonly Slot[], first: Compare<Slot>): Slot[] {
   return sortTurns(
     state,
@@ -75,7 +76,10 @@ function turnOf(state: PlacementState, slot: Slot): Turn {
   };
 }
 
-/** Active on fewer nodes, not where it may not be, priority, active, on a usable node, on an allowed node, … */
+/**
+ * Prefers, in turn: active on fewer nodes, not on a banned node, higher priority, active, on an available node, on an
+ * allowed node, fewer instances on that node, not failed, higher colocation score, lower instance number.
+ */
 function compareTurns(a: Turn, b: Turn): number {
   if (a.activeCount > 0 && b.activeCount > 0 && a.activeCount !== b.activeCount) return a.activeCount - b.activeCount;
   if (a.isOnForbiddenNode !== b.isOnForbiddenNode) return Number(a.isOnForbiddenNode) - Number(b.isOnForbiddenNode);
@@ -102,7 +106,7 @@ function instanceNumber(id: string): number {
   return Number.isNaN(number) ? 0 : number;
 }
 
-/** What all that the instance is colocated with, in either direction, makes of the node it is on. */
+/** The score of a node after adding the instance's colocations in both directions. */
 function colocationScoreAt(state: PlacementState, slot: Slot, at: number): number {
   let scores: Int32Array = new Int32Array(slot.scores.length).fill(ABSENT);
   scores[at] = state.nodeSlots[at]?.node.score ?? 0;
@@ -119,7 +123,7 @@ function colocationScoreAt(state: PlacementState, slot: Slot, at: number): numbe
   return scores[at] ?? 0;
 }
 
-/** Places up to `max` of the instances, at most `perNode` on a node; the rest will be stopped. */
+/** Places up to `max` instances, at most `perNode` per node. The remaining instances will be stopped. */
 export function assignInstances(
   state: PlacementState,
   holder: Slot,
@@ -150,7 +154,7 @@ export function assignInstances(
   }
 }
 
-/** The node of an active, healthy instance, if that can run it and has not had its share. */
+/** The current node of a healthy instance, if that node is available and does not have its fair share yet. */
 function preferredNode(state: PlacementState, holder: Slot, instance: Slot, fairShare: number): number {
   if (instance.current === NOWHERE || instance.instance.isFailed) return NOWHERE;
   const nodeSlot = state.nodeSlots[instance.current];
@@ -173,7 +177,7 @@ const countOn = (holder: Slot, place: number): void => {
   holder.counts[place] = (holder.counts[place] ?? 0) + 1;
 };
 
-/** Bans an instance from nodes that cannot run it, or have enough of its kind. */
+/** Bans an instance from nodes that cannot run it or that already have the maximum number of instances. */
 function banUnusable(state: PlacementState, holder: Slot, instance: Slot, perNode: number): void {
   for (const nodeSlot of state.nodeSlots) {
     const at = nodeSlot.index;
@@ -191,7 +195,7 @@ function banUnusable(state: PlacementState, holder: Slot, instance: Slot, perNod
   }
 }
 
-/** Tries to leave an instance where it is; everything is as before if that fails. */
+/** Tries to keep an instance on its current node, and rolls back all changes if that fails. */
 function assignEarly(
   state: PlacementState,
   holder: Slot,
@@ -216,7 +220,7 @@ function assignEarly(
       instance.isProvisional = true;
       break;
     }
-    // Another node wants one more: leave it one, and try again with what remains.
+    // Another node is preferred: reserve an instance for it and try again.
     reserved += 1;
     takeOff(state, instance);
     place = NOWHERE;
@@ -228,7 +232,7 @@ function assignEarly(
   return true;
 }
 
-/** Copies of the scores of a slot and of all inside it. */
+/** Copies the scores of a slot and all its descendants. */
 function scoresOf(slot: Slot): readonly Int32Array[] {
   return [slot.scores.slice(), ...slot.children.flatMap(scoresOf)];
 }

@@ -1,4 +1,4 @@
-/** Places a primitive: first what it must go with, then what it would like to, then the best node. */
+/** Places a primitive: applies mandatory colocations, then optional ones, then chooses the best node. */
 import { INFINITY } from '@systole/cib';
 import {
   addScoreDeep,
@@ -21,7 +21,7 @@ import { holdWithoutQuorum } from './without-quorum.ts';
 
 export function assignPrimitive(state: PlacementState, slot: Slot, prefer: number, isFinal: boolean): number {
   const { parent } = slot;
-  // Never an inner one before the outer one, which may decide about it.
+  // Place the parent first, because it may place this resource itself.
   if (parent !== undefined && !parent.isAssigning) state.methods.assign(state, parent, prefer, isFinal);
   if (!slot.isProvisional) return slot.place;
   if (slot.isAssigning) return NOWHERE;
@@ -58,7 +58,10 @@ export function assignPrimitive(state: PlacementState, slot: Slot, prefer: numbe
   return slot.place;
 }
 
-/** Places the primary first, then applies the link; what leaves no node is undone if the score is finite. */
+/**
+ * Places the primary, then applies the colocation. A finite anti-colocation, or a colocation of the promoted role, is
+ * undone if it leaves no eligible node.
+ */
 function applyAsDependent(state: PlacementState, slot: Slot, link: Link): void {
   const isRevocable = link.dependentRole >= PROMOTED || (link.score < 0 && link.score > -INFINITY);
   const before = slot.scores.slice();
@@ -68,7 +71,10 @@ function applyAsDependent(state: PlacementState, slot: Slot, link: Link): void {
   touch(state, slot);
 }
 
-/** A remote node will be there if its connection will be; it need not be fenced if that is made again elsewhere. */
+/**
+ * Updates a remote node after its connection is placed. The node is online if the connection will run, and a node that
+ * was never seen then needs no fencing.
+ */
 function connect(state: PlacementState, slot: Slot): void {
   const node = state.clusterState.nodeByName.get(slot.id);
   const nodeSlot = node === undefined ? undefined : state.nodeSlots[node.index];
@@ -78,7 +84,7 @@ function connect(state: PlacementState, slot: Slot): void {
     if (!nodeSlot.node.isSeen) nodeSlot.isUnclean = false;
   } else {
     nodeSlot.isShutdown = true;
-    // Nobody will be able to stop what it runs.
+    // Without a connection, the node's resources cannot be stopped.
     if (nodeSlot.node.isCutOff && nodeSlot.node.running.length > 0)
       state.fencing.push({ node: nodeSlot.node, reason: 'it will not be connected again' });
   }

@@ -1,10 +1,10 @@
 /**
- * Placement: which instance goes to which node, and in which role. (cluster state, constraints) → placement.
+ * The placement stage: (cluster state, constraints) → the node and role of each instance.
  *
- * Resources are placed one after the other and never moved again, so the order decides who chooses first: remote
- * connections (what they make available is needed by the rest), then by priority, then as configured; with a
- * placement strategy also by how much a resource is bound to its node. Placing a resource first places what it
- * depends on by colocation, wherever that stands in the order.
+ * Resources are placed one at a time and never reassigned, so the order matters. Remote connections come first, because
+ * other resources need their nodes. The rest follow by priority, then in configuration order; with a placement
+ * strategy, also by how strongly they prefer their nodes. Placing a resource first places the primaries of its
+ * colocations, wherever they are in that order.
  */
 import { compareNumbers } from './compare-numbers.ts';
 import { INFINITY } from '@systole/cib';
@@ -27,7 +27,7 @@ import { rowsOf } from './score-rows.ts';
 import { setUp } from './initial-state.ts';
 
 export interface PlaceOptions {
-  /** Keep where each score comes from; costs time and memory. */
+  /** Record the source of each score. Costs time and memory. */
   readonly explains?: boolean;
 }
 
@@ -51,7 +51,7 @@ export function assign(clusterState: ClusterState, constraints: Constraints, opt
   return resultOf(state, order, first);
 }
 
-/** Only orders around unfencing and for room on a node ask which nodes it might have gone to. */
+/** Whether the resource's initial candidate nodes must be saved. Only unfencing and utilization orderings use them. */
 const asksForCandidates = (state: PlacementState, slot: Slot): boolean =>
   state.clusterState.options.hasUnfencing || (state.usesUtilization && (primitiveOf(slot)?.utilization.size ?? 0) > 0);
 
@@ -71,7 +71,10 @@ const methods: Methods = {
   },
 };
 
-/** The cluster state's order, unless a placement strategy asks for the ones first that are most bound to a node. */
+/**
+ * The order of placement: that of the cluster state or, with a placement strategy, the resources with the strongest
+ * node preferences first.
+ */
 function placingOrder(state: PlacementState): readonly Slot[] {
   if (!state.usesUtilization) return state.roots;
   const base = new Int32Array(state.nodeSlots.map((nodeSlot) => nodeSlot.node.score));
@@ -115,7 +118,7 @@ function resultOf(state: PlacementState, order: readonly Slot[], first: readonly
 const roleNames: readonly InstanceRole[] = ['Unknown', 'Stopped', 'Started', 'Unpromoted', 'Promoted'];
 const discoveries = ['always', 'never', 'exclusive'] as const;
 
-/** A class, since an object with accessors of its own is slow to make and to read. */
+/** A class, because object literals with their own getters are slow to create and read. */
 class PlaceOfSlot implements Place {
   readonly instance: Place['instance'];
   readonly node: Node | undefined;
@@ -140,7 +143,7 @@ class PlaceOfSlot implements Place {
     this.role = roleNames[slot.role] ?? 'Unknown';
     this.isManaged = slot.isManaged;
     this.isBlocked = slot.isBlocked;
-    // An instance's own was spent as its promotion score.
+    // A promotable instance's own priority field was reused for its promotion score.
     this.priority = slot.parent !== undefined && topIsPromotable(slot) ? slot.parent.instance.priority : slot.priority;
     this.hasExclusiveProbes = slot.hasExclusiveProbes;
     this.children = slot.children.map((child) => child.instance);
@@ -151,7 +154,7 @@ class PlaceOfSlot implements Place {
     this.#first = first;
   }
 
-  /** Made when asked for: few instances are, and with many nodes it is the largest part of the result. */
+  /** Built on demand. Few instances need it, and with many nodes it would dominate the size of the result. */
   get allowed(): Place['allowed'] {
     return (this.#allowed ??= allowedOf(this.#slot));
   }

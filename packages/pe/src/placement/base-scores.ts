@@ -1,8 +1,8 @@
 /**
- * What each resource by itself says about nodes, before any other resource is looked at: tickets, node health, locks,
- * location constraints, stickiness, failures, exclusive discovery, and what remote nodes cannot run.
+ * Computes each resource's node scores before colocations are applied: tickets, node health, shutdown locks, location
+ * constraints, stickiness, fail counts and exclusive discovery.
  *
- * All of these add up, so their order does not matter; only -INFINITY beats what is added to it.
+ * The scores are added, so their order does not matter. -INFINITY overrides everything else.
  */
 import { INFINITY, metaAttribute } from '@systole/cib';
 import type { LocationRule, TicketRule } from '../constraints/constraint.ts';
@@ -50,7 +50,7 @@ function noteReadScores(state: PlacementState): void {
   }
 }
 
-/** What the lack of a ticket means for a resource: it may not run, or only not be promoted, or is left as it is. */
+/** Applies the loss policy of a missing ticket: the resource is banned, only kept from being promoted, or frozen. */
 function applyTicket(state: PlacementState, slot: Slot, rule: TicketRule): void {
   if (rule.isGranted && !rule.isStandby) return;
   if (slot.children.length > 0) {
@@ -85,18 +85,21 @@ function applyTicket(state: PlacementState, slot: Slot, rule: TicketRule): void 
   }
 }
 
-/** A member that is unclean already will be fenced without this reason. */
+/**
+ * Fences a node for `loss-policy=fence`. A member that is already unclean is fenced anyway and keeps its original
+ * reason.
+ */
 function fenceForTicket(state: PlacementState, node: Node): void {
   const nodeSlot = state.nodeSlots[node.index];
   if (nodeSlot === undefined || (node.kind === 'member' && nodeSlot.isUnclean)) return;
   state.fencing.push({ node, reason: 'deadman ticket was lost' });
-  // A guest is fenced by recovering what it runs in, and may come up again at once.
+  // A guest is fenced by recovering its launcher, and may be available again immediately.
   if (node.kind === 'guest') return;
   nodeSlot.isUnclean = true;
   updateAvailability(nodeSlot);
 }
 
-/** A clone whose promoted role needs a ticket that is not there has no promoted instance. */
+/** The constraint that prevents promotion of a clone because its ticket is not granted or is in standby. */
 export function lacksPromotionTicket(state: PlacementState, slot: Slot): TicketRule | undefined {
   const rules = state.constraints.ticketsOf.get(slot.instance) ?? [];
   return rules.find((rule) => rule.role === 'Promoted' && (!rule.isGranted || rule.isStandby));
@@ -135,8 +138,8 @@ function applyLocation(state: PlacementState, slot: Slot, rule: LocationRule, ha
 }
 
 /**
- * Adds a location's scores to a resource and what is inside. Of a group whose members stay together only the first
- * member gets them: the others follow it, and would count them again. The nodes become allowed for all.
+ * Adds a location's scores to a resource and its descendants, and allows the nodes for all of them. In a colocated
+ * group only the first member gets the scores; the others follow it and would otherwise count them again.
  */
 function applyScores(
   state: PlacementState,
@@ -178,7 +181,7 @@ function applyScores(
 
 function locate(state: PlacementState, slot: Slot, at: number, score: number, mode: number): void {
   const before = slot.scores[at] ?? ABSENT;
-  // A rule may hold on every node; what is not a bundle's own is still never looked for inside it.
+  // A rule can match every node, but resources outside a bundle must still never be probed on its nodes.
   if (before === ABSENT && state.nodeSlots[at]?.isBundleNode === true) setDiscovery(slot, at, PROBE_NEVER);
   slot.scores[at] = before === ABSENT ? score : sum(before, score);
   if ((slot.discovery?.[at] ?? 0) < mode) {
@@ -187,7 +190,10 @@ function locate(state: PlacementState, slot: Slot, at: number, score: number, mo
   }
 }
 
-/** What runs in one place likes to stay; in a cluster that opts in, only where it is still allowed. */
+/**
+ * Adds stickiness on the node where a resource is active. In an opt-in cluster this applies only if the node is still
+ * allowed.
+ */
 function applyStickiness(state: PlacementState, slot: Slot): void {
   if (slot.children.length > 0) {
     for (const child of slot.children) applyStickiness(state, child);
@@ -200,7 +206,10 @@ function applyStickiness(state: PlacementState, slot: Slot): void {
   addScoreDeep(state, slot, node.index, stickiness, { type: 'stickiness' });
 }
 
-/** Failed as often as `migration-threshold` allows: away from here, unless the count is about to be cleared. */
+/**
+ * Bans a resource from nodes where its fail count has reached `migration-threshold`, unless the count is about to be
+ * cleared.
+ */
 function applyFailures(state: PlacementState): void {
   const { clusterState } = state;
   const cleared = new Set<string>();
@@ -223,7 +232,7 @@ function applyFailures(state: PlacementState): void {
   }
 }
 
-/** Where probes are exclusive to some nodes, the resource is too. */
+/** With `resource-discovery=exclusive`, bans the resource from all nodes that are not marked exclusive. */
 function applyExclusiveDiscovery(state: PlacementState, slot: Slot): void {
   if (!slot.hasExclusiveProbes && !topSlot(slot, false).hasExclusiveProbes) return;
   for (const child of slot.children) applyExclusiveDiscovery(state, child);

@@ -1,10 +1,10 @@
-/** Finds the parts of a bundle's replicas among the slots. */
+/** Finds the slots of a bundle replica's parts. */
 import type { Replica } from '../cluster-state/nodes-and-instances.ts';
 import { topSlot, type PlacementState, type Slot, slotOf } from './placement-state.ts';
 
 export const containerIn = (state: PlacementState, replica: Replica): Slot => slotOf(state, replica.container);
 
-/** Of a replica's container, the instance that runs inside it. */
+/** The instance that runs inside a replica's container; undefined for any other slot. */
 export function innerOf(slot: Slot): Slot | undefined {
   const { instance } = slot;
   if (instance.kind !== 'primitive' || !instance.isReplicaContainer) return undefined;

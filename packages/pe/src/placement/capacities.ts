@@ -1,4 +1,7 @@
-/** What a node has left of each kind of capacity. Nodes are compared by it for each resource, so kinds have numbers. */
+/**
+ * A node's free capacity by utilization attribute. Nodes are compared for every resource, so the attributes are also
+ * indexed by number.
+ */
 
 const AMOUNT_MAX = 0x7fff_ffff;
 const AMOUNT_MIN = -0x8000_0000;
@@ -6,12 +9,12 @@ const AMOUNT_MIN = -0x8000_0000;
 export const addAmounts = (a: number, b: number): number => Math.max(AMOUNT_MIN, Math.min(AMOUNT_MAX, a + b));
 
 export class Capacities {
-  /** Those that the node has, then those that only resources on it speak of. */
+  /** The node's configured attributes, followed by those that only its resources use. */
   readonly byName = new Map<string, number>();
   readonly #byNumber: number[] = [];
   readonly #numbers: Map<string, number>;
 
-  /** All nodes that are compared share `numbers`, which gets the kinds as they turn up. */
+  /** `numbers` maps attribute names to indexes. It is shared by all nodes and grows as new names appear. */
   constructor(amounts: ReadonlyMap<string, number>, numbers: Map<string, number>) {
     this.#numbers = numbers;
     for (const [name, amount] of amounts) this.#set(name, amount);
@@ -21,7 +24,7 @@ export class Capacities {
     this.#set(name, addAmounts(this.byName.get(name) ?? 0, amount));
   }
 
-  /** In how many kinds `other` has more left, less the kinds in which this has more. */
+  /** The number of attributes in which `other` has more free capacity, minus the number in which this node has more. */
   compare(other: Capacities): number {
     let result = 0;
     for (let kind = 0; kind < this.#numbers.size; kind += 1) {

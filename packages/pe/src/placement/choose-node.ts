@@ -1,13 +1,16 @@
-/** Puts a primitive on a node, or takes it off again: the only place where nodes' counts and capacities change. */
+/**
+ * Assigns a primitive to a node and unassigns it. No other module changes the nodes' resource counts and free capacity.
+ */
 import { ABSENT, NOWHERE, primitiveOf, STOPPED, type PlacementState, type Slot } from './placement-state.ts';
 import { compareNodes } from './compare-nodes.ts';
 import { banInsufficient, consume, release } from './utilization.ts';
 
 /**
- * Places a primitive on the best of its allowed nodes: `prefer` where that is as good as any, the node it is on
- * where that is as good and better than nothing, else the first in the order of nodes.
+ * Assigns a primitive to its best allowed node. `prefer` wins a tie; next comes the current node, if its score is
+ * positive; otherwise `compareNodes` decides.
  *
- * True if it has a node. `isFinal` false: if it gets none, nothing is decided and `takeOff` undoes what was.
+ * Returns true if a node was found. If `isFinal` is false and no node is found, the resource is not marked to stop, and
+ * `unassign` reverts the attempt.
  */
 export function chooseNode(state: PlacementState, slot: Slot, prefer: number, isFinal: boolean): boolean {
   const roomiest = banInsufficient(state, slot);
@@ -42,15 +45,15 @@ export function chooseNode(state: PlacementState, slot: Slot, prefer: number, is
 const isUsable = (state: PlacementState, scores: Int32Array, at: number): boolean =>
   state.nodeSlots[at]?.isAvailable === true && (scores[at] ?? ABSENT) >= 0;
 
-/** The node itself, whatever this resource's score there. */
+/** Whether the node itself can keep running resources, regardless of this resource's score. */
 function canStay(state: PlacementState, at: number): boolean {
   const nodeSlot = state.nodeSlots[at];
   return nodeSlot !== undefined && nodeSlot.isAvailable && nodeSlot.node.score >= 0;
 }
 
 /**
- * Places a slot, or everything inside it, on a node (`NOWHERE`: on none). Not `isForced`, a node that cannot run it
- * counts as none. Without a node and `isFinal` it will be stopped.
+ * Assigns a slot, or all its descendants, to a node or to `NOWHERE`. Unless `isForced`, an ineligible node counts as
+ * `NOWHERE`. If there is no node and `isFinal` is set, the resource will be stopped.
  */
 export function putOn(state: PlacementState, slot: Slot, at: number, isForced: boolean, isFinal: boolean): void {
   if (slot.children.length > 0) {
@@ -81,7 +84,7 @@ export function putOn(state: PlacementState, slot: Slot, at: number, isForced: b
   consume(nodeSlot, primitive);
 }
 
-/** Undoes a placement of a slot and of everything inside it. */
+/** Reverts the assignment of a slot and all its descendants. */
 export function takeOff(state: PlacementState, slot: Slot): void {
   slot.isProvisional = true;
   if (slot.children.length > 0) {
@@ -97,5 +100,5 @@ export function takeOff(state: PlacementState, slot: Slot): void {
   release(nodeSlot, primitive);
 }
 
-/** It cannot be where it would have to be: nowhere, for good. */
+/** Finally assigns a resource to no node, because a mandatory colocation cannot be satisfied. */
 export const giveUp = (state: PlacementState, slot: Slot): void => putOn(state, slot, NOWHERE, true, true);

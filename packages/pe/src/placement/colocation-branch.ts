@@ -1,14 +1,14 @@
 /**
- * What a resource and everything behind it add to another's scores, worked out once.
+ * Computes and caches the total that a resource and its transitive colocations add to another resource's scores.
  *
- * A branch is the sum of the offers of all resources that are reached by it, in the order of the walk, with the
- * lowest and the highest that the sum is on the way. With those it can be told, without walking, whether adding the
- * offers one by one would have met a bound: if not, adding the sum is the same. A ban (-INFINITY) needs no walk
- * either, because nothing lifts it.
+ * A *branch* holds the sum of the offers of all resources reached through one colocation, with the minimum and maximum
+ * of the running sum in walk order. The extremes show, without a walk, whether adding the offers one by one would have
+ * saturated a score. If not, adding the sum is equivalent. A ban (-INFINITY) needs no walk either, because nothing can
+ * lift it.
  *
- * Branches are kept while nothing that they are made of changes (`touch` in `placement-state.ts`), so that a chain of
- * colocations is not walked again for each of its resources. A branch that leads back to where the walk is now has no
- * sum of its own, since what it adds depends on the way to it; it is not kept.
+ * A branch stays cached until one of its resources changes (`touch` in `placement-state.ts`), so a chain of colocations
+ * is not walked again for each of its resources. A branch that leads back into the current walk depends on the path
+ * taken, so it has no cached sum.
  */
 import { INFINITY } from '@systole/cib';
 import { ABSENT, type PlacementState, type Link, type Slot } from './placement-state.ts';
@@ -17,13 +17,16 @@ import { hasInfluence, linksAsDependent, linksAsPrimary } from './colocation-lin
 import { offerOf } from './colocation-offer.ts';
 import type { Branch } from './kept-branches.ts';
 
-/** At most so many links into one family, and so many weights for one link (different ways give different ones). */
+/**
+ * Maximum number of cached colocations per family, and of cached factors per colocation (different paths give different
+ * factors).
+ */
 const KEPT_MAX = 4000;
 
 const MUST_NOT = 1;
 const MUST = 2;
 
-/** A resource whose branch is being worked out, and how far that is. */
+/** A stack frame of the walk: a resource whose branch is being computed, and the next colocation to follow. */
 interface Step {
   readonly source: Slot;
   readonly link: Link;
@@ -34,9 +37,9 @@ interface Step {
 }
 
 /**
- * The branch that starts with `source`, reached by `link`; undefined if it leads back to a resource on the way.
+ * The branch that starts at `source`, reached through `link`; undefined if it contains a cycle.
  *
- * The walk keeps its own stack, because a chain of colocations may be longer than the program's is deep.
+ * The walk uses an explicit stack, because a chain of colocations can be deeper than the call stack.
  */
 export function branchOf(
   state: PlacementState,
@@ -60,7 +63,7 @@ export function branchOf(
       const other = followsPrimaries ? next.primary : next.dependent;
       const weaker = weakerFactor(step.factor, next.score);
       if (weaker === 0) {
-        // Too far away to weigh anything, and all behind it too.
+        // The factor has underflowed to 0, so neither this resource nor those behind it contribute.
         step.position += 1;
         continue;
       }
@@ -81,12 +84,15 @@ export function branchOf(
     }
     steps.pop();
     end(state, step, done);
-    // The step before looks again, and finds it.
+    // Otherwise the previous frame retries its colocation and finds this branch in the cache.
     if (steps.length === 0) return done;
   }
 }
 
-/** What is kept, or that there is none: `source` is on the way already, or too much is kept. */
+/**
+ * The cached branch, or `unknown` if it must be computed. Undefined if `source` is already being walked or the cache is
+ * full.
+ */
 function known(state: PlacementState, source: Slot, link: Link, factor: number): Branch | undefined | 'unknown' {
   const speaker = speakerOf(source);
   if (source.isMerging || speaker === undefined || speaker.isMerging) return undefined;
@@ -94,11 +100,11 @@ function known(state: PlacementState, source: Slot, link: Link, factor: number):
   const byFactor = kept.get(link);
   const branch = byFactor?.get(factor);
   if (branch !== undefined) return branch === 'circular' ? undefined : branch;
-  // What is not kept cannot be told when something behind it changes, so it has to be walked.
+  // An uncached branch could not be invalidated when one of its resources changes, so the caller must walk it instead.
   return kept.size >= KEPT_MAX || (byFactor?.size ?? 0) >= KEPT_MAX ? undefined : 'unknown';
 }
 
-/** Of a group the first member counts, which the others follow. */
+/** A group is represented by its first member, which the other members follow. */
 const speakerOf = (source: Slot): Slot | undefined => (source.kind === 'group' ? source.children[0] : source);
 
 function begin(
@@ -133,14 +139,14 @@ function end(state: PlacementState, { source, link, factor }: Step, branch: Bran
   else byFactor.set(factor, branch ?? 'circular');
 }
 
-/** A branch that contains a circular one is circular itself. */
+/** Marks all unfinished branches as cyclic, because they contain one that is. */
 function abandon(state: PlacementState, steps: Step[]): void {
   for (let step = steps.pop(); step !== undefined; step = steps.pop()) end(state, step, undefined);
 }
 
 function startWith(offer: Int32Array): Branch {
   const size = offer.length;
-  // There are many branches, and a typed array of this size would be a block outside the heap.
+  // Use plain arrays: there are many branches, and each typed array of this size would need an off-heap allocation.
   const zeros: number[] = [];
   for (let at = 0; at < size; at += 1) zeros.push(0);
   const branch: Branch = {
@@ -175,7 +181,10 @@ function append(branch: Branch, behind: Branch): void {
   }
 }
 
-/** The scores with a branch added, or undefined where only walking it can tell what comes out. */
+/**
+ * The scores with a branch added; undefined if the result depends on the order of addition, so that the branch must be
+ * walked.
+ */
 export function addBranch(
   state: PlacementState,
   branch: Branch,
@@ -198,7 +207,7 @@ export function addBranch(
   return result;
 }
 
-/** Most branches add something to few nodes only: where something is, and where nothing may be. */
+/** The nodes that a branch affects. There are usually few: current nodes and banned nodes. */
 function nodesOf({ total, lowest, highest, absolute }: Branch): readonly number[] {
   const nodes: number[] = [];
   for (let at = 0; at < total.length; at += 1) {
@@ -207,7 +216,7 @@ function nodesOf({ total, lowest, highest, absolute }: Branch): readonly number[
   return nodes;
 }
 
-/** A node that can run it stays possible throughout, so that nothing on the way is undone for lack of nodes. */
+/** Whether at least one available node stays eligible throughout the branch, so that no step would be rolled back. */
 function keepsANode(state: PlacementState, branch: Branch, scores: Int32Array): boolean {
   for (const nodeSlot of state.nodeSlots) {
     const score = scores[nodeSlot.index] ?? ABSENT;
@@ -222,7 +231,7 @@ function added(before: number, branch: Branch, at: number, isNonnegative: boolea
   const low = before + (branch.lowest[at] ?? 0);
   const high = before + (branch.highest[at] ?? 0);
   if (isNonnegative) {
-    // A node that crosses zero on the way may be dropped for good.
+    // A score that crosses zero during the walk may make the node permanently unusable.
     const staysAbove = before >= 0 && low >= 0 && (absolute & MUST_NOT) === 0;
     const staysBelow = before < 0 && high < 0 && (absolute & MUST) === 0;
     if (!staysAbove && !staysBelow) return undefined;

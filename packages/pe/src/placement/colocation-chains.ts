@@ -1,13 +1,12 @@
 /**
- * Long rows of resources each of which must be placed after the next. Placing the first would place the second, and
- * that the third, each within the one before, until the program's stack is full; so where a row is long it is placed
- * from its far end. The result is the same, except for the order in which a resource with several primaries and its
- * primaries see each other's scores.
+ * Places long colocation chains without overflowing the call stack. Placing a resource recursively places its primary
+ * first, so a long chain is placed from its far end instead. The result is the same, except for the order in which a
+ * resource with several primaries and those primaries see each other's scores.
  */
 import { NOWHERE, topSlot, type PlacementState, type Slot } from './placement-state.ts';
 import { linksAsDependent } from './colocation-links.ts';
 
-/** Rows up to this length are left to themselves; each resource in them takes a few steps of the stack. */
+/** Chains up to this length are placed by ordinary recursion, which takes a few stack frames per resource. */
 const ROW_MAX = 100;
 
 interface Visit {
@@ -37,7 +36,7 @@ export function placeDeepPrimaries(state: PlacementState, slot: Slot): void {
   for (const each of inOrder) if (each !== slot && each.isProvisional) state.methods.assign(state, each, NOWHERE, true);
 }
 
-/** The outermost resources that are placed before this one. */
+/** Starts a visit of a resource by collecting its top-level primaries, which are placed before it. */
 function visitOf(slot: Slot): Visit {
   const primaries = new Set<Slot>();
   const collect = (each: Slot): void => {

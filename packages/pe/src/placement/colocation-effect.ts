@@ -1,12 +1,12 @@
-/** What a colocation can still decide about two primitives: the dependent's place, its role, or nothing. */
+/** Determines what a colocation between two primitives can still affect: the dependent's node, its role, or nothing. */
 import { UNKNOWN, UNPROMOTED, type Link, type Slot } from './placement-state.ts';
 import { innerOf } from './bundle-parts.ts';
 
 export type Effect = 'nothing' | 'place' | 'role';
 
 /**
- * What a link between two primitives means now; `isPreview` asks as if both were placed. A role counts only once it
- * is known: the dependent's as wanted, the primary's as decided.
+ * The current effect of a colocation; with `isPreview`, ignoring whether the resources have been assigned. Roles are
+ * compared with the next roles decided so far.
  */
 export function effectOf(dependent: Slot, primary: Slot, link: Link, isPreview: boolean): Effect {
   if (!isPreview && primary.isProvisional) return 'nothing';

@@ -1,9 +1,9 @@
-/** How much a colocation weighs: single-precision fractions, as Pacemaker has them. */
+/** Colocation weights, computed as single-precision fractions to match Pacemaker's results. */
 import { INFINITY } from '@systole/cib';
 
-/** A colocation's weight as a part of INFINITY. */
+/** A colocation's score as a fraction of INFINITY. */
 export const factorOf = (score: number): number => Math.fround(score / INFINITY);
 
-/** The weight of what is behind another colocation. */
+/** The weight after following one more colocation. */
 export const weakerFactor = (factor: number, score: number): number =>
   Math.fround(Math.fround(factor * score) / INFINITY);

@@ -1,10 +1,10 @@
 /**
- * Which colocations count for a resource, and in which order they are applied.
+ * Determines which colocations apply to a resource, and in which order.
  *
- * Besides its own, a resource inside another has those of the outer one, as far as it stands for it: a group's first
- * member goes where the group must go, and its last member is what others go with, because the members follow each
- * other in a chain. Instances of a clone have the clone's. A bundle's are its containers', and, once its containers
- * are placed, those of the promotable clone inside, where they decide about roles.
+ * A resource has its own colocations and inherits those of a parent that it represents. Group members follow each other
+ * in a chain, so the first member represents the group as a dependent and the last member represents it as a primary.
+ * Clone instances inherit the clone's colocations. A bundle's colocations apply to its containers and, once those are
+ * placed, to the choice of roles in its promotable clone.
  */
 import { byCodeUnit } from '@systole/kernel';
 import { INFINITY } from '@systole/cib';
@@ -15,8 +15,8 @@ type Side = 'primary' | 'dependent';
 const variants: Readonly<Record<Slot['kind'], number>> = { primitive: 0, group: 1, clone: 2, bundle: 3 };
 
 /**
- * The order by the resource on the other side: priority, then bundles before clones before groups before primitives,
- * then promotable clones before others, then the smaller id.
+ * Orders colocations by the resource on the other side: by priority; then bundles, clones, groups, primitives; then
+ * promotable clones first; then by id.
  */
 function compareLinks(a: Link, b: Link, by: Side): number {
   const [left, right] = [a[by].instance, b[by].instance];
@@ -30,23 +30,23 @@ function compareLinks(a: Link, b: Link, by: Side): number {
   );
 }
 
-/** Links in which `slot` (or what it stands for) is the dependent. */
+/** The colocations in which `slot`, or a parent that it represents, is the dependent. */
 export const linksAsDependent = (slot: Slot): readonly Link[] => gather(slot, 'primary');
 
-/** Links in which `slot` (or what it stands for) is the primary. */
+/** The colocations in which `slot`, or a parent that it represents, is the primary. */
 export function linksAsPrimary(state: PlacementState, slot: Slot): readonly Link[] {
   const { knownLinks } = slot;
   if (knownLinks !== undefined && knownLinks.version === state.linksVersion) return knownLinks.links;
   const links = gather(slot, 'dependent');
-  // In a bundle they come and go with what has been placed.
+  // Do not cache inside a bundle, where the result depends on what has been placed so far.
   if (!isInBundle(slot)) slot.knownLinks = { version: state.linksVersion, links };
   return links;
 }
 
-/** `by` is the other side: a dependent's links are sorted by their primaries. */
+/** `by` names the other side: a dependent's colocations are sorted by their primaries. */
 function gather(slot: Slot, by: Side): readonly Link[] {
   const { parent } = slot;
-  // Most resources stand alone or are instances of a clone that does: there is one list only.
+  // Fast path: a top-level resource or an instance of a top-level clone usually has only one list.
   if (slot.kind !== 'group' && slot.kind !== 'bundle') {
     if (parent === undefined) return own(slot, by);
     if (parent.kind === 'clone' && parent.parent === undefined && own(slot, by).length === 0) return own(parent, by);
@@ -60,7 +60,7 @@ function gather(slot: Slot, by: Side): readonly Link[] {
   return merged;
 }
 
-/** Into its place; of links that tie, the newest is first. */
+/** Inserts a colocation into a sorted list, before any that compare equal. */
 export function insertLink(list: Link[], link: Link, by: Side): void {
   let low = 0;
   let high = list.length;
@@ -75,7 +75,7 @@ export function insertLink(list: Link[], link: Link, by: Side): void {
 
 const own = (slot: Slot, by: Side): readonly Link[] => (by === 'primary' ? slot.thisWith : slot.withThis);
 
-/** Adds what `holder`, which is `slot` or stands above or beside it, has to say for `slot`. */
+/** Adds the colocations of `holder` that apply to `slot`. `holder` is `slot` itself, an ancestor or a sibling. */
 function collect(holder: Slot, slot: Slot, by: Side, lists: (readonly Link[])[]): void {
   switch (holder.kind) {
     case 'primitive':
@@ -112,7 +112,7 @@ function collectGroup(group: Slot, slot: Slot, by: Side, lists: (readonly Link[]
   for (const member of group.children) if (member !== slot) collect(member, slot, by, lists);
 }
 
-/** Behind an unmanaged member the chain is broken: what the group must go with is said again to the next ones. */
+/** An unmanaged member breaks the group's chain, so later members get the group's mandatory colocations directly. */
 function collectBehindUnmanaged(group: Slot, slot: Slot, lists: (readonly Link[])[]): void {
   for (const member of group.children) {
     if (member === slot) return;
@@ -123,7 +123,10 @@ function collectBehindUnmanaged(group: Slot, slot: Slot, lists: (readonly Link[]
   }
 }
 
-/** The bundle itself and its containers always; the clone inside only while roles are chosen. */
+/**
+ * A bundle's colocations always apply to the bundle and its containers, and to the inner clone only while roles are
+ * chosen.
+ */
 function countsForBundled(bundle: Slot, slot: Slot): boolean {
   if (slot === bundle) return true;
   const { instance } = slot;
@@ -133,10 +136,10 @@ function countsForBundled(bundle: Slot, slot: Slot): boolean {
   return slot === inner ? inner.isPromotionSorted : !slot.isProvisional;
 }
 
-/** Whether the dependent's preferences count for the primary (or, of a clone, for this instance of it). */
+/** Whether the dependent's preferences affect the primary or, for a clone, the given instance of it. */
 export function hasInfluence(link: Link, primary: Slot = link.primary): boolean {
   const { instance } = link.dependent;
-  // A container is not moved for the sake of its connection, which is cheap to move.
+  // Do not move a container to suit its connection, which is cheap to move.
   if (
     instance.kind === 'primitive' &&
     instance.allowsNestedRemote &&

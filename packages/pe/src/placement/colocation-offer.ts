@@ -1,6 +1,6 @@
 /**
- * What one resource offers to the scores of another it is colocated with: for each node a whole number, which depends
- * on its own scores and on how much the colocation weighs, and not on the scores that it is added to.
+ * Computes a resource's *offer*: the integer that it adds, for each node, to the scores of a colocated resource. The
+ * offer depends on the resource's own scores and the colocation's weight, but not on the scores that it is added to.
  */
 import { INFINITY } from '@systole/cib';
 import { ABSENT, type PlacementState, type Link, type Slot } from './placement-state.ts';
@@ -8,7 +8,7 @@ import { locatedScores } from './location-scores.ts';
 import { hasInfluence } from './colocation-links.ts';
 import { placeValue } from './same-place.ts';
 
-/** By node: what visiting `source` by `link` adds there. 0 where it has nothing to say. */
+/** The amount that `source` adds on each node when reached through `link`; 0 where it has no preference. */
 export function offerOf(state: PlacementState, source: Slot, target: Slot, link: Link, factor: number): Int32Array {
   const offered = offeredScores(source, link, state);
   const best = bestByPlace(state, offered, source, target, link.nodeAttribute);
@@ -21,7 +21,7 @@ export function offerOf(state: PlacementState, source: Slot, target: Slot, link:
   return offer;
 }
 
-/** `factor` × `score` to the nearest whole number, and not to 0. */
+/** `factor` × `score`, rounded to the nearest integer. A non-zero product never rounds to 0. */
 function weakened(factor: number, score: number): number {
   const exact = Math.fround(factor * score);
   const rounded = Math.trunc(exact < 0 ? exact - 0.5 : exact + 0.5);
@@ -30,9 +30,9 @@ function weakened(factor: number, score: number): number {
 }
 
 /**
- * What a dependent that avoids the primary itself avoids is no reason for the primary to go there: else it would move
- * whenever the dependent fails somewhere. Unless the dependent has only one node left, and moving the primary away
- * from it is worth more than the primary's stickiness.
+ * Whether a dependent's negative score may attract an anti-colocated primary. Normally it must not, or the primary
+ * would move whenever the dependent fails somewhere. The exception is a dependent with only one allowed node, if its
+ * score outweighs the primary's stickiness.
  */
 function mayCountAvoidance(link: Link, score: number): boolean {
   return link.primary.instance.stickiness < -score && hasInfluence(link) && isAllowedOnOne(link.dependent);
@@ -45,8 +45,8 @@ function isAllowedOnOne(slot: Slot): boolean {
 }
 
 /**
- * The source's scores. A later member of a group does not have the group's location scores (its first member has);
- * where just that member is configured to go with something, they are counted now.
+ * The source's scores. Only a group's first member holds the group's location scores, so they are added here for a
+ * later member that has its own explicit colocation.
  */
 function offeredScores(source: Slot, link: Link, state: PlacementState): Int32Array {
   const group = source.parent;
@@ -56,7 +56,10 @@ function offeredScores(source: Slot, link: Link, state: PlacementState): Int32Ar
   return locatedScores(source, state.constraints.locationsOf.get(group.instance) ?? []);
 }
 
-/** For a node of the target's: the best score of the source on a node of the same place. */
+/**
+ * Returns a lookup of the source's best score among the nodes that share a given node's value of the colocation
+ * attribute.
+ */
 function bestByPlace(
   state: PlacementState,
   offered: Int32Array,

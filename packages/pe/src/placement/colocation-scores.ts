@@ -1,17 +1,16 @@
 /**
- * Adds what dependents (or primaries) would like to the scores of a resource that is to be placed.
+ * Adds the preferences of dependents (or primaries) to the scores of a resource that is about to be placed.
  *
- * A resource that others depend on had better go where they can run too. So for each of them its scores are added,
- * weakened by the colocation's score as a part of INFINITY, and then, weakened again, those of the ones that depend
- * on them. What is added is rounded, and never to nothing.
+ * A primary should run where its dependents can run too. Each dependent's scores are therefore added, multiplied by the
+ * colocation's score as a fraction of INFINITY, and so on recursively for its own dependents. Each amount is rounded,
+ * but never to 0.
  *
- * The factors are single-precision fractions, rounded as such at each step: with another precision some sums end on
- * the other side of a half and a resource would go elsewhere than with Pacemaker.
+ * The factors are rounded to single precision at each step. With any other precision some sums would round differently,
+ * and resources would be placed differently than by Pacemaker.
  *
- * Where several colocations lead to the same resource it counts once for each of the ways to it. Walking all ways
- * would take for ever where colocations form diamonds, so what a branch adds is worked out once (`colocation-branch.ts`) and
- * added at once; only where it matters in which order it is added (a score saturates, a node becomes impossible) is
- * the branch walked.
+ * A resource reachable through several paths counts once per path. Walking every path takes exponential time if
+ * colocations form diamonds, so each branch's total is computed once (`colocation-branch.ts`) and added in one step. A
+ * branch is walked only if the order of addition matters, because a score saturates or a node becomes ineligible.
  */
 import { INFINITY } from '@systole/cib';
 import {
@@ -30,20 +29,22 @@ import { offerOf } from './colocation-offer.ts';
 import { factorOf, weakerFactor } from './colocation-factor.ts';
 import { sum } from './placement-state.ts';
 
-/** A node that has become impossible while scores are merged; far below -INFINITY, and turned into 1 at the end. */
+/**
+ * Marks a node whose score would have turned negative during a merge. Far below -INFINITY; replaced by 1 at the end.
+ */
 const UNUSABLE = INFINITY * -100;
 
 /**
- * At most so many resources are visited one by one in a merge, and a few for each colocation there is; what is behind
- * is left out. Only colocations that form diamonds and circles at the same time, by the dozen, come near it.
+ * Maximum number of resources visited individually in one merge, plus `VISITS_PER_LINK` for each colocation; the rest
+ * are ignored. Only dozens of colocations that form both diamonds and cycles approach this limit.
  */
 const VISITS_MAX = 1000;
 const VISITS_PER_LINK = 4;
 
-/** At most so many colocations in a row are walked one by one: each takes room on the program's stack. */
+/** Maximum length of a colocation chain that is walked recursively. */
 const DEPTH_MAX = 500;
 
-/** Adds the scores of the dependent of `link`, and of what depends on that, to those of the primary `slot`. */
+/** Adds the scores of the dependent of `link`, and of its own dependents, to the scores of the primary `slot`. */
 export function addDependentScores(state: PlacementState, slot: Slot, link: Link): void {
   if (!hasInfluence(link)) return;
   const before = slot.scores;
@@ -57,7 +58,7 @@ export function addDependentScores(state: PlacementState, slot: Slot, link: Link
   explainChange(state, slot, before, link, 'primary');
 }
 
-/** Notes each difference between two arrays of scores as due to a colocation. */
+/** Records each changed score as a contribution of the colocation, for `explain()`. */
 export function explainChange(
   state: PlacementState,
   slot: Slot,
@@ -76,8 +77,8 @@ export function explainChange(
 }
 
 /**
- * `scores` with those of `source` (and of what it is colocated with) added, on behalf of `target`. The array given is
- * never changed; it is returned itself if nothing is to be added.
+ * Returns `scores` plus the scores of `source` and its colocated resources, as seen by `target`. The input array is
+ * never modified, and is returned as is if nothing is added.
  */
 export function mergeScores(
   state: PlacementState,
@@ -128,7 +129,7 @@ function visit(
   return result;
 }
 
-/** A resource's own scores with those of what it depends on: its rank among the resources that are to be placed. */
+/** A resource's own scores plus those of its primaries. Used to sort resources for placement. */
 export function ownAndPrimaryScores(state: PlacementState, slot: Slot): Int32Array {
   state.visitsLeft = VISITS_MAX + VISITS_PER_LINK * state.links.length;
   const options = { followsPrimaries: true, isNonnegative: false, rollsBack: false };
@@ -146,7 +147,10 @@ export function ownAndPrimaryScores(state: PlacementState, slot: Slot): Int32Arr
   return result ?? slot.scores;
 }
 
-/** Undefined if no node is left and that is to be undone. */
+/**
+ * Merges the scores of the resources colocated with `source`. Returns undefined if no eligible node remains and the
+ * merge must be rolled back.
+ */
 function followLinks(
   state: PlacementState,
   source: Slot,

@@ -1,12 +1,12 @@
 /**
- * The order of nodes for a resource: the higher score; then, with `placement-strategy=balanced`, more free capacity;
- * then fewer resources placed there so far; then the node it is on; then the smaller name by bytes. With `minimal`
- * the name comes right after the score, so that resources gather on few nodes.
+ * Ranks nodes for a resource: by higher score; more free capacity (`placement-strategy=balanced` only); fewer resources
+ * assigned so far; the current node; then by name. With `minimal`, the name directly follows the score, which packs
+ * resources onto few nodes.
  */
 import { INFINITY } from '@systole/cib';
 import { ABSENT, type PlacementState } from './placement-state.ts';
 
-/** Numbers of the nodes that have a score, best first; `preferred` (or `NOWHERE`) is where the resource is. */
+/** Indexes of the allowed nodes, best first. `preferred` is the resource's current node, or `NOWHERE`. */
 export function sortedNodeSlots(state: PlacementState, scores: Int32Array, preferred: number): number[] {
   const allowed: number[] = [];
   for (let at = 0; at < scores.length; at += 1) if (scores[at] !== ABSENT) allowed.push(at);

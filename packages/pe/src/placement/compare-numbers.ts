@@ -1,4 +1,4 @@
-/** Negative if list `a` is smaller at the first place where the two differ. Both have the same length. */
+/** Compares two lists of equal length lexicographically. */
 export function compareNumbers(a: readonly number[], b: readonly number[]): number {
   for (let position = 0; position < a.length; position += 1) {
     const value = a[position] as number;

@@ -1,7 +1,7 @@
 /**
- * What follows from the resources themselves: members of a group go with the one before, a bundle's address and
- * connection with their container, a guest's connection with the resource that makes the guest. And: connections and
- * fence devices do not run on remote nodes.
+ * Adds the implicit colocations: each group member with the previous one, a bundle's IP address and connection with
+ * their container, and a guest's connection with its launcher. Also bans connections and fence devices from remote
+ * nodes.
  */
 import { INFINITY } from '@systole/cib';
 import type { PrimitiveInstance } from '../cluster-state/nodes-and-instances.ts';
@@ -66,7 +66,7 @@ function bind(
   });
 }
 
-/** Preferred and not essential: a bundle's container may be on a remote node, its connection may not. */
+/** Finite, because a bundle's container can run on a remote node where its connection cannot. */
 const NESTED_CONNECTION_SCORE = 10_000;
 
 function implyForPrimitive(state: PlacementState, slot: Slot, instance: PrimitiveInstance): void {
@@ -80,7 +80,7 @@ function implyForPrimitive(state: PlacementState, slot: Slot, instance: Primitiv
       const score = instance.allowsNestedRemote ? NESTED_CONNECTION_SCORE : INFINITY;
       bind(state, '#resource-with-container', slot, host, score, true);
     } else {
-      // Made to run on that remote node, by the meta attribute `container`.
+      // The `container` meta attribute restricts the resource to that remote node.
       ban(state, slot, (at) => state.nodeSlots[at]?.node.connection !== remote);
     }
   }

@@ -1,4 +1,4 @@
-/** The placement state at its beginning: slots of instances and nodes as the cluster state has them, with nothing decided yet. */
+/** Creates the initial placement state: one slot per instance and node, with nothing assigned. */
 import type { ColocationRule, Constraints, LocationRule } from '../constraints/constraint.ts';
 import { rank, type Discovery, type Instance, type Node } from '../cluster-state/nodes-and-instances.ts';
 import type { ClusterState } from '../cluster-state/cluster-state.ts';
@@ -30,7 +30,7 @@ export function setUp(
   const slots: Slot[] = [];
   const tables = new Map<Instance['allowed'], Table>();
   for (const instance of clusterState.instances) {
-    // Most instances share one table, which is read once.
+    // Most instances share one table, so convert it only once.
     const table = tables.get(instance.allowed) ?? tableOf(clusterState, instance.allowed);
     tables.set(instance.allowed, table);
     slots.push(slotFor(instance, slots, table));
@@ -76,7 +76,7 @@ const slotAt = (slots: readonly Slot[], instance: Instance): Slot => {
   return slot;
 };
 
-/** A link between the slots of a colocation's ends, which both get to know it. */
+/** Creates a link for a colocation and registers it with the slots on both sides. */
 export function addLink(state: PlacementState, rule: ColocationRule): Link {
   const link: Link = {
     rule,
@@ -109,7 +109,7 @@ const discoveryNumbers: Readonly<Record<Discovery, number>> = {
 
 export const discoveryNumber = (discovery: Discovery): number => discoveryNumbers[discovery];
 
-/** Scores and discovery by node, as a slot has them. */
+/** Scores and discovery modes by node index, in the form that a slot uses. */
 interface Table {
   readonly scores: Int32Array;
   readonly discovery: Uint8Array | undefined;
@@ -163,15 +163,15 @@ function slotFor(instance: Instance, slots: readonly Slot[], table: Table): Slot
   };
 }
 
-/** Of a bundle, the nodes of its containers. */
+/** The nodes where an instance is active; for a bundle, those of its containers. */
 function activeNodesOf(instance: Instance): readonly Node[] {
   if (instance.kind !== 'bundle') return instance.activeNodes;
   return [...new Set(instance.replicas.flatMap((replica) => replica.container.activeNodes))];
 }
 
 /**
- * The node that a resource counts as being on: the source of an unfinished migration; else the first, or, where it
- * need not be fenced before it is recovered, the first that is online and clean.
+ * The node treated as a resource's current location: the source of a partial migration; otherwise the first clean
+ * online node, if the resource does not require fencing; otherwise the first active node.
  */
 function currentNode(instance: Instance): Node | undefined {
   if (instance.kind === 'bundle') {
@@ -213,7 +213,7 @@ function nodeSlotFor(node: Node, slots: readonly Slot[], kinds: Map<string, numb
   return nodeSlot;
 }
 
-/** A bundle's constraints for the promoted role are those of the clone inside. */
+/** The location constraints of a slot. A bundle's constraints for the promoted role apply to its inner clone. */
 function locationsOf(constraints: Constraints, slot: Slot): readonly LocationRule[] {
   const own = constraints.locationsOf.get(slot.instance) ?? [];
   if (slot.kind !== 'clone' || slot.parent === undefined) return own;

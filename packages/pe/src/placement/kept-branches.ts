@@ -1,19 +1,23 @@
 /**
- * What colocated resources add to others' scores (`colocation-branch.ts`), kept until one of them changes: by the family
- * (outermost resource) that a branch starts in, then by the colocation that leads to it, then by what that weighs.
+ * The cache of colocation branches (`colocation-branch.ts`). Keyed by the family (top-level resource) in which a branch
+ * starts, then by the colocation that leads to it, then by its factor. An entry is valid until one of its resources
+ * changes.
  */
 export interface Branch {
-  /** By node. Whole numbers; sums of many ways may be too large for scores, so these saturate only when added. */
+  /**
+   * Integer sums by node index. A sum over many paths can exceed INFINITY; it saturates only when it is added to a
+   * score.
+   */
   readonly total: number[];
   readonly lowest: number[];
   readonly highest: number[];
-  /** By node: some offer is -INFINITY (1), some is INFINITY (2), or both (3). */
+  /** By node index: 1 if any offer is -INFINITY, 2 if any is INFINITY, 3 if both occur. */
   readonly absolute: number[];
-  /** The nodes to which it adds anything; worked out when it is added for the first time. */
+  /** The nodes that the branch affects. Computed when it is first added. */
   nodes: readonly number[] | undefined;
 }
 
-/** What is asked of a colocation here. */
+/** The part of a colocation link that the cache needs. */
 interface ColocationLink {
   readonly dependent: { readonly family: number; readonly index: number };
 }
@@ -33,7 +37,10 @@ export class KeptBranches<Link extends ColocationLink> {
     this.#byFamily[family] = undefined;
   }
 
-  /** Those that start no later than with the member of that number; of a family whose members form a row. */
+  /**
+   * In a family whose members form a simple chain, invalidates the branches that start at or before the member with
+   * this index.
+   */
   forgetUpTo(family: number, index: number): void {
     const kept = this.#byFamily[family];
     if (kept === undefined) return;

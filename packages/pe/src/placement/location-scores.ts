@@ -1,12 +1,12 @@
-/** Location constraints on scores. */
+/** Helpers for applying location constraints to scores. */
 import type { LocationRule } from '../constraints/constraint.ts';
 import { ABSENT, PROMOTED, STOPPED, sum, UNKNOWN, type Slot } from './placement-state.ts';
 
-/** The role that a location counts for, as a rank. */
+/** The rank of the role that a location constraint applies to. */
 export const locationRole = (rule: LocationRule): number =>
   rule.role === 'Promoted' ? PROMOTED : rule.role === 'Stopped' ? STOPPED : UNKNOWN;
 
-/** The scores of a location as they would fall on one resource alone. */
+/** A copy of a slot's scores with the given location constraints added. */
 export function locatedScores(slot: Slot, rules: readonly LocationRule[]): Int32Array {
   const scores = slot.scores.slice();
   for (const rule of rules) {

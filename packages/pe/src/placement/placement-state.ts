@@ -1,11 +1,11 @@
 /**
- * The working state of one placement: what is known so far of every instance (`Slot`) and node (`NodeSlot`). It is made
- * from the cluster state, changed by the functions in this folder while they place one resource after the other, and
- * turned into a `Placement` at the end.
+ * The mutable state of one placement run, with a `Slot` per instance and a `NodeSlot` per node. It is created from the
+ * cluster state, updated by the functions in this directory as they place each resource, and finally converted into a
+ * `Placement`.
  *
- * Scores are kept as one array of whole numbers for each slot, indexed by node, because placing a resource touches all
- * of them again and again. A node that is not allowed has no score: `ABSENT`. That differs from -INFINITY, which is a
- * score: an absent node is not listed, and may still be added by a constraint.
+ * Each slot keeps its scores in an integer array indexed by node, because placement reads them repeatedly. A node that
+ * is not allowed has the value `ABSENT`. Unlike -INFINITY this is not a score: an absent node is not listed, and a
+ * constraint can still allow it.
  */
 import { INFINITY } from '@systole/cib';
 import type { ColocationRule, Constraints, LocationRule } from '../constraints/constraint.ts';
@@ -15,25 +15,25 @@ import type { Capacities } from './capacities.ts';
 import type { KeptBranches } from './kept-branches.ts';
 import type { Contribution, ContributionSource, Stage } from './placement.ts';
 
-/** No score at all: below everything that an addition can yield. */
+/** Marks a node that is not allowed. Lower than any value that adding scores can produce. */
 export const ABSENT = -0x8000_0000;
 
-/** Roles by their rank: a later one includes the earlier. */
+/** Role ranks. A higher role includes the lower ones. */
 export const UNKNOWN = 0;
 export const STOPPED = 1;
 export const STARTED = 2;
 export const UNPROMOTED = 3;
 export const PROMOTED = 4;
 
-/** Discovery as a number; of two, the higher wins. */
+/** Resource discovery modes. If two apply, the higher one wins. */
 export const PROBE_ALWAYS = 0;
 export const PROBE_NEVER = 1;
 export const PROBE_EXCLUSIVE = 2;
 
-/** Nowhere. */
+/** The node index that means no node. */
 export const NOWHERE = -1;
 
-/** A node while resources are being placed. */
+/** The state of a node during placement. */
 export interface NodeSlot {
   readonly index: number;
   readonly node: Node;
@@ -41,18 +41,18 @@ export interface NodeSlot {
   isOnline: boolean;
   isShutdown: boolean;
   isUnclean: boolean;
-  /** Online, not leaving, clean, not in standby or maintenance. */
+  /** Online, clean, not shutting down, and not in standby or maintenance. */
   isAvailable: boolean;
-  /** How many primitives were placed here. */
+  /** Number of primitives assigned to this node so far. */
   placed: number;
   readonly free: Capacities;
   readonly connection?: Slot;
-  /** A guest, and the resource it runs in. */
+  /** For a guest node, the resource that it runs in. */
   readonly launcher?: Slot;
   readonly isBundleNode: boolean;
 }
 
-/** A colocation with the slots of its ends. */
+/** A colocation with both sides resolved to slots. */
 export interface Link {
   readonly rule: ColocationRule;
   readonly dependent: Slot;
@@ -65,22 +65,22 @@ export interface Link {
   readonly isExplicit: boolean;
 }
 
-/** What is known of an instance so far. */
+/** The state of an instance during placement. */
 export interface Slot {
   readonly index: number;
   readonly id: string;
   readonly instance: Instance;
   readonly kind: Instance['kind'];
-  /** The number of the outermost resource it belongs to. */
+  /** The index of the instance's top-level resource. */
   readonly family: number;
   readonly parent: Slot | undefined;
-  /** Of a clone: sorted again and again while it is placed. */
+  /** A clone's children are re-sorted several times during placement. */
   children: Slot[];
-  /** By node; see `ABSENT`. */
+  /** Scores by node index; see `ABSENT`. */
   scores: Int32Array;
-  /** By node; absent while all are `PROBE_ALWAYS`. */
+  /** Discovery modes by node index; undefined while all are `PROBE_ALWAYS`. */
   discovery: Uint8Array | undefined;
-  /** Of a clone or bundle, by node: instances placed there (then: promoted there). */
+  /** For a clone or bundle, the number of instances assigned to each node; later, the number promoted there. */
   counts: Int32Array | undefined;
   priority: number;
   promotionPriority: number;
@@ -89,49 +89,57 @@ export interface Slot {
   isManaged: boolean;
   isBlocked: boolean;
   hasExclusiveProbes: boolean;
-  /** Not placed yet (or not for good). */
+  /** Not assigned yet, or assigned only tentatively. */
   isProvisional: boolean;
   isAssigning: boolean;
-  /** Its scores are just being added to another's: do not go round in circles. */
+  /** The slot's scores are being merged into another's. Guards against colocation cycles. */
   isMerging: boolean;
   /** A promotable clone whose promotion scores have been added to its instances' scores. */
   hasPromotionScores: boolean;
   /** A promotable clone whose instances have been sorted for promotion. */
   isPromotionSorted: boolean;
-  /** Where a primitive was placed, by number, and its score there. */
+  /** The index of the node that a primitive is assigned to (`place`), and its score there (`placeScore`). */
   place: number;
   placeScore: number;
-  /** The node it is active on, if any: the one that counts where there are several. */
+  /**
+   * The index of the resource's current node, or `NOWHERE`. See `currentNode` for resources that are active on several.
+   */
   readonly current: number;
   readonly activeCount: number;
-  /** Colocations of its own, as dependent and as primary, in the order in which they are applied. */
+  /**
+   * The slot's own colocations as dependent (`thisWith`) and as primary (`withThis`), in the order in which they are
+   * applied.
+   */
   readonly thisWith: Link[];
   readonly withThis: Link[];
   lock: { readonly node: Node; readonly since: number } | undefined;
-  /** `linksAsPrimary`, as long as no link is added. */
+  /** Cached result of `linksAsPrimary`, valid until a link is added. */
   knownLinks: { readonly version: number; readonly links: readonly Link[] } | undefined;
 }
 
-/** The scores of a slot at one moment, or an instance's promotion score. */
+/** A snapshot of a slot's scores, or an instance's promotion score. */
 type Shown =
   | { readonly stage: Exclude<Stage, 'promotion'>; readonly slot: Slot; readonly scores: Int32Array }
   | { readonly stage: 'promotion'; readonly slot: Slot; readonly place: number; readonly score: number };
 
-/** How much of another's scores to add, and when. */
+/** Options for merging another resource's scores. */
 export interface MergeOptions {
-  /** Follow what this one depends on, rather than what depends on it. */
+  /** Follow the resource's primaries instead of its dependents. */
   readonly followsPrimaries: boolean;
-  /** Only what keeps a score from falling below zero. */
+  /** Do not let a non-negative score become negative. */
   readonly isNonnegative: boolean;
-  /** Undo if no node is left. */
+  /** Roll back the merge if it leaves no eligible node. */
   readonly rollsBack: boolean;
 }
 
-/** The operations that differ by the kind of resource, bound together in `assign.ts`. */
+/** The operations that depend on the kind of resource. Implemented in `assign.ts`. */
 export interface Methods {
-  /** Places a resource; `isFinal` false: only tries. The node if it is wholly on one, or `NOWHERE`. */
+  /**
+   * Places a resource, tentatively if `isFinal` is false. Returns its node if it is entirely on one, otherwise
+   * `NOWHERE`.
+   */
   readonly assign: (state: PlacementState, slot: Slot, prefer: number, isFinal: boolean) => number;
-  /** Applies a link to a dependent whose primary is placed; what it adds to the dependent's promotion priority. */
+  /** Applies a colocation whose primary is placed. Returns the amount added to the dependent's promotion priority. */
   readonly applyLink: (
     state: PlacementState,
     dependent: Slot,
@@ -147,29 +155,29 @@ export interface PlacementState {
   readonly nodeSlots: readonly NodeSlot[];
   readonly slots: readonly Slot[];
   readonly roots: readonly Slot[];
-  /** All links; grows while bundles are placed on remote nodes. */
+  /** All colocation links. More are added when bundles are placed on remote nodes. */
   readonly links: Link[];
   readonly locationsOf: (slot: Slot) => readonly LocationRule[];
-  /** What was shown when a resource was about to be placed; rows are made of it at the end. */
+  /** Score snapshots, taken just before each resource is placed. They become the result's score rows. */
   readonly shown: Shown[];
   readonly explains: boolean;
   readonly contributions: Contribution[];
   readonly fencing: { readonly node: Node; readonly reason: string }[];
-  /** When a lock expires. */
+  /** When the next shutdown lock expires. */
   recheck: Recheck | undefined;
-  /** Node numbers in the order of their names by bytes: the last tie-break. */
+  /** Each node's rank when sorted by name. The final tie-break. */
   readonly nameRank: Int32Array;
-  /** Any node that is a guest: only then can two nodes share a place by name. */
+  /** Whether there are guest nodes. Only then can two nodes count as the same location for a colocation by `#uname`. */
   readonly hasGuests: boolean;
   readonly usesUtilization: boolean;
-  /** By family: the families with primaries of its links, whose branches contain its own. */
+  /** For each family, the families that contain its primaries. Their cached branches include this family's. */
   readonly feeds: Set<number>[];
-  /** Families with colocations among their own members other than that a later one goes with the one before. */
+  /** Families with internal colocations other than a simple chain of each member with the previous one. */
   readonly tangled: Set<number>;
   readonly branches: KeptBranches<Link>;
-  /** Raised with each new link. */
+  /** Incremented whenever a link is added. */
   linksVersion: number;
-  /** What is left of the bound of the merge that is going on. */
+  /** Remaining visit budget of the current merge. */
   visitsLeft: number;
   methods: Methods;
 }
@@ -183,7 +191,7 @@ export const slotOf = (state: PlacementState, instance: Instance): Slot => {
   return slot;
 };
 
-/** The outermost slot, stopping below a bundle unless `includeBundle`. */
+/** The outermost ancestor of a slot, stopping below a bundle unless `includeBundle` is set. */
 export function topSlot(slot: Slot, includeBundle: boolean): Slot {
   const { parent } = slot;
   return parent === undefined || (!includeBundle && parent.kind === 'bundle') ? slot : topSlot(parent, includeBundle);
@@ -191,7 +199,7 @@ export function topSlot(slot: Slot, includeBundle: boolean): Slot {
 
 export const isInBundle = (slot: Slot): boolean => isBundled(slot.instance);
 
-/** Adds scores as constraints combine: -INFINITY wins, then INFINITY; finite sums stay between them. */
+/** Adds two scores. -INFINITY takes precedence over INFINITY, and finite sums are clamped to ±INFINITY. */
 export function sum(a: number, b: number): number {
   if (a <= -INFINITY || b <= -INFINITY) return -INFINITY;
   if (a >= INFINITY || b >= INFINITY) return INFINITY;
@@ -199,21 +207,21 @@ export function sum(a: number, b: number): number {
   return total >= INFINITY ? INFINITY : total <= -INFINITY ? -INFINITY : total;
 }
 
-/** Whether the node can run resources at all. */
+/** Recomputes whether the node can run resources. */
 export function updateAvailability(nodeSlot: NodeSlot): void {
   const { node } = nodeSlot;
   nodeSlot.isAvailable =
     nodeSlot.isOnline && !nodeSlot.isShutdown && !nodeSlot.isUnclean && !node.isStandby && !node.isMaintenance;
 }
 
-/** Adds `score` on one node, allowing the node if it was not (with the score that the node itself has). */
+/** Adds `score` on one node. A node that was not allowed becomes allowed, starting from the node's own score. */
 function addScore(state: PlacementState, slot: Slot, at: number, score: number): void {
   const before = slot.scores[at];
   const base = before === undefined || before === ABSENT ? allow(state, slot, at) : before;
   slot.scores[at] = sum(base, score);
 }
 
-/** A node joins the allowed ones with its own score and, for a bundle's node, its own discovery. */
+/** Returns the initial score of a newly allowed node, and disables discovery if it is a bundle node. */
 function allow(state: PlacementState, slot: Slot, at: number): number {
   const nodeSlot = state.nodeSlots[at];
   if (nodeSlot?.isBundleNode === true) setDiscovery(slot, at, PROBE_NEVER);
@@ -226,7 +234,7 @@ export function setDiscovery(slot: Slot, at: number, mode: number): void {
   slot.discovery[at] = mode;
 }
 
-/** To be called when a slot's scores have changed: what was worked out with them is forgotten. */
+/** Invalidates the cached branches that depend on a slot. Must be called whenever the slot's scores change. */
 export function touch(state: PlacementState, slot: Slot): void {
   const { family } = slot;
   if (!state.branches.has(family)) return;
@@ -247,13 +255,13 @@ export function touch(state: PlacementState, slot: Slot): void {
 }
 
 /**
- * A member of a group in which each goes with the one before it and nothing else is said: what the later members add is
- * not made of this one's scores. So a long group is not walked anew for each of its members.
+ * Whether the slot is a member of a group that is a simple colocation chain. The later members' branches then do not
+ * depend on this member's scores, so a long group need not be walked again for each member.
  */
 const isInRow = (state: PlacementState, slot: Slot): boolean =>
   slot.parent?.kind === 'group' && slot.parent.parent === undefined && !state.tangled.has(slot.family);
 
-/** Adds `score` on a node, or on every node, to a resource and everything inside it. */
+/** Adds `score` to a resource and all its descendants, on one node or, if `at` is undefined, on all nodes. */
 export function addScoreDeep(
   state: PlacementState,
   slot: Slot,
@@ -271,7 +279,7 @@ export function addScoreDeep(
   note(state, slot, at, score, source);
 }
 
-/** Keeps a reason for `explain()`, if that was asked for. */
+/** Records a score contribution for `explain()`, if explanations are enabled. */
 export function note(
   state: PlacementState,
   slot: Slot,
@@ -284,7 +292,7 @@ export function note(
   state.contributions.push({ instance: slot.instance, score, source, ...(node === undefined ? {} : { node }) });
 }
 
-/** Any node that may run resources and where the score is not negative. */
+/** Whether any available node has a non-negative score. */
 export function anyAvailable(state: PlacementState, scores: Int32Array): boolean {
   const { nodeSlots } = state;
   for (let at = 0; at < scores.length; at += 1) {
@@ -293,7 +301,9 @@ export function anyAvailable(state: PlacementState, scores: Int32Array): boolean
   return false;
 }
 
-/** The one node where a slot (or all that is inside it) was placed; `NOWHERE` if on none or several. */
+/**
+ * The single node that a slot or all its descendants are assigned to; `NOWHERE` if there is none or there are several.
+ */
 export function placeOf(slot: Slot): number {
   if (slot.children.length === 0) return slot.place;
   let found = NOWHERE;
@@ -307,20 +317,20 @@ export function placeOf(slot: Slot): number {
   return found;
 }
 
-/** All nodes where a slot or anything inside it was placed. */
+/** All nodes that a slot or any of its descendants is assigned to. */
 export function placesOf(slot: Slot): readonly number[] {
   if (slot.children.length === 0) return slot.place === NOWHERE ? [] : [slot.place];
   return [...new Set(slot.children.flatMap(placesOf))];
 }
 
-/** The score at the place of a slot, or of the first thing inside it that is placed. */
+/** The slot's score on its assigned node, or that of its first assigned descendant. */
 export function placeScoreOf(slot: Slot): number {
   if (slot.children.length === 0) return slot.placeScore;
   for (const child of slot.children) if (placesOf(child).length > 0) return placeScoreOf(child);
   return 0;
 }
 
-/** The highest role among what is inside, now (`isCurrent`) or as decided so far. */
+/** The highest current (`isCurrent`) or next role of a slot and its descendants. */
 export function roleOf(slot: Slot, isCurrent: boolean): number {
   if (slot.kind === 'primitive') return isCurrent ? slot.role : slot.nextRole;
   if (slot.kind === 'bundle') return UNKNOWN;
@@ -329,5 +339,5 @@ export function roleOf(slot: Slot, isCurrent: boolean): number {
   return highest;
 }
 
-/** Whether it, or anything inside it, is blocked. */
+/** Whether the slot or any of its descendants is blocked. */
 export const isAnyBlocked = (slot: Slot): boolean => slot.isBlocked || slot.children.some(isAnyBlocked);

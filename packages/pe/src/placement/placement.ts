@@ -1,26 +1,23 @@
-/**
- * What placement decides: for each instance a node and a role, with the numbers that led there. A value; nothing here
- * changes.
- */
+/** The immutable result of placement: a node and role for each instance, with the scores behind the choice. */
 import type { ColocationRule } from '../constraints/constraint.ts';
 import type { Discovery, Instance, InstanceRole, Node } from '../cluster-state/nodes-and-instances.ts';
 import type { Message } from '../cluster-state/cluster-state.ts';
 import type { Recheck } from '../cluster-state/cluster-state.ts';
 
 export interface Placement {
-  /** By `instance.index`. Only primitives have a node of their own. */
+  /** Indexed by `instance.index`. Only primitives have their own node. */
   readonly places: readonly Place[];
-  /** By `node.index`: how nodes will be, once connections to remote nodes are where they go. */
+  /** The state of each node once remote connections are placed, indexed by `node.index`. */
   readonly nodes: readonly PlacedNode[];
   /** Resources in the order in which they were placed. */
   readonly order: readonly Instance[];
-  /** Relations that follow from the resources themselves: members of a group, an address with its container. */
+  /** Implicit colocations, such as those between group members or between an IP address and its container. */
   readonly impliedColocations: readonly ColocationRule[];
-  /** Fencing that a lost ticket demands. */
+  /** Fencing required by a lost ticket, or by a guest node that will not be reconnected. */
   readonly fencing: readonly { readonly node: Node; readonly reason: string }[];
-  /** The scores of a resource each time it was about to be placed: the suite's level C. */
+  /** Each resource's scores just before it was placed. The conformance suite compares them at level C. */
   readonly scores: readonly ScoreRow[];
-  /** Where the scores come from; empty unless asked for. */
+  /** The source of each score; empty unless explanations are enabled. */
   readonly contributions: readonly Contribution[];
   readonly messages: readonly Message[];
   readonly recheck?: Recheck;
@@ -28,29 +25,32 @@ export interface Placement {
 
 export interface Place {
   readonly instance: Instance;
-  /** Where it will be; undefined: nowhere, or not a primitive. */
+  /** The assigned node; undefined if the resource is unassigned or is not a primitive. */
   readonly node: Node | undefined;
-  /** `Unknown` if nothing but the node decides it: started where there is one. */
+  /** `Unknown` if the role follows from the node alone: started if assigned, stopped otherwise. */
   readonly nextRole: InstanceRole;
-  /** As the cluster state has it, except that instances of promotable clones are `Unpromoted`, not `Started`. */
+  /**
+   * The current role from the cluster state, except that instances of promotable clones are `Unpromoted` rather than
+   * `Started`.
+   */
   readonly role: InstanceRole;
   readonly isManaged: boolean;
   readonly isBlocked: boolean;
-  /** Of its actions: as configured, and what colocations with a role added. */
+  /** The priority of the resource's actions: the configured one plus the contributions of role colocations. */
   readonly priority: number;
-  /** Probed only where a location constraint says so. */
+  /** The resource is probed only where a location constraint enables it. */
   readonly hasExclusiveProbes: boolean;
-  /** Its children; those of a clone in the order in which they were placed (promoted first). */
+  /** The children. A clone's instances are in placement order, promoted instances first. */
   readonly children: readonly Instance[];
-  /** By `node.index`; undefined where it is not allowed at all. */
+  /** Scores by `node.index`; undefined where the resource is not allowed. */
   readonly allowed: readonly (AllowedScore | undefined)[];
-  /** The same for one node, without making all of it: probes ask this of every instance on every node. */
+  /** One entry of `allowed`, without building the array. Probing calls this for every instance on every node. */
   allowedOn(node: Node): AllowedScore | undefined;
-  /** Nodes that it might have gone to when placement began: what is placed may take more into `allowed`, as banned. */
+  /** The nodes that were allowed when placement began. `allowed` can gain further, banned nodes during placement. */
   readonly candidates: readonly Node[];
-  /** Of an instance of a promotable clone: how much it is wanted as the promoted one. */
+  /** The final promotion score of an instance of a promotable clone. */
   readonly promotionScore: number | undefined;
-  /** It stays stopped until this node, which is shutting down cleanly, is back. */
+  /** Shutdown lock: the resource stays stopped until this node returns from a clean shutdown. */
   readonly lock: { readonly node: Node; readonly since: number } | undefined;
 }
 
@@ -64,9 +64,9 @@ export interface PlacedNode {
   readonly isOnline: boolean;
   readonly isShutdown: boolean;
   readonly isUnclean: boolean;
-  /** May run resources: online, not leaving, clean, not in standby or maintenance. */
+  /** Online, clean, not shutting down, and not in standby or maintenance. */
   readonly isAvailable: boolean;
-  /** What is left of its capacities. */
+  /** Remaining capacity by utilization attribute. */
   readonly free: ReadonlyMap<string, number>;
 }
 
@@ -75,21 +75,21 @@ export type Stage = 'primitive' | 'group' | 'clone' | 'bundle' | 'promotion';
 export interface ScoreRow {
   readonly stage: Stage;
   readonly rsc: string;
-  /** Absent only for the promotion score of an instance that is nowhere. */
+  /** Absent only for the promotion score of an unassigned instance. */
   readonly node?: string;
   readonly score: number;
 }
 
-/** One reason for a score. */
+/** One contribution to a score, with its source. */
 export interface Contribution {
   readonly instance: Instance;
-  /** Absent: on all nodes. */
+  /** Absent if the contribution applies to all nodes. */
   readonly node?: Node;
   readonly score: number;
   readonly source: ContributionSource;
 }
 
-/** A utilization attribute of which a node has less left than is needed. */
+/** A utilization attribute for which a node has less free capacity than is needed. */
 interface Lacking {
   readonly name: string;
   readonly needed: number;
@@ -100,11 +100,11 @@ export const formatLacking = (lacking: readonly Lacking[]): string =>
   lacking.map(({ name, needed, free }) => `${name}: ${needed} needed, ${free} free`).join('; ');
 
 export type ContributionSource =
-  /** From the status: a failed stop, not managed, no longer configured. */
+  /** From the status section, such as a failed stop or an unmanaged or removed resource. */
   | { readonly type: 'status'; readonly reason: string }
   | { readonly type: 'location'; readonly constraint: string; readonly rule?: string }
   | { readonly type: 'stickiness' }
-  /** Reached `migration-threshold` here. */
+  /** The fail count on the node has reached `migration-threshold`. */
   | { readonly type: 'failures'; readonly count: number; readonly threshold: number }
   | { readonly type: 'health' }
   | { readonly type: 'ticket'; readonly ticket: string; readonly constraint: string }
@@ -112,13 +112,13 @@ export type ContributionSource =
   | { readonly type: 'exclusiveDiscovery' }
   /** Connections and fence devices do not run on remote nodes. */
   | { readonly type: 'remote' }
-  /** Too much for what is left here. */
+  /** The node does not have enough free capacity. */
   | { readonly type: 'utilization'; readonly lacking: readonly Lacking[] }
   | { readonly type: 'targetRole' }
-  /** More instances than `clone-max`, or than a node may have. */
+  /** The instance exceeds `clone-max` or `clone-node-max`. */
   | { readonly type: 'limit' }
   | { readonly type: 'promotion' }
-  /** It goes with `other` (or avoids it); `direction` says on which side of the constraint this instance is. */
+  /** A colocation or anti-colocation with `other`. `direction` is this instance's side of the constraint. */
   | {
       readonly type: 'colocation';
       readonly constraint: string;

@@ -1,9 +1,9 @@
 /**
  * Chooses which instances of a promotable clone are promoted.
  *
- * An agent says how good an instance would be as the promoted one by a node attribute (`master-NAME`). That counts
- * twice: towards where instances are placed, and, once they are, towards which of them is promoted; there together
- * with location constraints for the role, colocations by role, and the scores of what goes with the promoted one.
+ * The agent publishes an instance's promotion score in the node attribute `master-NAME`. The score is used twice: first
+ * to place the instances, then to choose which to promote. The second step also considers location constraints for the
+ * promoted role, role colocations, and the scores of resources colocated with the promoted role.
  */
 import { INFINITY, metaAttribute, parseScore } from '@systole/cib';
 import { byNumber, type Compare } from '@systole/kernel';
@@ -35,7 +35,7 @@ import { factorOf } from './colocation-factor.ts';
 import { explainChange, mergeScores } from './colocation-scores.ts';
 import { bePromoted, beUnpromoted, callUnpromoted } from './roles.ts';
 
-/** Adds promotion scores to the instances' scores, so that good candidates are placed where they are good. */
+/** Adds promotion scores to the instances' node scores, so that instances are placed where they can be promoted. */
 export function addPromotionScores(state: PlacementState, clone: Slot): void {
   if (clone.hasPromotionScores) return;
   clone.hasPromotionScores = true;
@@ -61,8 +61,8 @@ interface PromotionScore {
 }
 
 /**
- * The promotion score that the agent gave an instance on a node; of a group, all its members' together. Undefined:
- * there is none.
+ * The promotion score that the agent set for an instance on a node; for a group, the sum over its members. Undefined if
+ * none is set.
  */
 function promotionScore(
   state: PlacementState,
@@ -87,12 +87,12 @@ function promotionAttribute(state: PlacementState, slot: Slot, nodeSlot: NodeSlo
   const isOnHost = metaAttribute(slot.instance.meta, 'container-attribute-target') === 'host';
   const { launcher } = nodeSlot;
   if (launcher === undefined || !isOnHost) return nodeSlot.node.attributes.get(`master-${name}`);
-  // Before placement, the host is where the container is; after it, where it will be.
+  // Use the container's current host before placement, and its assigned host afterwards.
   const host = slot.isProvisional ? launcher.instance.activeNodes[0] : state.nodeSlots[launcher.place]?.node;
   return host?.attributes.get(`master-${name}`);
 }
 
-/** Where the instances of an anonymous clone are active and where their state is known, by the primitive's id. */
+/** For each primitive id in an anonymous clone, the nodes where an instance is active and where its state is known. */
 type Known = ReadonlyMap<string, { readonly active: ReadonlyMap<Node, Slot>; readonly probed: ReadonlySet<Node> }>;
 
 function knownOf(clone: Slot): Known {
@@ -110,8 +110,9 @@ function knownOf(clone: Slot): Known {
 }
 
 /**
- * Whether a promotion score means this instance: where it is active; for anonymous instances also where none is but
- * the state is known; and everywhere as long as nothing is known of it, so that permanent scores count at the start.
+ * Whether a node's promotion score applies to this instance. It does where the instance is active or has been probed;
+ * for an anonymous instance, also on probed nodes with no active instance. If nothing is known about the instance, it
+ * applies everywhere, so that permanent scores count at cluster start.
  */
 function doesPromotionScoreCount(known: Known, slot: Slot, nodeSlot: NodeSlot): boolean {
   if ((slot.scores[nodeSlot.index] ?? ABSENT) < 0) return false;
@@ -127,7 +128,7 @@ function doesPromotionScoreCount(known: Known, slot: Slot, nodeSlot: NodeSlot): 
   return instance.probedNodes.has(node) || instance.activeNodes.includes(node);
 }
 
-/** Gives each instance its role. */
+/** Chooses the next role of each instance. */
 export function chooseRoles(state: PlacementState, clone: Slot): void {
   clone.counts = new Int32Array(state.nodeSlots.length);
   const known = knownOf(clone);
@@ -145,7 +146,7 @@ export function chooseRoles(state: PlacementState, clone: Slot): void {
   }
 }
 
-/** The score for promoting an instance where it is placed, before others' scores are added. */
+/** Sets an instance's promotion priority on its assigned node, before the scores of dependents are added. */
 function setPriority(state: PlacementState, clone: Slot, instance: Slot, known: Known): void {
   if (roleOf(instance, true) === STARTED) callUnpromoted(instance);
   const place = placeOf(instance);
@@ -153,7 +154,7 @@ function setPriority(state: PlacementState, clone: Slot, instance: Slot, known: 
   if (nodeSlot === undefined) return;
   const nextRole = roleOf(instance, false);
   if (nextRole === STARTED || nextRole === UNKNOWN) {
-    // Without a score from the agent it takes a constraint for the role to be promoted.
+    // Without a promotion score, an instance is promoted only if a constraint for the role raises its priority.
     const score = isUnseenRival(clone, known, nodeSlot)
       ? undefined
       : promotionScore(state, known, instance, nodeSlot)?.score;
@@ -161,7 +162,7 @@ function setPriority(state: PlacementState, clone: Slot, instance: Slot, known: 
   } else if (nextRole === UNPROMOTED || nextRole === STOPPED) {
     instance.priority = -INFINITY;
   }
-  // `resource move` and `ban` name a replica by its host.
+  // `resource move` and `resource ban` identify a replica by its host.
   const host = state.clusterState.options.isLive && nodeSlot.isBundleNode ? nodeSlot.launcher?.place : undefined;
   for (const holder of [instance, clone]) {
     for (const rule of state.locationsOf(holder)) {
@@ -178,15 +179,18 @@ function setPriority(state: PlacementState, clone: Slot, instance: Slot, known: 
 }
 
 /**
- * Whether one is promoted while a node has not been probed yet. A lasting score there may be from before the node crashed as
- * the promoted one: that must not take the promotion from an instance that has newer data.
+ * Whether the node is unprobed while another instance is promoted. A permanent score on that node may date from before
+ * it crashed in the promoted role, and must not take the role from an instance with newer data.
  */
 const isUnseenRival = (clone: Slot, known: Known, { node, launcher }: NodeSlot): boolean =>
-  launcher === undefined && // what is in a container that does not run is known without a look
+  launcher === undefined && // the state inside a stopped container is known without a probe
   clone.children.some((one) => roleOf(one, true) === PROMOTED) &&
   ![...known.values()].some(({ active, probed }) => active.has(node) || probed.has(node));
 
-/** Adds the scores of what goes with the promoted instance and sorts by the result, highest first. */
+/**
+ * Adds the scores of resources colocated with the promoted role, and sorts the instances by descending promotion
+ * priority.
+ */
 function sortForPromotion(state: PlacementState, clone: Slot): void {
   if (clone.isPromotionSorted) return;
   clone.isPromotionSorted = true;
@@ -228,7 +232,7 @@ function addPromotedDependent(state: PlacementState, clone: Slot, link: Link): v
   explainChange(state, clone, before, link, 'primary');
 }
 
-/** Promotes an instance if it may be, and says whether. */
+/** Promotes an instance if it is eligible. Returns whether it was promoted. */
 function promote(state: PlacementState, clone: Slot, instance: Slot, promoted: number): boolean {
   const { options, hasQuorum } = state.clusterState;
   const max = clone.instance.kind === 'clone' ? clone.instance.promotedMax : 0;
@@ -244,14 +248,14 @@ function promote(state: PlacementState, clone: Slot, instance: Slot, promoted: n
   return true;
 }
 
-/** The node where an instance can be promoted; of a group, if all its members can. */
+/** The node where an instance can be promoted, or `NOWHERE`. A group qualifies only if all its members do. */
 function promotionPlace(state: PlacementState, clone: Slot, slot: Slot): number {
   for (const member of slot.children) if (promotionPlace(state, clone, member) === NOWHERE) return NOWHERE;
   const place = placeOf(slot);
   const nodeSlot = state.nodeSlots[place];
   if (nodeSlot === undefined) return NOWHERE;
   if (!slot.isManaged) {
-    // Left as it is: it counts as promoted if it is.
+    // An unmanaged instance keeps its role, so it qualifies only if it is already promoted.
     if (roleOf(slot, true) !== PROMOTED) return NOWHERE;
   } else if (slot.priority < 0 || !nodeSlot.isAvailable || isGuestWithoutHost(nodeSlot)) {
     return NOWHERE;

@@ -1,19 +1,19 @@
-/** Decides roles: what a slot, or everything inside it, is to be. */
+/** Sets the role of a slot and its descendants. */
 import { placesOf, PROMOTED, STARTED, STOPPED, UNKNOWN, UNPROMOTED, type Slot } from './placement-state.ts';
 
-/** An active instance of a promotable clone is unpromoted rather than started. */
+/** Changes the current role from started to unpromoted, its equivalent in a promotable clone. */
 export function callUnpromoted(slot: Slot): void {
   if (slot.role === STARTED) slot.role = UNPROMOTED;
   for (const child of slot.children) callUnpromoted(child);
 }
 
-/** Unpromoted where it is placed, else stopped. */
+/** Sets the next role to unpromoted if the slot is assigned, otherwise to stopped. */
 export function beUnpromoted(slot: Slot): void {
   slot.nextRole = placesOf(slot).length === 0 ? STOPPED : UNPROMOTED;
   for (const child of slot.children) beUnpromoted(child);
 }
 
-/** Promoted, unless something else has been decided already. */
+/** Sets the next role to promoted, unless it has already been decided. */
 export function bePromoted(slot: Slot): void {
   if (slot.nextRole === UNKNOWN) slot.nextRole = PROMOTED;
   for (const child of slot.children) bePromoted(child);

@@ -1,11 +1,11 @@
-/** Which nodes count as the same place for a colocation. */
+/** Determines which nodes count as the same location for a colocation. */
 import { metaAttribute } from '@systole/cib';
 import { NOWHERE, primitiveOf, topSlot, type PlacementState, type NodeSlot, type Slot } from './placement-state.ts';
 
 /**
- * What makes two nodes the same place for a colocation: the value of its attribute, in any case of letters. For a
- * resource that takes attributes from its host (and always for what is colocated with a bundle), a guest's place is
- * that of the node its container is placed on.
+ * The value of a colocation's node attribute, in lower case; nodes with equal values count as the same location. A
+ * guest node uses the value of its assigned host if the resource has `container-attribute-target=host` or is a bundled
+ * instance.
  */
 export function placeValue(
   state: PlacementState,

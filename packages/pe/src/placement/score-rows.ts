@@ -1,4 +1,4 @@
-/** The scores of a resource and of all that is inside it, as they are when it is about to be placed. */
+/** Takes a snapshot of the scores of a resource and its descendants, just before it is placed. */
 import { ABSENT, type PlacementState, type Slot } from './placement-state.ts';
 import type { ScoreRow, Stage } from './placement.ts';
 
@@ -8,7 +8,7 @@ export function showScores(state: PlacementState, slot: Slot, stage: Exclude<Sta
   for (const child of slot.children) showScores(state, child, stage);
 }
 
-/** A row for each node that was allowed. */
+/** Converts the snapshots into one row per resource and allowed node. */
 export function rowsOf(state: PlacementState): readonly ScoreRow[] {
   const rows: ScoreRow[] = [];
   for (const shown of state.shown) {

@@ -1,7 +1,6 @@
 /**
- * `shutdown-lock`: a resource on a node that is shut down cleanly waits for that node instead of moving. Only a
- * primitive (or a group's member) that is active on exactly one node can be locked; fence devices, connections,
- * clones and bundles cannot.
+ * `shutdown-lock`: a resource on a cleanly shut down node waits for that node instead of moving. Only a primitive or
+ * group member that is active on exactly one node can be locked; fence devices, connections, clones and bundles cannot.
  */
 import { INFINITY } from '@systole/cib';
 import { secondsOf } from '../config/values.ts';
@@ -20,7 +19,7 @@ function lock(state: PlacementState, slot: Slot): void {
   const { instance } = slot;
   if (instance.kind !== 'primitive' || instance.isFenceDevice || instance.isConnection) return;
   if (slot.lock !== undefined) {
-    // Started elsewhere although it is locked: do not disturb it now.
+    // The resource is active despite the lock, so drop the lock and leave it running.
     if (instance.activeNodes.length > 0) slot.lock = undefined;
   } else {
     const node = instance.activeNodes.length === 1 ? instance.activeNodes[0] : undefined;

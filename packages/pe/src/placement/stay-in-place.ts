@@ -1,13 +1,13 @@
 /**
- * Instances of an anonymous clone cannot be told apart, so it means nothing which of them is where: where placement
- * has them change places among themselves, all stay where they are.
+ * Keeps the instances of an anonymous clone on their nodes if placement would only permute them. Anonymous instances
+ * are interchangeable, so such moves would achieve nothing.
  *
- * Placement goes instance by instance, and colocations of whole clones can keep each from the node that it is on until
- * another one has been placed. Pacemaker then moves them in a circle, and again in every later transition.
+ * Instances are placed one at a time, and colocations between clones can keep each instance off its current node until
+ * another has been placed. Pacemaker then rotates the instances, and does so again in every later transition.
  */
 import { NOWHERE, placeOf, placesOf, type Slot } from './placement-state.ts';
 
-/** To be called when all instances are placed and before their roles are chosen. */
+/** Call this after all instances are placed and before their roles are chosen. */
 export function stayInPlace(clone: Slot): void {
   if (clone.instance.isUnique) return;
   const placedOn = new Map<number, Slot>();
@@ -25,8 +25,8 @@ export function stayInPlace(clone: Slot): void {
 }
 
 /**
- * Each followed by the one that is to take its place; empty if that does not lead back to the first. An instance that
- * is nowhere closes the circle if the first is to be nowhere.
+ * The cycle of moves that starts at `first`: each instance is followed by the one assigned to its current node. Empty
+ * if the moves do not lead back to `first`. An inactive instance closes the cycle if `first` is unassigned.
  */
 function circleFrom(first: Slot, placedOn: ReadonlyMap<number, Slot>): readonly Slot[] {
   const circle: Slot[] = [];
@@ -36,13 +36,13 @@ function circleFrom(first: Slot, placedOn: ReadonlyMap<number, Slot>): readonly 
     slot = placedOn.get(slot.current);
   }
   if (slot === first) return circle;
-  // A failed one restarts in any case, and then as the instance that Pacemaker would take.
+  // A failed instance restarts anyway, so it keeps the assignment that Pacemaker would give it.
   const isClosed =
     slot?.activeCount === 0 && circle.length > 0 && placesOf(first).length === 0 && !first.instance.isFailed;
   return slot !== undefined && isClosed ? [...circle, slot] : [];
 }
 
-/** On one node, and not in the middle of a migration. */
+/** Whether the instance is active on exactly one node and is not migrating. */
 const isFree = (slot: Slot): boolean =>
   slot.activeCount === 1 &&
   slot.current !== NOWHERE &&
@@ -50,7 +50,7 @@ const isFree = (slot: Slot): boolean =>
     ({ instance }) => instance.kind !== 'primitive' || instance.partialMigration === undefined,
   );
 
-/** Each takes over what was decided for the one that was to come to its node. */
+/** Gives each instance the assignment of the instance that would have replaced it. */
 function stay(circle: readonly Slot[]): void {
   const decided = circle.map(decisionsOf);
   for (const [at, slot] of circle.entries()) {

@@ -1,8 +1,9 @@
 /**
- * Capacities of nodes and what resources take of them; only with a `placement-strategy` other than `default`.
+ * Node capacity and resource utilization. Applies only with a `placement-strategy` other than `default`.
  *
- * Before a resource is placed it is kept away from nodes that have too little left: for it and everything that must
- * go with it, if any node has room for all of that; else at least for itself.
+ * Before a resource is placed, it is banned from nodes with too little free capacity. If any node can hold the resource
+ * together with everything mandatorily colocated with it, that total is required; otherwise only the resource's own
+ * utilization.
  */
 import { INFINITY } from '@systole/cib';
 import type { PrimitiveInstance } from '../cluster-state/nodes-and-instances.ts';
@@ -33,15 +34,15 @@ export function release(nodeSlot: NodeSlot, instance: PrimitiveInstance): void {
   for (const [name, amount] of instance.utilization) nodeSlot.free.add(name, amount);
 }
 
-/** Whether a node has so much left. */
+/** Returns a test for whether a node has the needed capacity free. */
 function roomFor(needed: ReadonlyMap<string, number>): (nodeSlot: NodeSlot) => boolean {
   const amounts = Array.from(needed, ([name, amount]) => ({ name, amount }));
   return ({ free }) => amounts.every(({ name, amount }) => amount <= (free.byName.get(name) ?? 0));
 }
 
 /**
- * Bans a resource from nodes without room. Where no node has room for all that must go together, the node with most
- * left is returned: the one to prefer among equals.
+ * Bans a resource from nodes with insufficient capacity. If no node can hold all colocated resources, returns the node
+ * with the most free capacity, which then wins ties.
  */
 export function banInsufficient(state: PlacementState, slot: Slot): number {
   if (!state.usesUtilization) return NOWHERE;
@@ -74,7 +75,7 @@ export function banInsufficient(state: PlacementState, slot: Slot): number {
 const usableNodeSlots = (state: PlacementState, slot: Slot): readonly NodeSlot[] =>
   state.nodeSlots.filter((nodeSlot) => nodeSlot.isAvailable && (slot.scores[nodeSlot.index] ?? ABSENT) >= 0);
 
-/** Everything that must be where `origin` is, by colocations of INFINITY in either direction, from one to the next. */
+/** All resources that must run with `origin`, following mandatory colocations transitively in both directions. */
 function allTogether(state: PlacementState, origin: Slot): Set<Slot> {
   const together = new Set<Slot>();
   const waiting = [origin];
@@ -96,7 +97,7 @@ function allTogether(state: PlacementState, origin: Slot): Set<Slot> {
     for (const link of linksAsPrimary(state, slot)) {
       const { dependent } = link;
       if (dependent === origin || link.score !== INFINITY) continue;
-      // Which of a clone's nodes something goes to is not known.
+      // It is not known yet which of the clone's nodes the dependent will use.
       if (slot.kind === 'clone' && dependent.kind !== 'clone') continue;
       if (effectOf(dependent, slot, link, true) === 'place') waiting.push(dependent);
     }
@@ -104,7 +105,7 @@ function allTogether(state: PlacementState, origin: Slot): Set<Slot> {
   return together;
 }
 
-/** Adds what a resource that is not placed yet needs on one node. */
+/** Adds the capacity that an unassigned resource needs on one node. */
 function addNeeds(slot: Slot, together: ReadonlySet<Slot>, needed: Amounts): void {
   if (!slot.isProvisional) return;
   const { instance } = slot;
@@ -120,7 +121,7 @@ function addNeeds(slot: Slot, together: ReadonlySet<Slot>, needed: Amounts): voi
       break;
     }
     case 'clone': {
-      // Each instance of a group of which a member is among them stands for the whole of it.
+      // If any member of a cloned group is in the set, count that whole group instance.
       let isCounted = false;
       for (const child of slot.children) {
         if (together.has(child)) {
@@ -135,7 +136,7 @@ function addNeeds(slot: Slot, together: ReadonlySet<Slot>, needed: Amounts): voi
       break;
     }
     case 'bundle': {
-      // All replicas are alike.
+      // All replicas are identical, so count one.
       const container = slot.children.find((child) => primitiveOf(child)?.isReplicaContainer === true);
       if (container !== undefined) addNeeds(container, together, needed);
       break;

@@ -1,11 +1,12 @@
 /**
- * What `no-quorum-policy=freeze` or `demote` lets run without quorum stays on its node. The partition with quorum fences
- * that node before it starts the resource; another one it may have fenced already, and takes for empty (simulator, seed 600128).
+ * Keeps a resource on its current node while `no-quorum-policy=freeze` or `demote` lets it run without quorum. The
+ * quorate partition fences that node before starting the resource. It may already have fenced another node and consider
+ * it empty, so moving there could create a second active copy.
  */
 import { INFINITY } from '@systole/cib';
 import { addScoreDeep, type PlacementState, type Slot, UNPROMOTED } from './placement-state.ts';
 
-const source = { type: 'status', reason: 'without quorum nothing moves to another node' } as const;
+const source = { type: 'status', reason: 'resources do not move to another node without quorum' } as const;
 
 export function holdWithoutQuorum(state: PlacementState, slot: Slot): void {
   const { hasQuorum, options } = state.clusterState;
@@ -14,7 +15,7 @@ export function holdWithoutQuorum(state: PlacementState, slot: Slot): void {
   const { instance } = slot;
   if (instance.kind !== 'primitive' || instance.isFenceDevice || instance.isConnection) return;
   if (!instance.needsQuorum && !instance.needsFencing) return;
-  // What does not run in this partition is not started in it anyway.
+  // A resource that is not active in this partition will not be started in it anyway.
   if (!instance.activeNodes.some(({ isOnline }) => isOnline)) return;
   for (const { node, index } of state.nodeSlots) {
     if (!instance.activeNodes.includes(node)) addScoreDeep(state, slot, index, -INFINITY, source);

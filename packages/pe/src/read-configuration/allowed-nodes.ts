@@ -1,14 +1,14 @@
 /**
- * Where an instance may run before any constraint: all nodes in a symmetric cluster, none otherwise, changed by what the
- * reader finds (a failed stop here, no longer configured, …). Most instances of a cluster share one table; it is copied
- * when one of them comes to differ.
+ * The nodes where an instance may run before constraints apply: all nodes in a symmetric cluster and none otherwise,
+ * adjusted for what the reader finds (a failed stop, a removed resource, …). Most instances share one table, which is
+ * copied on write.
  */
 import { addScores, INFINITY } from '@systole/cib';
 import type { DraftInstance, DraftNode, DraftPrimitive, Reader } from './reader.ts';
 import { withDescendants } from './reader.ts';
 import type { AllowedNode } from '../cluster-state/nodes-and-instances.ts';
 
-/** The table for a new instance; with `isForced` (a guest's connection) also in a cluster where nothing runs unasked. */
+/** The table for a new instance. `isForced` (for a guest's connection) allows all nodes even in an opt-in cluster. */
 export function defaultAllowed(reader: Reader, isForced: boolean): Map<DraftNode, AllowedNode> {
   const tableOf = (nodes: readonly DraftNode[]): Map<DraftNode, AllowedNode> =>
     new Map(nodes.map((node) => [node, { score: node.score, discovery: node.discovery }]));
@@ -17,7 +17,7 @@ export function defaultAllowed(reader: Reader, isForced: boolean): Map<DraftNode
   return reader.commonAllowed;
 }
 
-/** A node has come: tables made from now on have it. */
+/** Invalidates the shared table after a node is added, so that later instances include the node. */
 export function forgetCommonAllowed(reader: Reader): void {
   delete reader.commonAllowed;
 }
@@ -30,7 +30,7 @@ export function ownAllowed(reader: Reader, instance: DraftInstance): Map<DraftNo
   return instance.allowed;
 }
 
-/** Adds a score for an instance and all that is inside it, on one node or on all there are. */
+/** Adds a score to an instance and its descendants, on one node or, if `node` is undefined, on all nodes. */
 export function addReadScore(
   reader: Reader,
   instance: DraftInstance,
@@ -48,14 +48,14 @@ export function addReadScore(
   reader.readScores.push({ instance, ...(node === undefined ? {} : { node }), score, reason });
 }
 
-/** Keeps an instance (and not what is inside it) from all nodes. */
+/** Bans an instance, but not its descendants, from all nodes. */
 export function banEverywhere(reader: Reader, instance: DraftInstance, reason: string): void {
   instance.allowed = new Map(reader.nodes.map((node) => [node, { score: -INFINITY, discovery: node.discovery }]));
   reader.withOwnAllowed.add(instance);
   reader.readScores.push({ instance, score: -INFINITY, reason });
 }
 
-/** A bundle's node came after some resources: nothing that has it in its table may run there or be probed there. */
+/** Bans a new bundle node for all existing resources that have it in their table, and disables their probes there. */
 export function disallowNode(reader: Reader, node: DraftNode): void {
   for (const root of reader.roots) {
     for (const one of withDescendants(root)) {
@@ -64,7 +64,7 @@ export function disallowNode(reader: Reader, node: DraftNode): void {
   }
 }
 
-/** Only on the node inside its own container; for what runs in a bundle. */
+/** Restricts a bundled instance to the guest node inside its own container. */
 export function allowOnly(reader: Reader, instance: DraftPrimitive, node: DraftNode, score: number): void {
   instance.allowed = new Map([[node, { score, discovery: 'exclusive' }]]);
   reader.withOwnAllowed.add(instance);

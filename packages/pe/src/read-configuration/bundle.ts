@@ -1,10 +1,11 @@
 /**
- * A bundle → the resources that make it up: for every replica a container, an address if there are addresses, and, if
- * a primitive runs inside, the connection to the guest node in the container; and a clone of that primitive whose
- * instances each belong to one replica.
+ * Expands a bundle into its implicit resources. Each replica gets a container, an IP address if a range is configured
+ * and, if the bundle has a primitive, a connection to the guest node in the container. The primitive becomes a clone
+ * with one instance per replica.
  *
- * The texts of parameters are Pacemaker's to the byte: their digests decide whether a running container is restarted.
- * Semantics: Pacemaker's lib/pengine/bundle.c; but a primitive inside needs neither addresses nor a control port.
+ * Parameter values match Pacemaker's byte for byte, because their digests determine whether a running container is
+ * restarted. Semantics: Pacemaker's lib/pengine/bundle.c, except that a bundled primitive needs neither an IP range nor
+ * a control port.
  */
 import { type Bundle, type Clone, INFINITY, type Primitive } from '@systole/cib';
 import { booleanOf, integerOf } from '../config/values.ts';
@@ -16,7 +17,7 @@ import { type DraftBundle, type DraftClone, type DraftReplica, type Reader } fro
 import { readSettings, rememberMetaSets } from './resource-settings.ts';
 import { NodeList } from '../cluster-state/node-list.ts';
 
-/** Where a connection listens, and where the key lies, if the bundle does not say. */
+/** Default control port and fixed paths, as in Pacemaker. */
 const defaultPort = '3121';
 const keyPath = '/etc/pacemaker/authkey';
 const logRoot = '/var/log/pacemaker/bundles';
@@ -26,7 +27,7 @@ interface Mount {
   readonly source: string;
   readonly target: string;
   readonly options?: string;
-  /** Each replica has a folder of its own below `source`. */
+  /** Each replica gets its own subdirectory of `source`. */
   readonly isPerReplica: boolean;
 }
 
@@ -37,7 +38,7 @@ interface Layout {
   readonly network: Readonly<Record<string, string>>;
   readonly ports: readonly { readonly source: string; readonly target: string }[];
   readonly mounts: readonly Mount[];
-  /** `--add-host` or its like for every replica, so that each knows the others by name. */
+  /** `--add-host` or equivalent options for all replicas, so that they can resolve each other's names. */
   readonly hostOptions: string;
   readonly hasChild: boolean;
 }
@@ -45,7 +46,7 @@ interface Layout {
 export function buildBundle(reader: Reader, bundle: Bundle): DraftBundle | undefined {
   const containerType = bundle.containerType;
   if (containerType !== 'docker' && containerType !== 'podman') {
-    const text = `${bundle.id} is ignored: containers of type "${containerType}" are not supported, use podman or docker`;
+    const text = `${bundle.id} is ignored: container type "${containerType}" is not supported; use podman or docker`;
     reader.messages.push({ level: 'error', text });
     return undefined;
   }
@@ -117,7 +118,10 @@ function innerClone(bundle: Bundle, member: Primitive, max: number, perHost: num
   };
 }
 
-/** The clone notifies if what it clones does, and keeps promotion scores where that asks for it. */
+/**
+ * Propagates `notify` and `container-attribute-target` from the bundled primitive to its clone, and makes its probes
+ * exclusive.
+ */
 function prepareChild(bundle: DraftBundle, child: DraftClone): void {
   for (const one of child.children) {
     one.hasExclusiveProbes = true;
@@ -130,7 +134,7 @@ function prepareChild(bundle: DraftBundle, child: DraftClone): void {
   }
 }
 
-/** The default score reaches into the bundle once more, for nodes that came while it was built. */
+/** Gives the bundle's parts the default score on nodes that were created while the bundle was built. */
 function spreadAllowed(reader: Reader, bundle: DraftBundle): void {
   if (!reader.options.isSymmetric) return;
   const spread = (one: DraftBundle['children'][number]): void => {
@@ -195,7 +199,7 @@ function hostOptions(bundle: Bundle, max: number): string {
   return text;
 }
 
-/** The next IPv4 address; none after the last of a third octet, and none for IPv6. */
+/** The next IPv4 address; undefined if the third octet exceeds 253, and for IPv6. */
 function nextAddress(address: string): string | undefined {
   const octets = /^(\d+)\.(\d+)\.(\d+)\.(\d+)$/.exec(address)?.slice(1).map(Number);
   if (octets === undefined) return undefined;
@@ -284,7 +288,7 @@ function addReplica(
     replica.ip = ip;
   }
   bundle.replicas.push(replica);
-  // The order in which Pacemaker creates them, by which equal things are told apart later.
+  // Keep Pacemaker's creation order, which later serves as a tie-break.
   bundle.children.push(containerDraft);
   if (replica.ip !== undefined) bundle.children.push(replica.ip);
   if (replica.child !== undefined) addConnection(reader, bundle, layout, replica);
@@ -321,7 +325,7 @@ function addConnection(reader: Reader, bundle: DraftBundle, layout: Layout, repl
     if (at.kind !== 'member') remote.allowed.set(at, { score: -INFINITY, discovery });
   }
   remote.launcher = replica.container;
-  // In a live cluster only a replica's own host can connect to it.
+  // In a live cluster, only a replica's own host can connect to it.
   remote.allowsNestedRemote = !reader.options.isLive;
   node.connection = remote;
   node.kind = 'guest';
@@ -330,13 +334,15 @@ function addConnection(reader: Reader, bundle: DraftBundle, layout: Layout, repl
   bundle.children.push(remote);
 }
 
-/** Utilization can be configured only for the primitive inside, and is meant for the container. */
+/**
+ * Moves utilization from the bundled primitive, where it is configured, to the container, which consumes the capacity.
+ */
 function moveUtilization(replica: DraftReplica): void {
   if (replica.child === undefined) return;
   replica.container.utilization = replica.child.utilization;
   replica.child.utilization = new Map();
 }
 
-/** Whether the address of a bundle's connection is that of the node it will be on, known only after placement. */
+/** Whether a bundle connection's address is its container's host, which is known only after placement. */
 export const needsHostName = (parameters: ReadonlyMap<string, string>): boolean =>
   parameters.get('addr')?.toLowerCase() === '#uname';

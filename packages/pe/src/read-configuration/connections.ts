@@ -1,8 +1,11 @@
-/** Ties remote and guest nodes to their connections, and resources to what they run inside. */
+/** Links remote and guest nodes to their connections, and launched resources to their launchers. */
 import { type DraftInstance, type DraftPrimitive, findNode, type Reader } from './reader.ts';
 import { assumedUnclean } from './nodes.ts';
 
-/** `container`, set by an operator or implied for a guest's connection: what the resource runs inside. */
+/**
+ * Links a resource to the launcher named by its `container` meta attribute, which is configured or, for a guest's
+ * connection, implicit.
+ */
 export function linkLauncher(reader: Reader, instance: DraftInstance): void {
   if (instance.kind !== 'primitive') {
     for (const child of instance.children) linkLauncher(reader, child);
@@ -17,12 +20,15 @@ export function linkLauncher(reader: Reader, instance: DraftInstance): void {
   } else {
     reader.messages.push({
       level: 'error',
-      text: `${instance.id}: there is no resource "${name}" to be its container`,
+      text: `${instance.id}: its container resource "${name}" does not exist`,
     });
   }
 }
 
-/** After `linkLauncher`: a connection with a launcher makes its node a guest, else the node is a remote node. */
+/**
+ * Links a connection to its node, which is a guest node if the connection has a launcher and a remote node otherwise.
+ * Call it after `linkLauncher`.
+ */
 export function linkConnection(reader: Reader, instance: DraftInstance): void {
   if (instance.kind !== 'primitive' || !instance.isConnection) return;
   const node = findNode(reader, instance.id);
@@ -36,7 +42,7 @@ export function linkConnection(reader: Reader, instance: DraftInstance): void {
   }
 }
 
-/** Connections of guests that are no longer configured find their container by the history. */
+/** Links the connection of a removed guest to the launcher recorded in its history. */
 export function linkRemovedLaunched(reader: Reader, instance: DraftPrimitive, containerId: string): void {
   const launcher = reader.instanceById.get(containerId);
   if (launcher?.kind !== 'primitive' || instance.launcher !== undefined || !instance.isRemovedLaunched) return;

@@ -1,14 +1,14 @@
-/** Resources that follow from others: a bundle's containers and addresses, the connections to guest nodes. */
+/** Builds implicit resources: a bundle's containers and IP addresses, and the connections to guest nodes. */
 import type { AttributeSet, Operation, Primitive } from '@systole/cib';
 
-/** One set of these pairs; absent values are left out. */
+/** One attribute set with these values, omitting undefined ones. */
 export const pairs = (values: Readonly<Record<string, string | undefined>>): readonly AttributeSet[] => [
   {
     pairs: Object.entries(values).flatMap(([name, value]) => (value === undefined ? [] : [{ name, value }])),
   },
 ];
 
-/** A monitor of an implied resource. */
+/** A recurring monitor for an implicit resource. */
 export const monitor = (interval: string, timeout?: string): Operation => ({
   name: 'monitor',
   interval,
@@ -17,7 +17,7 @@ export const monitor = (interval: string, timeout?: string): Operation => ({
   meta: [],
 });
 
-/** A primitive that follows from another resource; characters that an id must not have become dots. */
+/** An implicit OCF primitive. Characters that are invalid in an id are replaced by dots. */
 export function implied(
   id: string,
   provider: string,
@@ -37,7 +37,7 @@ export function implied(
   };
 }
 
-/** The connection to a remote or guest node, as a primitive. */
+/** The implicit primitive that connects to a guest or bundle node. */
 export function connection(
   name: string,
   given: {

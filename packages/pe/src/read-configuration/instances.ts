@@ -1,6 +1,7 @@
 /**
- * Configured resources → instances: groups with their members, clones with as many instances as they may have. What
- * cannot be (a group without members, a promotable of a class that knows no promotion) is left out with a message.
+ * Expands configured resources into instances: groups with their members, and clones with up to `clone-max` instances.
+ * An invalid resource, such as an empty group or a promotable clone whose agent class cannot promote, is ignored and
+ * reported.
  *
  * Semantics: Pacemaker's lib/pengine/{complex,group,clone,native}.c.
  */
@@ -27,7 +28,7 @@ import {
 } from './resource-settings.ts';
 import { NodeList } from '../cluster-state/node-list.ts';
 
-/** What every instance starts with, whatever its kind. */
+/** The initial fields common to all kinds of instances. */
 export function common(
   settings: Settings,
   configId: string,
@@ -71,7 +72,10 @@ export function common(
   } as const;
 }
 
-/** The same settings serve all instances of a clone: a configured object has one parent's worth of them. */
+/**
+ * A primitive's settings, cached so that all instances of a clone share them. A configured primitive has only one
+ * parent, so they never differ.
+ */
 function settingsFor(
   reader: Reader,
   primitive: Primitive,
@@ -94,11 +98,12 @@ export function buildPrimitive(
   const settings = settingsFor(reader, primitive, parent);
   if (settings === undefined) return undefined;
   if (parent !== undefined && topDraft(parent, false).isPromotable && !allowsPromotion(settings.agent)) {
-    const text = `${primitive.id} cannot be promoted: agents of class ${settings.agent.class} do not know promotion`;
+    const text = `${primitive.id} cannot be promoted: agents of class ${settings.agent.class} do not support promotion`;
     reader.messages.push({ level: 'error', text });
     return undefined;
   }
-  // Written out, with every field there from the start: there are many, and objects of one shape are quick to use.
+  // List every field instead of spreading `common`: there are many primitives, and V8 is fastest when they share one
+  // shape.
   return {
     kind: 'primitive',
     index: -1,
@@ -224,32 +229,34 @@ export function buildClone(reader: Reader, clone: Clone, parent: DraftInstance |
   if (!meta.has('resource-stickiness')) meta.set('resource-stickiness', '1');
   meta.set('globally-unique', String(isUnique));
   membersOf.set(draft, clone.member);
-  // A clone of none still has one instance, to which what the history knows is attached.
+  // Even with `clone-max=0` there is one instance, to which any recorded history is attached.
   for (let number = 0; number < Math.max(1, draft.max); number += 1) {
     if (addInstance(reader, draft) === undefined) return undefined;
   }
   return draft;
 }
 
-/** More instances than any cluster has; a slip of the finger in `clone-max` must not cost minutes and all memory. */
+/**
+ * Far more instances than any real cluster has. A typo in `clone-max` must not cost minutes of CPU time and all memory.
+ */
 const mostInstances = 10_000;
 
 export function boundedInstances(reader: Reader, id: string, wanted: number): number {
   if (wanted <= mostInstances) return wanted;
-  const text = `${id}: ${wanted} instances are more than ${mostInstances}; it gets so many`;
+  const text = `${id}: ${wanted} instances exceed the limit of ${mostInstances}; using the limit instead`;
   reader.messages.push({ level: 'error', text });
   return mostInstances;
 }
 
 const legacyMaster = { pairs: [{ name: 'promotable', value: 'true' }], score: INFINITY };
 
-/** For the instances of a clone that asks for unique ones, of agents that cannot tell one instance from another. */
+/** Forces anonymous instances if a clone requests unique ones but its agents cannot distinguish instances. */
 const anonymous = { pairs: [{ name: 'globally-unique', value: 'false' }], score: INFINITY };
 
-/** What each clone is a clone of. */
+/** The configured resource that each clone replicates. */
 const membersOf = new WeakMap<DraftClone, Primitive | Group>();
 
-/** Makes the next instance; those beyond `clone-max` are removed ones. */
+/** Creates a clone's next instance. Instances beyond `clone-max` are marked as removed. */
 export function addInstance(reader: Reader, clone: DraftClone): DraftPrimitive | DraftGroup | undefined {
   const member = membersOf.get(clone);
   if (member === undefined) return undefined;
@@ -265,7 +272,7 @@ export function addInstance(reader: Reader, clone: DraftClone): DraftPrimitive |
   return child;
 }
 
-/** Takes an instance and what is inside it into the index by id; of two with one id the first stays. */
+/** Adds an instance and its descendants to the index by id. If an id is duplicated, the first instance wins. */
 export function register(reader: Reader, instance: DraftInstance): void {
   for (const one of withDescendants(instance)) {
     if (!reader.instanceById.has(one.id)) reader.instanceById.set(one.id, one);

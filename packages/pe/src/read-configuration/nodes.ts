@@ -1,6 +1,6 @@
 /**
- * The cluster's nodes: configured members, and remote and guest nodes that follow from resources. Here they are made
- * and given their attributes; `read-status/node-state.ts` finds their state.
+ * Creates the cluster's nodes and their attributes: configured members, and the remote and guest nodes implied by
+ * resources. `read-status/node-state.ts` determines their state.
  */
 import { type AttributeSet, isRemoteAgent, mergeSets, type RuleContext } from '@systole/cib';
 import { connection } from './implied-resources.ts';
@@ -18,7 +18,7 @@ interface NodeSource {
   readonly isConfigured?: boolean;
 }
 
-/** Makes a node, or returns the one that has this name already. */
+/** Creates a node, or returns the existing node with this name. */
 export function createNode(reader: Reader, source: NodeSource): DraftNode {
   const known = findNode(reader, source.name);
   if (known !== undefined) return known;
@@ -63,11 +63,11 @@ export function createNode(reader: Reader, source: NodeSource): DraftNode {
   return node;
 }
 
-/** Members and remote nodes of the configuration. */
+/** Reads the members and remote nodes listed in the configuration. */
 export function readConfiguredNodes(reader: Reader): void {
   for (const one of reader.cib.configuration.nodes) {
     if (one.type === 'ping') {
-      reader.messages.push({ level: 'error', text: `node ${one.name} is ignored: nodes of type ping are not used` });
+      reader.messages.push({ level: 'error', text: `node ${one.name} is ignored: nodes of type ping are not supported` });
       continue;
     }
     const type = one.type ?? 'member';
@@ -77,11 +77,11 @@ export function readConfiguredNodes(reader: Reader): void {
   }
 }
 
-/** A node is unclean until it has been seen, unless the operator trusts that absent nodes are off. */
+/** Whether a node that has never been seen is unclean. It is, unless fencing or `startup-fencing` is disabled. */
 export const assumedUnclean = (reader: Reader): boolean =>
   reader.options.isFencingEnabled && reader.options.isStartupFencing;
 
-/** Adds attributes: permanent ones give way to what is there, transient ones replace it. */
+/** Adds node attributes. Transient attributes (`replaces`) override existing values; permanent ones do not. */
 export function addAttributes(
   reader: Reader,
   node: DraftNode,
@@ -111,8 +111,8 @@ export function addAttributes(
 }
 
 /**
- * Remote nodes (each `ocf:pacemaker:remote` primitive is one) and guest nodes (each primitive with the meta attribute
- * `remote-node`). Returns the connections of the guests, which are resources that are not in the configuration.
+ * Creates a remote node for each `ocf:pacemaker:remote` primitive and a guest node for each primitive with the
+ * `remote-node` meta attribute. Returns the guests' implicit connection resources.
  */
 export function readRemoteNodes(reader: Reader): readonly Primitive[] {
   const implied: Primitive[] = [];
@@ -155,7 +155,7 @@ function guestConnection(primitive: Primitive, resources: readonly Resource[]): 
   });
 }
 
-/** Which of two names comes first in lists: numbers in them compare as numbers, letters without case. */
+/** Natural sort order for node names: case-insensitive, with embedded numbers compared numerically. */
 export function compareNodeNames(a: string, b: string): number {
   const partsOf = (name: string): readonly string[] => name.toLowerCase().match(/\d+|\D/g) ?? [];
   const [left, right] = [partsOf(a), partsOf(b)];

@@ -1,7 +1,7 @@
 /**
- * Nodes and instances while they are being read. The reader fills them in passes (the configuration, then one node's
- * history after another, because what runs on a remote node is known only when its connection is) and hands them out
- * as the immutable types of `cluster-state/nodes-and-instances.ts`, which they satisfy.
+ * Mutable nodes and instances, used while the CIB is read. The reader fills them in passes: first the configuration,
+ * then each node's history, because a remote node's history can be read only once the state of its connection is known.
+ * It then exposes them as the immutable types of `cluster-state/nodes-and-instances.ts`.
  */
 import type { Cib, OperationRecord, RuleContext } from '@systole/cib';
 import type { Options } from '../config/options.ts';
@@ -23,7 +23,7 @@ import type { RecordedHistory } from '../cluster-state/recorded-history.ts';
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
-/** Nodes and links as drafts; the rest of an instance may be changed while it is read. */
+/** A mutable copy of `T` without the fields `K`, which are redeclared with draft types. */
 type Changing<T, K extends string> = Mutable<Omit<T, K>>;
 
 export interface DraftNode extends Changing<
@@ -35,9 +35,12 @@ export interface DraftNode extends Changing<
   attributes: Map<string, string>;
   utilization: Map<string, number>;
   failures: ReadonlyMap<string, readonly FailureRecord[]>;
-  /** Its history has been read. */
+  /** The node's history has been read. */
   isRead: boolean;
-  /** Of a remote or guest node: what its state says, before its connection's history is read. Undefined: nothing. */
+  /**
+   * For a remote or guest node, the state recorded in its status entry, before its connection's history is read.
+   * Undefined if there is none.
+   */
   recorded: 'connected' | 'lost' | 'down' | undefined;
 }
 
@@ -84,7 +87,7 @@ export interface DraftGroup extends Changing<GroupInstance, Links>, DraftLinks {
 
 export interface DraftClone extends Changing<CloneInstance, Links>, DraftLinks {
   children: (DraftPrimitive | DraftGroup)[];
-  /** Instances made so far. */
+  /** Number of instances created so far. */
   made: number;
 }
 
@@ -104,17 +107,20 @@ export interface DraftBundle extends Changing<BundleInstance, Links | 'replicas'
 
 export type DraftInstance = DraftPrimitive | DraftGroup | DraftClone | DraftBundle;
 
-/** Everything that reading gathers. */
+/** The state accumulated while the CIB is read. */
 export interface Reader {
   readonly cib: Cib;
-  /** Seconds since 1970. */
+  /** Seconds since the Unix epoch. */
   readonly now: number;
   readonly ruleContext: RuleContext;
-  /** As configured, but that a removed fence device is still one: what it fenced last may have to be finished. */
+  /**
+   * The configured options, except that a removed fence device still counts as a device, because its last fencing may
+   * need to be completed.
+   */
   options: Options;
   readonly hasQuorum: boolean;
   readonly nodes: DraftNode[];
-  /** By name and id in lower case. */
+  /** Nodes by lower-case name and by lower-case id. */
   readonly nodeByName: Map<string, DraftNode>;
   readonly nodeById: Map<string, DraftNode>;
   readonly roots: DraftInstance[];
@@ -123,21 +129,21 @@ export interface Reader {
   readonly tickets: Map<string, Ticket>;
   readonly templateUsers: Map<string, string[]>;
   readonly demands: Demand[];
-  /** Where the demand of a stop is in `demands`. */
+  /** The index in `demands` of each stop demand, by instance and node. */
   readonly stops: Map<DraftPrimitive, Map<DraftNode, number>>;
   readonly activeRecurring: ActiveRecurring[];
   readonly failedOperations: FailedOperation[];
-  /** Keys of the failed operations noted for each node. */
+  /** Keys of the failed operations already recorded for each node. */
   readonly failedKeys: Map<DraftNode, Set<string>>;
   readonly postponedChecks: PostponedCheck[];
   readonly rescheduled: Set<OperationRecord>;
-  /** Removed resources whose name another instance has today, by that name. */
+  /** Removed resources whose name now belongs to another instance, by that name. */
   readonly displaced: Map<string, DraftPrimitive>;
   readonly readScores: ReadScore[];
-  /** Containers of bundles whose connection failed: to be stopped where they turn out to be. */
+  /** Bundle containers whose connection has failed. They are stopped once their node is known. */
   readonly containersToStop: DraftPrimitive[];
   readonly messages: Message[];
-  /** The table of nodes that every new instance may run on, and the instances that have their own copy. */
+  /** The allowed-nodes table shared by new instances. `withOwnAllowed` lists the instances that have their own copy. */
   commonAllowed?: Map<DraftNode, AllowedNode>;
   readonly withOwnAllowed: Set<DraftInstance>;
   readonly settings: Map<object, unknown>;
@@ -151,7 +157,7 @@ export function noteRecheck(reader: Reader, at: number, reason: string): void {
   if (at > reader.now && (reader.recheck === undefined || at < reader.recheck.at)) reader.recheck = { at, reason };
 }
 
-/** The outermost resource; with `includeBundle` false it stops below a bundle. */
+/** The outermost ancestor. If `includeBundle` is false, the search stops below a bundle. */
 export function topDraft(instance: DraftInstance, includeBundle: boolean): DraftInstance {
   let top = instance;
   while (top.parent !== undefined && (includeBundle || top.parent.kind !== 'bundle')) top = top.parent;
@@ -160,10 +166,10 @@ export function topDraft(instance: DraftInstance, includeBundle: boolean): Draft
 
 export const isBundledDraft = (instance: DraftInstance): boolean => topDraft(instance, true).kind === 'bundle';
 export const isGuest = (node: DraftNode): boolean => node.kind !== 'member' && node.connection?.launcher !== undefined;
-/** A remote node: not a member, not a guest. */
+/** Whether the node is a remote node, as opposed to a member or a guest. */
 export const isRemote = (node: DraftNode): boolean => node.kind !== 'member' && node.connection?.launcher === undefined;
 
-/** Every instance below and including this one, parents first. */
+/** The instance and all its descendants, parents first. */
 export function withDescendants(instance: DraftInstance, into: DraftInstance[] = []): readonly DraftInstance[] {
   into.push(instance);
   for (const child of instance.children) withDescendants(child, into);

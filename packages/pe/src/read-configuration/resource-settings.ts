@@ -1,5 +1,5 @@
 /**
- * What the configuration says about a resource: meta attributes with inheritance and defaults applied, and what follows
+ * Resolves a resource's settings: its meta attributes with inheritance and defaults applied, and the values derived
  * from them. Computed once for all instances of a clone.
  *
  * Semantics: Pacemaker's lib/pengine/complex.c.
@@ -55,16 +55,16 @@ export interface PrimitiveSettings extends Settings {
   readonly reconnectMs: number;
 }
 
-/** What of a resource's kind its settings depend on. */
+/** The parts of a configured resource that its settings depend on. */
 interface Subject {
   readonly meta: readonly AttributeSet[];
   readonly parameters: readonly AttributeSet[];
   readonly agent?: AgentName;
-  /** The outermost resource below a bundle is a clone: this one is it, or in it. */
+  /** The resource is a clone or is inside one. */
   readonly isInClone: boolean;
 }
 
-/** Of the agent classes only these can tell instances apart, and only OCF knows promotion. */
+/** Only OCF and fence agents support unique instances, and only OCF agents support promotion. */
 export const allowsUnique = (agent: AgentName): boolean => ['ocf', 'stonith'].includes(agent.class.toLowerCase());
 export const allowsPromotion = (agent: AgentName): boolean => agent.class.toLowerCase() === 'ocf';
 
@@ -74,7 +74,10 @@ const addMissing = (from: ReadonlyMap<string, string>, into: Map<string, string>
   }
 };
 
-/** Own sets, then those written on parents (the nearest first), then the defaults, then what else the parent has. */
+/**
+ * Meta attributes in order of precedence: the resource's own sets, its parents' sets (nearest first), the resource
+ * defaults, then any other value of the parent.
+ */
 function effectiveMeta(reader: Reader, subject: Subject, parent: DraftInstance | undefined): Map<string, string> {
   const context: RuleContext = {
     ...reader.ruleContext,
@@ -94,7 +97,7 @@ function effectiveMeta(reader: Reader, subject: Subject, parent: DraftInstance |
   return meta;
 }
 
-/** The sets written on a resource that is being read; remembered by `rememberMetaSets`. */
+/** The meta attribute sets configured on a resource, as stored by `rememberMetaSets`. */
 const metaSetsOf = (reader: Reader, instance: DraftInstance): readonly AttributeSet[] =>
   (reader.settings.get(instance) as readonly AttributeSet[] | undefined) ?? [];
 
@@ -143,7 +146,10 @@ const quorum: Needs = { ...nothing, needsQuorum: true };
 const fencing: Needs = { ...nothing, needsFencing: true };
 const unfencing: Needs = { ...fencing, needsUnfencing: true };
 
-/** What must be true before it starts. Fence devices and connections would wait for themselves: they need a quorum only. */
+/**
+ * Resolves `requires`. Fence devices and connections default to quorum only, because requiring fencing would make them
+ * wait for themselves.
+ */
 function needs(value: string | undefined, isFenceDevice: boolean, isConnection: boolean, options: Options): Needs {
   switch (value) {
     case 'nothing':
@@ -162,14 +168,17 @@ function needs(value: string | undefined, isFenceDevice: boolean, isConnection: 
   }
 }
 
-/** The role that `target-role` holds it to; undefined where it asks for what the cluster does anyway, or is wrong. */
+/** The role that `target-role` limits the resource to; undefined if the value is invalid or imposes no limit. */
 export function targetRole(meta: ReadonlyMap<string, string>, isPromotable: boolean): InstanceRole | undefined {
   const role = metaAttribute(meta, 'target-role');
   if (role === 'Stopped') return role;
   return role === 'Unpromoted' && isPromotable ? role : undefined;
 }
 
-/** The settings of a primitive with its template's; undefined, with a message, if it cannot be. */
+/**
+ * The settings of a primitive, merged with its template's. Reports an error and returns undefined if the template does
+ * not exist.
+ */
 export function readPrimitiveSettings(
   reader: Reader,
   primitive: Primitive,
@@ -179,7 +188,7 @@ export function readPrimitiveSettings(
   const template = templateOf(reader, primitive);
   const agent = primitive.agent ?? template?.agent;
   if (agent === undefined) {
-    const text = `${primitive.id} is ignored: there is no template "${primitive.template ?? ''}"`;
+    const text = `${primitive.id} is ignored: its template "${primitive.template ?? ''}" does not exist`;
     reader.messages.push({ level: 'error', text });
     return undefined;
   }
@@ -227,7 +236,7 @@ function readUtilization(reader: Reader, sets: readonly AttributeSet[]): Readonl
   return numbers(texts);
 }
 
-/** Amounts as whole numbers, what is none as 0. */
+/** Parses utilization amounts as integers. Invalid values become 0. */
 export const numbers = (texts: ReadonlyMap<string, string>): Map<string, number> =>
   new Map(
     [...texts].map(([name, text]) => [
@@ -236,7 +245,7 @@ export const numbers = (texts: ReadonlyMap<string, string>): Map<string, number>
     ]),
   );
 
-/** An own operation replaces the template's of the same name and role. */
+/** The primitive's and the template's operations. The primitive's override those with the same name and role. */
 function operationsOf(reader: Reader, primitive: Primitive, template: Template | undefined): readonly Operation[] {
   const own = resolveOperations(reader, primitive.operations);
   if (template === undefined) return own;
@@ -254,7 +263,7 @@ function resolveOperations(reader: Reader, operations: Operations): readonly Ope
   return list.flatMap((one) => (one.idRef === undefined ? [one] : (references.operation(one.idRef) ?? [])));
 }
 
-/** All agents in a clone's member. */
+/** The agents of all primitives in a cloned resource. */
 export const agentsIn = (reader: Reader, member: Primitive | Group): readonly AgentName[] =>
   (member.kind === 'group' ? member.members : [member]).flatMap(
     (one) => one.agent ?? templateOf(reader, one)?.agent ?? [],

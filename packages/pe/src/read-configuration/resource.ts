@@ -1,4 +1,7 @@
-/** A configured resource → its instances, by its kind; undefined, with a message, where it cannot be. Templates make none. */
+/**
+ * Builds the instances of a configured resource. Returns undefined for a template, and for an invalid resource after
+ * reporting it.
+ */
 import type { Resource } from '@systole/cib';
 import { buildClone, buildGroup, buildPrimitive } from './instances.ts';
 import { buildBundle } from './bundle.ts';

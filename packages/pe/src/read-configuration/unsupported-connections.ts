@@ -1,8 +1,10 @@
 /**
- * Connections to nodes that are no members, where the cluster cannot carry them out (`systole-connections`; a file of
- * Pacemaker's does not say, and all are planned for). They stay in the plan as resources that may run nowhere, so that
- * what depends on them is held back as it is behind any other resource that cannot start. Their results are not read either:
- * the agent `ocf:pacemaker:remote` does nothing, and each of its failures would have a healthy machine fenced.
+ * Handles connections of a kind that the cluster does not support, as recorded in `systole-connections`. A Pacemaker
+ * CIB has no such record, so all kinds are planned.
+ *
+ * An unsupported connection stays in the plan as a resource that is banned everywhere, so its dependents are blocked
+ * like those of any resource that cannot start. Its history is ignored: the `ocf:pacemaker:remote` agent does nothing,
+ * and each of its failures would get a healthy machine fenced.
  */
 import {
   connectedNodes,
@@ -31,13 +33,16 @@ type Connection = Pick<PrimitiveInstance, 'isConnection'> & {
 const kindOf = ({ launcher }: Connection): ConnectionKind =>
   launcher === undefined ? 'remote' : launcher.isReplicaContainer ? 'bundle' : 'guest';
 
-/** Undefined where it is carried out. */
+/** Why a connection is unsupported; undefined if it is supported. */
 export function whyUnsupported({ connections }: Options, connection: Connection): string | undefined {
   const kind = kindOf(connection);
   return connections.has(kind) ? undefined : reasons[kind];
 }
 
-/** Whether the record of a connection means anything. One that is no longer configured may have been of any kind. */
+/**
+ * Whether a history should be read. That of an unsupported connection is ignored. A removed connection could have been
+ * of any kind.
+ */
 export function mayReadHistory({ options, instanceById }: Reader, { id, agent }: ResourceHistory): boolean {
   if (!isRemoteAgent(agent)) return true;
   const known = instanceById.get(id);
@@ -49,12 +54,12 @@ export function mayReadHistory({ options, instanceById }: Reader, { id, agent }:
 const mayRunBundles = ({ cib, options }: Pick<Reader, 'cib' | 'options'>): boolean =>
   options.connections.has('bundle') && runsBundles(cib.configuration);
 
-/** After `linkConnection`: they may run nowhere, and of their nodes nothing is read. */
+/** Bans unsupported connections everywhere and skips the histories of their nodes. Call it after `linkConnection`. */
 export function keepOutUnsupported(reader: Reader, root: DraftInstance): void {
   if (root.kind === 'bundle') {
     if (root.child === undefined || mayRunBundles(reader)) return;
     addReadScore(reader, root, undefined, -INFINITY, reasons.bundle);
-    if (reader.options.connections.has('bundle')) return; // replicas that were connected are stopped in order
+    if (reader.options.connections.has('bundle')) return; // replicas that were connected are stopped gracefully
     for (const { node } of root.replicas) if (node !== undefined) node.isRead = true;
   } else if (root.kind !== 'primitive') {
     for (const child of root.children) keepOutUnsupported(reader, child);
@@ -67,7 +72,7 @@ export function keepOutUnsupported(reader: Reader, root: DraftInstance): void {
   }
 }
 
-/** What an operator who counts on such a node must know. */
+/** Reports each node that will not be connected, and what happens to the resources that prefer it. */
 export function reportUnsupported({ cib, options, messages }: Reader): void {
   const { connections, isSymmetric } = options;
   for (const { kind, name, resource } of connectedNodes(cib.configuration)) {
@@ -80,7 +85,7 @@ export function reportUnsupported({ cib, options, messages }: Reader): void {
     const verb = wanting.length === 1 ? 'is' : 'are';
     const instead = isSymmetric ? 'placed on members instead' : 'placed on members only where a constraint allows it';
     const rest = wanting.length === 0 ? '' : `; ${wanting.join(', ')} ${verb} ${instead}`;
-    const why = kind === 'remote' ? 'systole-remote-nodes forbids remote nodes' : 'that needs systole-guest-nodes=true';
+    const why = kind === 'remote' ? 'systole-remote-nodes forbids remote nodes' : 'guest nodes require systole-guest-nodes=true';
     messages.push({ level: 'error', text: `${name} is not connected: ${why}${rest}` });
   }
 }

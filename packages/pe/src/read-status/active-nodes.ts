@@ -1,6 +1,6 @@
 /**
- * Marks where an instance is active, what that means for its parents and its node, and what is done if it is active
- * in more places than it may be. Semantics: Pacemaker's native_add_running().
+ * Records where an instance is active, updates its parents and its node, and applies the `multiple-active` policy.
+ * Semantics: Pacemaker's native_add_running().
  */
 import { INFINITY } from '@systole/cib';
 import { addReadScore, banEverywhere } from '../read-configuration/allowed-nodes.ts';
@@ -12,7 +12,7 @@ import {
   topDraft,
 } from '../read-configuration/reader.ts';
 
-/** `isFailed`: it is active there, but its failure means that its priority does not protect the node. */
+/** Marks an instance as active on a node. If `isFailed`, its priority does not count towards the node's. */
 export function addActive(reader: Reader, instance: DraftInstance, node: DraftNode, isFailed: boolean): void {
   if (instance.activeNodes.includes(node)) return;
   instance.activeNodes.push(node);
@@ -25,7 +25,7 @@ export function addActive(reader: Reader, instance: DraftInstance, node: DraftNo
     }
   }
   if (!instance.isManaged) {
-    addReadScore(reader, instance, node, INFINITY, 'it is not managed, so it stays where it is');
+    addReadScore(reader, instance, node, INFINITY, 'it is unmanaged, so it stays on its current node');
     for (let at = instance.parent; at !== undefined; at = at.parent) at.activeNodes.push(node);
     return;
   }
@@ -33,7 +33,7 @@ export function addActive(reader: Reader, instance: DraftInstance, node: DraftNo
   if (instance.parent !== undefined) addActive(reader, instance.parent, node, false);
 }
 
-/** The sum of the priorities on a node, by which `priority-fencing-delay` protects the more important one. */
+/** Adds a resource's priority to its node's, which `priority-fencing-delay` uses to protect the more important node. */
 function addPriority(instance: DraftPrimitive, node: DraftNode, isFailed: boolean): void {
   if (instance.priority === 0 || isFailed) return;
   const priority = instance.priority + (instance.role === 'Promoted' ? 1 : 0);
@@ -42,7 +42,7 @@ function addPriority(instance: DraftPrimitive, node: DraftNode, isFailed: boolea
   for (const host of launcher?.activeNodes ?? []) host.priority += priority;
 }
 
-/** What is not recovered by fencing counts only where it is certain to be active. */
+/** For a resource that does not require fencing, only clean online nodes are counted. */
 function isMultiplyActive(instance: DraftPrimitive): boolean {
   const counting = instance.needsFencing
     ? instance.activeNodes
@@ -66,7 +66,7 @@ export function block(instance: DraftInstance): void {
   instance.isBlocked = true;
 }
 
-/** Active, in the role that its kind has when nothing more is known. */
+/** Sets the default active role: unpromoted in a promotable clone, otherwise started. */
 export function setActive(instance: DraftPrimitive): void {
   instance.role = topDraft(instance, false).isPromotable ? 'Unpromoted' : 'Started';
 }
@@ -83,12 +83,12 @@ export function demandStop(reader: Reader, instance: DraftPrimitive, node: Draft
   reader.demands.push({ type: 'stop', instance, node, isOptional: false });
 }
 
-/** It turned out not to be active there: the stop is kept in mind, and not needed. */
+/** Makes a demanded stop optional, because the resource turned out not to be active on the node. */
 export function withdrawStop(reader: Reader, instance: DraftPrimitive, node: DraftNode): void {
   setStop(reader, instance, node, true);
 }
 
-/** Returns whether there is such a demand. */
+/** Updates an existing stop demand. Returns false if there is none. */
 function setStop(reader: Reader, instance: DraftPrimitive, node: DraftNode, isOptional: boolean): boolean {
   const known = reader.stops.get(instance)?.get(node);
   if (known !== undefined) reader.demands[known] = { type: 'stop', instance, node, isOptional };

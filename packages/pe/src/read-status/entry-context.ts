@@ -1,13 +1,13 @@
 /**
- * What reading the entries of one resource on one node works on: the entry with its result, and what those before it
- * have left behind; with the numbers that results are told in.
+ * The context for reading one resource's history entries on one node, and the exit and status codes that those entries
+ * use.
  */
 import { isProbe } from '../config/operations.ts';
 import { type DraftNode, type DraftPrimitive, isBundledDraft } from '../read-configuration/reader.ts';
 import type { HistoryEntry } from '../cluster-state/history.ts';
 import type { OnFail } from './on-fail.ts';
 
-/** OCF exit codes that mean something here. */
+/** The OCF exit codes that the policy engine interprets. */
 export const exit = {
   ok: 0,
   invalidParameter: 2,
@@ -22,7 +22,7 @@ export const exit = {
   degradedPromoted: 191,
 } as const;
 
-/** What became of the attempt to run an operation, as the executor records it. */
+/** The execution status of an operation, as recorded by the executor. */
 export const status = {
   unknown: -2,
   pending: -1,
@@ -31,9 +31,9 @@ export const status = {
   timedOut: 2,
   notSupported: 3,
   error: 4,
-  /** Never again on this node. */
+  /** Do not retry on this node. */
   hardError: 5,
-  /** Never again anywhere. */
+  /** Do not retry on any node. */
   fatalError: 6,
   notInstalled: 7,
   notConnected: 8,
@@ -42,24 +42,27 @@ export const status = {
   noSecrets: 11,
 } as const;
 
-/** What the entries read so far have left behind, for one resource on one node. */
+/** The state accumulated from the entries read so far, for one resource on one node. */
 export interface EntryContext {
   readonly instance: DraftPrimitive;
   readonly node: DraftNode;
-  /** The newest failure that has not been cleared. */
+  /** The latest failure that has not been cleared. */
   lastFailure?: HistoryEntry;
-  /** What is to be done about it. */
+  /** The most severe `on-fail` action that applies. */
   onFail: OnFail;
 }
 
-/** An entry with its result as it counts: remapped by what was expected and by what the operation is. */
+/** A history entry with its effective result, remapped according to the operation and the expected exit code. */
 export interface Judged {
   readonly entry: HistoryEntry;
   status: number;
   exitCode: number;
 }
 
-/** A probe that could not even ask means "not running" (and says nothing more), except inside a bundle. */
+/**
+ * Whether a probe failed because the agent is missing or its parameters are invalid on the node. Outside bundles, such
+ * a probe counts as "not running".
+ */
 export function isMaskedProbe(instance: DraftPrimitive, entry: HistoryEntry): boolean {
   return (
     isProbe(entry.operation, entry.intervalMs) &&

@@ -1,6 +1,6 @@
 /**
- * What follows from a failed operation: what `on-fail` says is to be done about it, in which role the resource counts as
- * being, and where it may not run any more.
+ * Applies a failed operation: its `on-fail` action, the role that the resource is assumed to be in, and the nodes that
+ * it is banned from.
  *
  * Semantics: Pacemaker's unpack_rsc_op_failure() (lib/pengine/unpack.c).
  */
@@ -79,7 +79,7 @@ export function readFailure(
   if (role === 'Stopped') {
     const owner = failureOwner(instance);
     const isShared = owner.kind === 'clone' && !owner.isUnique;
-    banEverywhere(reader, isShared ? owner : instance, 'it failed, and on-fail says that it stays stopped');
+    banEverywhere(reader, isShared ? owner : instance, 'it failed, and on-fail keeps it stopped');
   }
 }
 
@@ -88,7 +88,8 @@ function readFailedDemotion({ instance }: EntryContext, judged: Judged, onFail: 
     instance.role = 'Promoted';
     instance.wantedRole = 'Stopped';
   } else {
-    // Still promoted would mean to demote it again and again; it is stopped anyway before it is promoted elsewhere.
+    // Treating it as still promoted would repeat the demotion forever. It is stopped anyway before another instance is
+    // promoted.
     instance.role = judged.exitCode === exit.notRunning ? 'Stopped' : 'Unpromoted';
   }
 }

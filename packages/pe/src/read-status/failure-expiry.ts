@@ -1,6 +1,6 @@
 /**
- * Failures that are too old to count: whether an entry has outlived `failure-timeout`, whether the fail count is to be
- * cleared, and what an old failure still says.
+ * Failure expiry: whether an entry is older than `failure-timeout`, whether the fail count must be cleared, and what an
+ * expired failure still implies.
  *
  * Semantics: Pacemaker's check_operation_expiry() and pe__failure_expired() (lib/pengine/unpack.c).
  */
@@ -22,7 +22,7 @@ import { effectiveTimeoutMs, failCount } from '../cluster-state/fail-counts.ts';
 import type { HistoryEntry } from '../cluster-state/history.ts';
 import { exit, isMaskedProbe, type Judged, type EntryContext, status } from './entry-context.ts';
 
-/** Whether the entry is older than `failure-timeout`; asks for the fail count to be cleared where that is due. */
+/** Whether the entry is older than `failure-timeout`. Also demands that the fail count be cleared when that is due. */
 export function checkExpiry(reader: Reader, { instance, node }: EntryContext, { entry }: Judged): boolean {
   const { record } = entry;
   if (entry.status === status.notInstalled) return false;
@@ -34,7 +34,7 @@ export function checkExpiry(reader: Reader, { instance, node }: EntryContext, { 
     isExpired = reader.now >= record.lastChange + timeout && !waitsForFencing(reader, instance, entry);
     const effective = failCount(reader, instance, node, { isEffective: true, record });
     unexpired = effective.count;
-    // Once a failure that blocks is seen, nothing of this resource expires.
+    // After a failure with `on-fail=block`, none of this resource's failures expire.
     if (effective.count > 0 && effectiveTimeoutMs(reader, instance, node, record) === 0) instance.failureTimeoutMs = 0;
     const expiry = effective.lastFailure + timeout + 1;
     if (unexpired > 0 && reader.now < expiry) noteRecheck(reader, expiry, `the failures of ${instance.id} expire`);
@@ -70,7 +70,7 @@ const plainResults: readonly number[] = [exit.ok, exit.notRunning, exit.promoted
 const isPlainProbe = ({ operation, intervalMs, exitCode }: HistoryEntry): boolean =>
   isProbe(operation, intervalMs) && plainResults.includes(exitCode);
 
-/** With a reconnect interval the failure of a connection's monitor is kept until its node has been fenced. */
+/** With a reconnect interval, a connection's monitor failure does not expire until its node has been fenced. */
 function waitsForFencing(reader: Reader, instance: DraftPrimitive, entry: HistoryEntry): boolean {
   if (instance.reconnectMs === 0 || !reader.options.isFencingEnabled) return false;
   if (entry.intervalMs === 0 || entry.operation !== 'monitor') return false;
@@ -100,22 +100,25 @@ export function readExpired(
     return 'ignored';
   }
   if (judged.exitCode === entry.expectedExitCode) return 'counts';
-  // Time makes a failure old, it does not stop anything: what failed to start or to stop may run. It is looked for where
-  // that is possible. Elsewhere Pacemaker takes it for stopped, and starts a second copy once its node has left (law S1,
-  // seed 70303); here it is stopped first, or its node fenced.
+  // Expiry does not stop anything: a resource whose start or stop failed may still be running. If it cannot be probed,
+  // treat it as active, so that it is stopped or its node is fenced first. Pacemaker treats it as stopped, and starts a
+  // second copy once its node has left.
   const mayRun = entry.operation === 'start' || entry.operation === 'stop';
   if (mayRun && !isActiveRole(instance.role) && !willBeProbed(reader, instance, node)) {
     instance.role = 'Started';
     if (context.onFail === 'ignore') context.onFail = 'restart';
   }
-  // Nor does time bring back what may have arrived elsewhere (simulator, with migrations, seed 720).
+  // Likewise, after an expired `migrate_to` failure the resource may still be running on the target.
   if (entry.operation === 'migrate_to' && mayHaveArrived(reader, instance, entry.record))
     readFailedSending(reader, instance, node, entry.record);
   if (entry.intervalMs === 0) return 'ignored';
   return node.isOnline && !node.isUnclean ? 'reschedule' : 'counts';
 }
 
-/** Whether what is unknown on a node is probed there, for certain; see `actions/probes.ts` for who is not. */
+/**
+ * Whether the resource is certain to be probed on the node if its state is unknown. `actions/probes.ts` has the
+ * exceptions.
+ */
 function willBeProbed(reader: Reader, instance: DraftPrimitive, node: DraftNode): boolean {
   const isWell = node.isOnline && !node.isUnclean && !node.isShutdown;
   if (!isWell || node.kind === 'guest' || !node.allowsProbes || !reader.options.probes) return false;

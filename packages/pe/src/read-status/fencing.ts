@@ -1,4 +1,7 @@
-/** Whether a node can be fenced, and what it means that one must be. Semantics: Pacemaker's pe_fence_node(), pe_can_fence(). */
+/**
+ * Determines whether a node can be fenced, and marks nodes for fencing while the status is read. Semantics: Pacemaker's
+ * pe_fence_node() and pe_can_fence().
+ */
 import { type DraftNode, type DraftPrimitive, isGuest, isRemote, type Reader } from '../read-configuration/reader.ts';
 import { markFailed } from './active-nodes.ts';
 import type { Options } from '../config/options.ts';
@@ -10,9 +13,9 @@ interface FencingSource {
 }
 
 /**
- * A guest is fenced by recovering what it runs in, which works wherever that runs on a node that is online or can be
- * fenced. Others need a device, and a partition that may fence: with quorum, or with `no-quorum-policy=ignore`, or
- * for a node that is in this partition's own membership.
+ * A guest is fenced by recovering its launcher, which is possible if every host of the launcher is online or can be
+ * fenced. Any other node needs a fence device and a partition that may fence: one with quorum or
+ * `no-quorum-policy=ignore`, or one that contains the target.
  */
 export function canFence(source: FencingSource, node: Node): boolean {
   const { options } = source;
@@ -22,11 +25,11 @@ export function canFence(source: FencingSource, node: Node): boolean {
   if (source.hasQuorum || options.noQuorumPolicy === 'ignore') return true;
   if (!node.isOnline) return false;
   if (node.kind === 'member' || options.fencesRemoteWithoutQuorum) return true;
-  // Its connection may have moved to the partition that has quorum, if it could run on a node that this partition does not see.
+  // If the connection is allowed on a node outside this partition, it may have moved to the quorate partition.
   return [...(node.connection?.allowed.keys() ?? [])].every((one) => one.isOnline);
 }
 
-/** The node's state is unknown or bad: mark what has to be recovered, and ask for its fencing. */
+/** Marks a node as unclean and demands its fencing. For a guest node, marks its launcher for recovery instead. */
 export function fence(reader: Reader, node: DraftNode, reason: string, hasPriorityDelay = false): void {
   const { connection } = node;
   if (node.kind !== 'member' && isGuest(node)) {
@@ -52,17 +55,17 @@ export function fence(reader: Reader, node: DraftNode, reason: string, hasPriori
   reader.demands.push({ type: 'fence', node, reason, hasPriorityDelay: delay });
 }
 
-/** What was active on a node that is gone may still be: only fencing makes that certain. */
+/** Fences an offline node on which the resource was active, because only fencing can confirm that it has stopped. */
 export function fenceIfLost(reader: Reader, instance: DraftPrimitive, node: DraftNode): void {
   if (node.isOnline || node.isMaintenance || !instance.isManaged) return;
-  if (node.isCutOff) return; // the link is made anew, and tells
+  if (node.isCutOff) return; // reconnecting will reveal the resource's state
   if (isGuest(node)) {
-    // A guest is fenced by recovering what it is in, whether or not fencing is enabled.
+    // A guest is fenced by recovering its launcher, even if fencing is disabled.
     markFailed(instance);
   } else if (!reader.options.isFencingEnabled) {
     return;
   } else if (isRemote(node) && node.connection?.isFailed === false) {
-    // Only if its connection does not come up elsewhere.
+    // Fence only if the connection cannot be re-established from another member.
     node.isSeen = false;
     const reason = `${instance.id} is active there (fencing will be revoked if remote connection can be re-established elsewhere)`;
     fence(reader, node, reason);

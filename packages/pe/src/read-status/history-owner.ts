@@ -1,10 +1,10 @@
 /**
- * Which instance a recorded history belongs to. Histories of anonymous clones carry the primitive's name without a
- * number, so an instance is chosen: the one already known on that node, else the first that is nowhere; what is left
- * over makes an instance of its own, to be removed. What the configuration does not know becomes a resource that is to
- * be stopped; so does an instance that had a name of its own, of a clone whose instances are all alike now.
+ * Finds the instance that a recorded history belongs to. Histories of anonymous clones have no instance number, so an
+ * instance is chosen: the one already active on that node, or else the first inactive one. If none is left, a removed
+ * instance is created. A history that matches no configured resource becomes a removed resource, which is stopped. The
+ * same applies to a numbered instance of a clone that has since become anonymous.
  *
- * Semantics: Pacemaker's unpack_find_resource(), find_anonymous_clone(), process_removed_resource().
+ * Semantics: Pacemaker's unpack_find_resource(), find_anonymous_clone() and process_removed_resource().
  */
 import {
   type AgentName,
@@ -33,7 +33,7 @@ import {
 import { createNode } from '../read-configuration/nodes.ts';
 import { linkConnection } from '../read-configuration/connections.ts';
 
-/** The instance, or undefined where the name is that of something that does not run (any more). */
+/** The instance that owns a history; undefined if its name does not match a configured primitive. */
 export function findInstance(reader: Reader, node: DraftNode, history: ResourceHistory): DraftPrimitive | undefined {
   const { id: name } = history;
   const removed = reader.displaced.get(name);
@@ -49,7 +49,7 @@ export function findInstance(reader: Reader, node: DraftNode, history: ResourceH
   return found;
 }
 
-/** From this feature set on only instances that can be told apart have a number in the history. */
+/** Since this Pacemaker feature set, only unique instances have a number in the history. */
 const numbersOnlyUnique = '3.1.0';
 
 const hadOwnName = ({ id, operations }: ResourceHistory): boolean =>
@@ -67,11 +67,11 @@ function instanceOnNode(reader: Reader, node: DraftNode, clone: DraftClone, name
   const bundle = clone.parent?.kind === 'bundle' ? clone.parent : undefined;
   if (bundle === undefined) return anonymousOnNode(reader, node, clone, withoutNumber(name));
   const child = bundle.replicas.find((replica) => replica.node === node)?.child;
-  // In a replica too many it is still an instance: it is demoted before another is promoted.
+  // A surplus replica's resource is still an instance of the clone, so that it is demoted before another is promoted.
   return child ?? (reader.options.isLive ? removedInstance(reader, clone, withoutNumber(name)) : undefined);
 }
 
-/** A node where any member of the instance is known to be, or is about to be: there is only one for a clone's. */
+/** The node where the instance or any of its members is active or pending. A clone instance has at most one. */
 function placeOf(instance: DraftPrimitive | DraftGroup): DraftNode | undefined {
   if (instance.kind === 'primitive') return instance.activeNodes[0] ?? instance.pending?.node;
   for (const member of instance.children) {
@@ -93,7 +93,7 @@ function anonymousOnNode(reader: Reader, node: DraftNode, clone: DraftClone, con
     if (place !== undefined) {
       if (place !== node) continue;
       found = memberNamed(child, configId);
-      // A second history on the same node, from when instances had numbers: the rest are to be removed.
+      // A second history on the same node, from when instances were numbered. It becomes a removed instance.
       if (found !== undefined && found.activeNodes.length > 0) {
         found = undefined;
         hasSeveral = true;
@@ -110,8 +110,9 @@ function anonymousOnNode(reader: Reader, node: DraftNode, clone: DraftClone, con
 }
 
 /**
- * A number is not spent on an unclean node, where it would keep another node from starting the instance that is not
- * waited for; unless there is a number for every node.
+ * Whether a history on this node may use up an instance number. An unclean node must not use one for a resource that
+ * does not require fencing, because that would keep another node from starting the instance, unless `clone-max` covers
+ * every node.
  */
 function mayTake(reader: Reader, instance: DraftPrimitive, node: DraftNode, clone: DraftClone): boolean {
   const isDoubtful = !node.isOnline || node.isUnclean;
@@ -126,11 +127,16 @@ function removedInstance(reader: Reader, clone: DraftClone, configId: string): D
   return member;
 }
 
-/** What it was started in: Pacemaker says it of the resource, we say it of its start. */
+/**
+ * The launcher that a resource was started in. Pacemaker records it on the resource, Systole on the start operation.
+ */
 export const containerIn = ({ container, operations }: ResourceHistory): string | undefined =>
   container ?? operations.map(({ other }) => other?.[machineName]).find((name) => name !== undefined);
 
-/** A resource that only the history knows: kept, to be stopped (or left alone, if that is configured). */
+/**
+ * Creates a resource that exists only in the history. It is stopped, or left unmanaged if `stop-removed-resources` is
+ * false.
+ */
 export function removedResource(reader: Reader, history: ResourceHistory): DraftPrimitive {
   const agent: AgentName = { class: 'ocf', type: 'unknown', ...history.agent };
   const container = containerIn(history);
@@ -156,7 +162,8 @@ export function removedResource(reader: Reader, history: ResourceHistory): Draft
     draft.isManaged = successor.isManaged;
     draft.isMaintenance = successor.isMaintenance;
   }
-  // Until its history is gone, so that what it protected is not left alone before the operator has another one.
+  // A removed fence device counts until its history is deleted, so that resources stay managed while the operator
+  // replaces it.
   if (draft.isFenceDevice) reader.options = { ...reader.options, hasFencing: true };
   if (draft.isConnection) {
     const node =
@@ -172,7 +179,10 @@ export function removedResource(reader: Reader, history: ResourceHistory): Draft
   return draft;
 }
 
-/** Its stop has the time that it had when the resource was started. So has its demotion, which often is a stop and a start. */
+/**
+ * The stop timeout recorded when the resource was started. It also applies to demotion, which is often a stop and a
+ * start.
+ */
 function recordedStop(reader: Reader, name: string): readonly Operation[] {
   for (const node of reader.recorded.nodes) {
     for (const { other } of reader.recorded.of(name, node)?.operations ?? []) {
@@ -189,14 +199,17 @@ function recordedStop(reader: Reader, name: string): readonly Operation[] {
   return [];
 }
 
-/** What has the resource's name today, though it cannot be the same: an instance of a clone of another kind. */
+/**
+ * The configured resource that now has this name but cannot be the same instance, because the kind of clone has
+ * changed.
+ */
 function configuredAs(reader: Reader, name: string): DraftInstance | undefined {
   const base = withoutNumber(name);
   const found = reader.instanceById.get(base) ?? reader.instanceById.get(`${base}:0`);
   return found?.isRemoved === false ? found : undefined;
 }
 
-/** The configured clone that failures of an instance count for: all instances of an anonymous clone share them. */
+/** The resource that an instance's failures count against. All instances of an anonymous clone share their failures. */
 export function failureOwner(instance: DraftPrimitive): DraftInstance {
   return instance.isUnique ? instance : topDraft(instance, false);
 }

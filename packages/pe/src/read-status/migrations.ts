@@ -1,9 +1,9 @@
 /**
- * Live migrations that the histories show: done, half done, failed. A complete one is `migrate_to` on the source,
- * `migrate_from` on the target, `stop` on the source. Without the second it is partial (and may go on), without the
- * third the source is dangling (and must be stopped). Any newer result on a node outdates what a migration says of it.
+ * Reads live migrations from the histories. A complete migration is `migrate_to` on the source, `migrate_from` on the
+ * target, then `stop` on the source. Without `migrate_from` it is *partial* and may be resumed; without the stop it is
+ * *dangling* and the source must be stopped. Any newer result on a node supersedes what the migration implies there.
  *
- * Semantics: Pacemaker's unpack_migrate_to_success() and its neighbours.
+ * Semantics: Pacemaker's unpack_migrate_to_success() and related functions.
  */
 import type { OperationRecord } from '@systole/cib';
 import { type DraftNode, type DraftPrimitive, findNode, type Reader } from '../read-configuration/reader.ts';
@@ -17,7 +17,7 @@ const unknownExit = 193;
 const recordsOf = (reader: Reader, resource: string, node: string): readonly OperationRecord[] =>
   reader.recorded.of(resource, node)?.operations ?? [];
 
-/** The one record that fits; several say nothing certain (a probe's and a monitor's), so none is taken. */
+/** The only matching record. Several matches (a probe and a monitor) are ambiguous, so none is returned. */
 function findRecord(
   reader: Reader,
   resource: string,
@@ -39,13 +39,13 @@ function findRecord(
 const isUnknownOn = (reader: Reader, resource: string, node: string): boolean =>
   recordsOf(reader, resource, node).every((one) => one.exitCode === unknownExit);
 
-/** Nothing is known of it there, and a probe will tell. What was removed from the configuration is not probed. */
+/** Whether the resource's state on the node is unknown and will be probed. Removed resources are not probed. */
 const willBeProbed = (reader: Reader, { id, isRemoved }: DraftPrimitive, node: string): boolean =>
   !isRemoved && isUnknownOn(reader, id, node);
 
 const decisive: ReadonlySet<string> = new Set(['start', 'stop', 'migrate_to', 'migrate_from']);
 
-/** In a running cluster, a stop counts only when it has finished. */
+/** Whether a record changes where the resource runs. In a live cluster, a pending stop does not count. */
 const isDecisive = ({ options }: Reader, { operation, status }: OperationRecord): boolean =>
   decisive.has(operation) && !(options.isLive && operation === 'stop' && status === -1);
 
@@ -59,7 +59,7 @@ function foundStoppedAfter(reader: Reader, resource: string, node: string, than:
   return monitor !== undefined && compareRecords(monitor, than) > 0;
 }
 
-/** Whether a node's history tells something newer than the migration. */
+/** Whether a node's history has a result that is newer than the migration. */
 function hasNewerState(
   reader: Reader,
   resource: string,
@@ -69,7 +69,7 @@ function hasNewerState(
 ): boolean {
   const event = from ?? to;
   if (event === undefined) return false;
-  // Results on one node have numbers, which tell their order better than clocks do.
+  // Prefer a record from the same node, because call ids order results more reliably than clocks.
   const isSource = node.toLowerCase() === (event.migrateSource ?? '').toLowerCase();
   const compared = event !== to && to !== undefined && isSource ? to : event;
   return hasNewerChange(reader, resource, node, compared) || foundStoppedAfter(reader, resource, node, compared);
@@ -80,7 +80,7 @@ interface Ends {
   readonly target: string;
 }
 
-/** The names of both nodes, if the record has them and agrees with where it was found. */
+/** The source and target of a migration record, if it has both and they match the node where the record was found. */
 function endsOf(
   record: OperationRecord,
   place: { readonly source?: DraftNode; readonly target?: DraftNode },
@@ -93,13 +93,14 @@ function endsOf(
 }
 
 /**
- * In a live cluster the agreed order tells whether the target has told anything since the resource was sent there, and marks
- * the record then. Until it has, all that is known there is older, whatever clocks say: also an arrival, that of an earlier
- * migration. (Simulator: S1-migration-again; with remote nodes, seed 1204.)
+ * Whether the target has reported nothing since the migration began. In a live cluster the total order of messages
+ * decides this, and the `migrate_to` record is marked closed when the target reports. Until then, everything recorded
+ * on the target is older regardless of timestamps, including the `migrate_from` of an earlier migration.
  */
 function isUnheard(reader: Reader, resource: string, { source, target }: Ends, sent: OperationRecord): boolean {
   if (!reader.options.isLive || sent.isClosed === true) return false;
-  // While members of release 0.1.0 were there nothing was marked. What only follows an arrival tells the same.
+  // Records are not marked while nodes of release 0.1.0 are members, so also accept results that can only follow an
+  // arrival.
   const hasArrived = recordsOf(reader, resource, target).some(
     (one) => one.operation === 'migrate_from' && one.callId >= 0 && isSameTransition(one, sent),
   );
@@ -111,47 +112,47 @@ function isUnheard(reader: Reader, resource: string, { source, target }: Ends, s
   return !hasArrived && !onSource.some((one) => one.callId > sent.callId && isOver(one));
 }
 
-/** It was sent elsewhere, and nothing has been heard of it there. */
+/** Whether the resource began migrating and the target has not reported since. */
 export function mayHaveArrived(reader: Reader, { id }: DraftPrimitive, sent: OperationRecord): boolean {
   const ends = endsOf(sent, {});
   return ends !== undefined && isUnheard(reader, id, ends, sent);
 }
 
 /**
- * What is sent there may run there. Members' histories are read before it is known whether a remote or guest node is connected, so
- * a live cluster goes by that node's state; one that is lost may be connected again without being fenced (simulator, with
- * migrations and remote nodes, seed 1713096).
+ * Whether a migration target may be running the resource. Members' histories are read before the connection state of
+ * remote and guest nodes is known, so a live cluster uses the node's recorded state. A lost node counts, because it can
+ * be reconnected without being fenced.
  */
 function mayHold({ options }: Reader, node: DraftNode): boolean {
   if (node.kind === 'member' || !options.isLive) return node.isOnline;
   return node.recorded === 'connected' || (node.recorded === 'lost' && options.isFencingEnabled);
 }
 
-/** As `addActive`, where the node's own history may have been read already. */
+/** Like `addActive`, for a node whose own history may already have been read. */
 function addArrived(reader: Reader, instance: DraftPrimitive, node: DraftNode, isFailed: boolean): void {
   addActive(reader, instance, node, isFailed);
   if (node.kind !== 'member' && node.isRead) fenceIfLost(reader, instance, node);
 }
 
 interface Target {
-  /** Its record of the arrival. */
+  /** The target's `migrate_from` record. */
   readonly from: OperationRecord | undefined;
-  /** It has told something newer than what was sent there. */
+  /** The target has reported a result that is newer than the migration. */
   readonly hasToldSince: boolean;
 }
 
-/** What the target says of what was sent there. `exitCode`: the only one of an arrival that counts. */
+/** Reads the target's side of a migration. If `exitCode` is given, only a `migrate_from` with that result counts. */
 function readTarget(reader: Reader, resource: string, ends: Ends, sent: OperationRecord, exitCode?: number): Target {
   const { source, target } = ends;
   const from = findRecord(reader, resource, 'migrate_from', target, source, exitCode);
   if (isUnheard(reader, resource, ends, sent))
     return { from: from?.status === -1 ? from : undefined, hasToldSince: false };
-  // Seed 710 with remote nodes: with a clock that was behind it was restarted for ever.
+  // Do not rely on timestamps here: if the target's clock is behind, the resource would be restarted forever.
   const isOver = sent.isClosed === true && hasNewerChange(reader, resource, source, sent);
   return { from, hasToldSince: isOver || hasNewerState(reader, resource, target, sent, from) };
 }
 
-/** `migrate_to` succeeded on `node`: what became of the other half? */
+/** Handles a successful `migrate_to` on `node`, depending on what happened on the target. */
 export function readMigrationSent(
   reader: Reader,
   instance: DraftPrimitive,
@@ -163,7 +164,7 @@ export function readMigrationSent(
   const { source, target } = ends;
   const hasLeft = hasNewerChange(reader, instance.id, source, record);
   const { from, hasToldSince } = readTarget(reader, instance.id, ends, record);
-  // A connection does not arrive: its target makes it anew, and says so (simulator, with remote nodes, seed 1705122).
+  // A connection is not transferred: the target opens a new one and reports that itself.
   const isTargetsOwn = instance.isConnection && reader.options.isLive;
   if (hasLeft && (from !== undefined || hasToldSince || isTargetsOwn)) return;
   if (from !== undefined && from.exitCode === 0 && from.status === 0) {
@@ -189,7 +190,7 @@ export function readMigrationSent(
     const sourceNode = findNode(reader, source);
     if (sourceNode?.isOnline === true) instance.partialMigration = { source: sourceNode, target: targetNode };
   } else if (isTargetsOwn) {
-    // It is made anew somewhere, and its node is not taken for failed (simulator, with remote nodes, seed 1763016).
+    // The connection is re-established somewhere, so its node must not be treated as failed.
     instance.role = 'Stopped';
     instance.danglingSources.unshift(node);
   } else if (!hasLeft) {
@@ -197,7 +198,7 @@ export function readMigrationSent(
   }
 }
 
-/** `migrate_to` failed: it may be active on both sides. */
+/** Handles a failed `migrate_to`. The resource may be active on both nodes. */
 export function readFailedSending(
   reader: Reader,
   instance: DraftPrimitive,
@@ -218,7 +219,7 @@ export function readFailedSending(
   }
 }
 
-/** `migrate_from` failed: it may still be active on the source. */
+/** Handles a failed `migrate_from`. The resource may still be active on the source. */
 export function readFailedArrival(
   reader: Reader,
   instance: DraftPrimitive,

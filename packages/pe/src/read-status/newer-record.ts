@@ -1,8 +1,8 @@
-/** Which of two recorded operations is the newer. Semantics: Pacemaker's pe__is_newer_op(). */
+/** Orders operation records by age. Semantics: Pacemaker's pe__is_newer_op(). */
 import type { OperationRecord } from '@systole/cib';
 import { wholeNumber } from '../config/values.ts';
 
-/** Negative if `a` is older, positive if it is newer, 0 if it cannot be told. */
+/** Negative if `a` is older, positive if it is newer, 0 if the order cannot be determined. */
 export function compareRecords(a: OperationRecord, b: OperationRecord): number {
   const isSameNode = a.onNode === b.onNode || (a.onNode ?? '').toLowerCase() === (b.onNode ?? '').toLowerCase();
   if (isSameNode && a.id === b.id) return 0;
@@ -17,7 +17,7 @@ export function compareRecords(a: OperationRecord, b: OperationRecord): number {
   return compareTransitions(a, b);
 }
 
-/** One of the two is pending: the transition that each belongs to tells their order, if it is of the same DC. */
+/** Orders two records, one of them pending, by transition number if both come from the same DC. */
 function compareTransitions(a: OperationRecord, b: OperationRecord): number {
   const [left, right] = [transitionOf(a), transitionOf(b)];
   if (left === undefined || right === undefined) return 0;
@@ -26,7 +26,7 @@ function compareTransitions(a: OperationRecord, b: OperationRecord): number {
   return (right.number >= 0 && left.number > right.number) || left.number === -1 ? 1 : 0;
 }
 
-/** One transition has ordered both. */
+/** Whether both operations were initiated by the same transition. */
 export function isSameTransition(a: OperationRecord, b: OperationRecord): boolean {
   const [left, right] = [transitionOf(a), transitionOf(b)];
   return left !== undefined && left.dc === right?.dc && left.number === right.number;

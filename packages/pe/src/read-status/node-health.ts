@@ -1,5 +1,5 @@
 /**
- * Node health: what `#health…` attributes say, and what the strategy makes of it. Semantics: Pacemaker's
+ * Node health: evaluates the `#health…` attributes according to `node-health-strategy`. Semantics: Pacemaker's
  * lib/pengine/pe_health.c.
  */
 import { addScores, parseScore } from '@systole/cib';
@@ -12,7 +12,7 @@ function scoreOfColour(value: string, scores: Options['healthScores']): number |
   return value in scores ? scores[value as keyof Options['healthScores']] : parseScore(value);
 }
 
-/** The score of a node for every resource: the base for `progressive`, plus the sum of its health attributes. */
+/** A node's health score: the sum of its health attributes, plus `node-health-base` with the `progressive` strategy. */
 export function healthScore(attributes: ReadonlyMap<string, string>, options: Options): number {
   if (options.healthStrategy === 'none') return 0;
   const base = options.healthStrategy === 'progressive' ? options.healthBase : 0;
@@ -22,7 +22,7 @@ export function healthScore(attributes: ReadonlyMap<string, string>, options: Op
   );
 }
 
-/** The worst colour; numbers count as the colour whose score they do not exceed. */
+/** A node's worst health colour. A numeric value maps to the worst colour whose score it does not exceed. */
 export function healthColour(attributes: ReadonlyMap<string, string>, options: Options): 'yellow' | 'red' | undefined {
   if (options.healthStrategy === 'none') return undefined;
   const { red, yellow, green } = options.healthScores;

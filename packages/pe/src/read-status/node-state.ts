@@ -1,7 +1,7 @@
 /**
- * Which nodes are there: a member by what the cluster recorded of it, a remote or guest node by its connection.
+ * Determines the state of each node: a member's from its status entry, a remote or guest node's from its connection.
  *
- * Semantics: Pacemaker's lib/pengine/unpack.c, determine_online_status() and what it calls.
+ * Semantics: determine_online_status() and its callees in Pacemaker's lib/pengine/unpack.c.
  */
 import { INFINITY, type NodeState } from '@systole/cib';
 import { booleanOf, isTrue, secondsOf, wholeNumber } from '../config/values.ts';
@@ -9,7 +9,10 @@ import { type DraftNode, isRemote, noteRecheck, type Reader } from '../read-conf
 import { fence } from './fencing.ts';
 import { addAttributes } from '../read-configuration/nodes.ts';
 
-/** First pass: members' attributes and state; of remote nodes only whether they were fenced. */
+/**
+ * First pass: reads a member's attributes and state. For a remote node, reads only its recorded state and whether it
+ * was fenced.
+ */
 export function readNodeState(reader: Reader, state: NodeState, node: DraftNode): void {
   if (node.kind !== 'member') {
     node.wasFenced = (wholeNumber(state.wasFenced) ?? 0) > 0 || isTrue(state.wasFenced);
@@ -33,7 +36,10 @@ function recordedAs({ inCluster, expected }: NodeState): DraftNode['recorded'] {
   return expected === 'member' ? 'lost' : 'down';
 }
 
-/** When, or since when: in seconds since 1970, 0 for not, -1 where nothing is recorded. */
+/**
+ * Since when a node has been a member and online, in seconds since the Unix epoch; 0 if it is not, -1 if nothing is
+ * recorded.
+ */
 interface Membership {
   readonly member: number;
   readonly online: number;
@@ -96,7 +102,7 @@ function isOnlineWithFencing(reader: Reader, state: NodeState, node: DraftNode):
   if (state.join === 'banned') {
     fence(reader, node, 'peer failed Pacemaker membership criteria');
   } else if (mustTerminate(node)) {
-    if (member <= 0 && online <= 0 && state.join === 'down') return false; // done
+    if (member <= 0 && online <= 0 && state.join === 'down') return false; // already fenced
     fence(reader, node, 'fencing was requested');
   } else if ((state.expected ?? 'down') === 'down') {
     if (isPendingTooLong(reader, membership)) {
@@ -126,11 +132,13 @@ function isPendingTooLong(reader: Reader, { member, online }: Membership): boole
   if (nodePendingTimeoutMs === 0 || member <= 0 || online > 0) return false;
   const limit = member + secondsOf(nodePendingTimeoutMs);
   if (reader.now >= limit) return true;
-  noteRecheck(reader, limit, 'a node that is pending will be fenced');
+  noteRecheck(reader, limit, 'a pending node will be fenced');
   return false;
 }
 
-/** A remote or guest node is where its connection says, unless something under it is failed or gone. */
+/**
+ * A remote or guest node is online if its connection is started, unless the connection, launcher or host has failed.
+ */
 export function readRemoteOnline(node: DraftNode): void {
   const { connection } = node;
   if (connection === undefined) {
@@ -158,8 +166,8 @@ export function readRemoteOnline(node: DraftNode): void {
 }
 
 /**
- * The daemon of a guest's host was restarted, or had no quorum for a while, or the machine migrates: it has run on, and with it
- * what it runs. (Pacemaker restarts the machine then.)
+ * Whether a guest is running without a connection, because its host's daemon restarted or temporarily lost quorum, or
+ * because it is migrating. Its resources have kept running too. Pacemaker restarts the guest in this case.
  */
 export function isCutOff({ options }: Reader, node: DraftNode): boolean {
   const { connection } = node;
@@ -171,11 +179,11 @@ export function isCutOff({ options }: Reader, node: DraftNode): boolean {
   return isThere && launcher.role === 'Started' && !launcher.isFailed && !connection.isFailed;
 }
 
-/** A remote node's recorded state, once its connection is known. */
+/** Reads a remote node's status entry, once the state of its connection is known. */
 export function readRemoteState(reader: Reader, state: NodeState, node: DraftNode): void {
   node.wasMaintenance = (wholeNumber(state.inMaintenance) ?? 0) > 0 || isTrue(state.inMaintenance);
-  // A state may say only who is to connect to it: then it was not seen since the cluster started, and services may run there
-  // (simulator, with remote nodes, seed 1602).
+  // A status entry may only name the member that should connect. The node has then not been seen since the cluster
+  // started and may be running services, so it stays unclean.
   const isKnown = !reader.options.isLive || state.inCluster !== undefined;
   if (!node.needsReset && isKnown) {
     node.isUnclean = false;

@@ -1,5 +1,5 @@
 /**
- * `on-fail`: what is done about a failed operation, as configured or by default, and the role that follows.
+ * Resolves `on-fail`: the configured or default response to a failed operation, and the resulting role.
  *
  * Semantics: Pacemaker's lib/pengine/pe_actions.c.
  */
@@ -7,12 +7,12 @@ import { operationAttributes, optionValue } from '@systole/cib';
 import { isProbe } from '../config/operations.ts';
 import type { InstanceRole } from '../cluster-state/nodes-and-instances.ts';
 
-/** What is done about a failed operation; in this order, a later one is the more severe and wins. */
+/** Responses to a failed operation, from least to most severe. The most severe one wins. */
 export type OnFail =
   | 'ignore'
   | 'demote'
   | 'restart'
-  /** A remote node's connection: fence the node, then connect again. */
+  /** For a remote node's connection: fence the node, then reconnect. */
   | 'reset-remote'
   | 'restart-container'
   | 'ban'
@@ -36,13 +36,13 @@ const severities: Readonly<Record<OnFail, number>> = {
 
 export const severity = (onFail: OnFail): number => severities[onFail];
 
-/** What to do about a failure of this operation, `value` being its `on-fail`, if any. */
+/** The response to a failure of an operation. `value` is its configured `on-fail`, if any. */
 export function onFailOf(
   owner: {
     readonly isManaged: boolean;
     readonly isConnection: boolean;
     readonly launcher?: unknown;
-    /** The connection of a remote node (not of a guest). */
+    /** The resource is the connection to a remote node, not to a guest. */
     readonly isRemoteConnection: boolean;
   },
   isFencingEnabled: boolean,
@@ -89,7 +89,7 @@ function explicitOnFail(
   }
 }
 
-/** The role in which it is to be after such a failure. */
+/** The role that the resource should have after the failure. */
 export function roleAfterFailure(name: string, onFail: OnFail, reconnectMs: number): InstanceRole {
   if (onFail === 'stop' || (onFail === 'reset-remote' && reconnectMs > 0)) return 'Stopped';
   return name === 'promote' ? 'Unpromoted' : 'Started';

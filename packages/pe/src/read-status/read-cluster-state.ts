@@ -1,9 +1,9 @@
 /**
- * The CIB → the cluster state: options, nodes, resources with their instances, and what the histories say of them.
+ * Reads a CIB into a cluster state: options, nodes, resource instances and their operation history.
  *
- * Histories are read node by node. What runs on a remote or guest node means something only when the connection to it
- * is known to be up, and that is in another node's history; so the nodes are gone through again and again until
- * nothing new comes, and the rest is read last.
+ * Histories are read node by node. The history of a remote or guest node is meaningful only once its connection is
+ * known to be up, which is recorded in another node's history. The nodes are therefore scanned repeatedly until no more
+ * become readable, and the remaining ones are read last.
  */
 import { type Cib, isTicketHeld, type NodeState, references, type RuleContext, type TicketState } from '@systole/cib';
 import { wholeNumber } from '../config/values.ts';
@@ -37,11 +37,13 @@ import { readResourceHistory } from './resource-history.ts';
 import { RecordedHistory } from '../cluster-state/recorded-history.ts';
 
 export interface ReadOptions {
-  /** For dates in rules; UTC unless said otherwise. */
+  /** Time zone for dates in rules. Default: UTC. */
   readonly timeZone?: string;
 }
 
-/** A pure function: the same CIB and time give the same cluster state. `now` is in milliseconds since 1970. */
+/**
+ * A pure function: the same CIB and time give the same cluster state. `now` is in milliseconds since the Unix epoch.
+ */
 export function readClusterState(cib: Cib, now: number, options: ReadOptions = {}): ClusterState {
   const reader = startReader(cib, now, options);
   readConfiguredNodes(reader);
@@ -124,13 +126,14 @@ function readTicket(reader: Reader, state: TicketState): Ticket {
 }
 
 /**
- * Whoever lends a ticket to one site at a time may lend it to another one after its time. If its program has died here,
- * nobody revokes it. (Not so in Pacemaker, where both sites then run what needs it.) The controller asks again at that time.
+ * Whether this site holds a ticket. An expired ticket counts as lost: the ticket manager may grant it to another site,
+ * and if the local ticket manager has died, nothing revokes it here. (Pacemaker would run the dependent resources at
+ * both sites.) The controller recomputes at the expiry time.
  */
 function mayActOn(reader: Reader, state: TicketState): boolean {
   const isHeld = isTicketHeld(state, reader.now);
   if (state.isGranted === true && !isHeld) {
-    const text = `the ticket ${state.id} was not renewed in time and counts as lost, since another site may have it by now`;
+    const text = `ticket ${state.id} was not renewed in time and counts as lost, because another site may hold it by now`;
     reader.messages.push({ level: 'error', text });
   }
   return isHeld;
@@ -146,7 +149,7 @@ function readStatus(reader: Reader): void {
     const node = nodeOf(reader, state);
     if (node !== undefined) readNodeState(reader, state, node);
   }
-  // A node may turn up on the way: a removed connection's.
+  // Reading a history can create a node, that of a removed connection.
   const readWhere = (mayRead: (node: DraftNode) => boolean): boolean => {
     let hasRead = false;
     for (const state of states) {
@@ -180,7 +183,7 @@ const isUnprobed = ({ options }: Reader, node: DraftNode): boolean =>
   node.connection !== undefined &&
   whyUnsupported(options, node.connection) === undefined;
 
-/** Whether enough is known to read what ran on the node. */
+/** Whether enough is known about the node to read its history. */
 function isReady(reader: Reader, node: DraftNode): boolean {
   const { isFencingEnabled, hasShutdownLock } = reader.options;
   const { connection } = node;
@@ -196,10 +199,10 @@ function readNodeHistory(reader: Reader, state: NodeState, node: DraftNode): voi
     readRemoteState(reader, state, node);
   }
   node.isRead = true;
-  // What may have migrated there was noted before anything was known of its connection.
+  // Resources that may have migrated here were recorded before the connection's state was known.
   if (node.kind !== 'member') for (const instance of node.running) fenceIfLost(reader, instance, node);
   const launched: (readonly [DraftInstance, string])[] = [];
-  // Without fencing, nothing counts as running on a member that is offline. Only its shutdown locks are read.
+  // Without fencing, nothing counts as running on an offline member, so read only its shutdown locks.
   const isOnlyLocks = node.kind === 'member' && !node.isOnline && !reader.options.isFencingEnabled;
   for (const recorded of state.history) {
     const history = isOnlyLocks ? { ...recorded, operations: [] } : recorded;
@@ -213,7 +216,10 @@ function readNodeHistory(reader: Reader, state: NodeState, node: DraftNode): voi
   }
 }
 
-/** Of several nodes where it is active: the source of a migration, else the first that is sure, else the first. */
+/**
+ * The node treated as a resource's current location: the source of a partial migration; otherwise the first clean
+ * online node, if the resource does not require fencing; otherwise the first active node.
+ */
 export function currentNode<N extends { readonly isOnline: boolean; readonly isUnclean: boolean }>(instance: {
   readonly activeNodes: readonly N[];
   readonly needsFencing: boolean;
@@ -226,7 +232,7 @@ export function currentNode<N extends { readonly isOnline: boolean; readonly isU
   return instance.activeNodes.find((node) => node.isOnline && !node.isUnclean) ?? first;
 }
 
-/** Numbers everything, and hands it out. */
+/** Sorts and indexes the nodes and instances, and returns them as an immutable cluster state. */
 function finish(reader: Reader, nowMs: number): ClusterState {
   reader.nodes.sort((a, b) => compareNodeNames(a.name, b.name));
   for (const [index, node] of reader.nodes.entries()) {
@@ -270,7 +276,8 @@ function finish(reader: Reader, nowMs: number): ClusterState {
     postponedChecks: reader.postponedChecks,
     rescheduled: reader.rescheduled,
     readScores: reader.readScores,
-    // Rules are also asked later, when actions are described: what they say of their time counts as well.
+    // A getter, because rules are also evaluated later, when actions are described, and can make the recheck time
+    // earlier.
     get recheck() {
       return reader.recheck;
     },

@@ -1,10 +1,10 @@
 /**
- * One recorded operation → what it says about its resource: the role it is in, whether it failed, and what follows from
- * the failure. Entries of one resource on one node are read from the oldest to the newest; each changes what
- * those before it left. What is too old to count is in `failure-expiry.ts`, what went well or is under way in
- * `successful-operation.ts`, what failed in `failed-operation.ts`.
+ * Applies one recorded operation to its resource: the resulting role, whether it failed, and the consequences of the
+ * failure. A resource's entries on a node are read from oldest to newest, each updating the state left by the previous
+ * ones. Expired entries are handled in `failure-expiry.ts`, successful and pending ones in `successful-operation.ts`,
+ * and failed ones in `failed-operation.ts`.
  *
- * Semantics: Pacemaker's unpack_rsc_op() and what it calls (lib/pengine/unpack.c).
+ * Semantics: unpack_rsc_op() and its callees in Pacemaker's lib/pengine/unpack.c.
  */
 import { INFINITY } from '@systole/cib';
 import { isProbe } from '../config/operations.ts';
@@ -31,7 +31,7 @@ const relevant: ReadonlySet<string> = new Set([
   'asyncmon',
 ]);
 
-/** Reads one entry. Returns it again if its operation must be scheduled anew. */
+/** Reads one entry. Returns `reschedule` if its recurring operation must be scheduled again. */
 export function readResult(reader: Reader, context: EntryContext, entry: HistoryEntry): 'reschedule' | undefined {
   const { instance, node } = context;
   if (!relevant.has(entry.operation) || !isValid(entry)) return undefined;
@@ -92,9 +92,9 @@ function readUnexpected(reader: Reader, context: EntryContext, judged: Judged, o
   }
   readFailure(reader, context, judged, onFail, role);
   if (judged.status === status.hardError) {
-    addReadScore(reader, owner, node, -INFINITY, 'it failed here in a way that a restart does not cure');
+    addReadScore(reader, owner, node, -INFINITY, 'it failed here with an error that a restart on this node cannot fix');
   } else if (judged.status === status.fatalError) {
-    addReadScore(reader, owner, undefined, -INFINITY, 'it failed in a way that no restart anywhere cures');
+    addReadScore(reader, owner, undefined, -INFINITY, 'it failed with a fatal error that a restart on any node cannot fix');
   }
 }
 
@@ -164,7 +164,7 @@ function remap(reader: Reader, context: EntryContext, judged: Judged, isExpired:
   }
 }
 
-/** A stop that failed for good can be recovered from by fencing only. */
+/** Blocks a resource after a hard stop failure if its node cannot be fenced, because only fencing could recover it. */
 function blockIfUnrecoverable(reader: Reader, { instance, node }: EntryContext, entry: HistoryEntry): void {
   if (entry.operation === 'stop' && !canFence(reader, node)) block(instance);
 }

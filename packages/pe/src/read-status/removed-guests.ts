@@ -1,6 +1,7 @@
 /**
- * A guest node that is no longer configured is known by the records of its connection. Those end with the daemon of its host, while
- * the machine runs on: what runs in it must not be started or promoted elsewhere before that has stopped.
+ * Reconstructs guest nodes that are no longer configured. Such a node is normally known from its connection's history,
+ * but that is lost when the host's daemon restarts, while the guest keeps running. Its resources must not be started or
+ * promoted elsewhere until the guest has stopped.
  */
 import { machineName, type NodeState } from '@systole/cib';
 import { linkRemovedLaunched } from '../read-configuration/connections.ts';
@@ -10,7 +11,10 @@ import { parseHistory } from './resource-history.ts';
 
 const agent = { class: 'ocf', provider: 'pacemaker', type: 'remote' };
 
-/** After the members' histories, for a state without a connection: makes it that of a removed guest, if it is one. */
+/**
+ * Creates a removed connection for a status entry that has none, if the entry belongs to a running guest with active
+ * resources. Call it after the members' histories are read.
+ */
 export function recallRemovedGuest(reader: Reader, { id, other, history }: NodeState): void {
   const container = other?.[machineName];
   if (container === undefined || (reader.instanceById.get(container)?.activeNodes.length ?? 0) === 0) return;

@@ -1,5 +1,5 @@
 /**
- * All entries of one resource on one node → its state there, and what its failure demands.
+ * Reads all history entries of one resource on one node, and applies the resulting state and failure handling.
  *
  * Semantics: Pacemaker's unpack_lrm_resource() and process_rsc_state().
  */
@@ -28,7 +28,7 @@ import { compareRecords } from './newer-record.ts';
 import { type EntryContext, exit, status } from './entry-context.ts';
 import { readResult } from './recorded-operation.ts';
 
-/** Reads a resource's history on a node. Returns the instance it belongs to, if any. */
+/** Reads a resource's history on a node. Returns the instance that it belongs to, if any. */
 export function readResourceHistory(
   reader: Reader,
   node: DraftNode,
@@ -51,7 +51,9 @@ export function readResourceHistory(
   return instance;
 }
 
-/** What most nodes have of most resources: one probe that found nothing, and no failure of which to ask whether it has expired. */
+/**
+ * Detects the most common history: a single probe that found the resource stopped, with no failure that could expire.
+ */
 function isOnlyAbsent({ instance, node }: EntryContext, { operations }: ResourceHistory): boolean {
   const record = operations[0];
   return (
@@ -64,7 +66,7 @@ function isOnlyAbsent({ instance, node }: EntryContext, { operations }: Resource
   );
 }
 
-/** All that `readEntries` would make of such a history. */
+/** Fast path with the same effect that `readEntries` would have on such a history. */
 function readAbsent(instance: DraftPrimitive): undefined {
   instance.role = 'Stopped';
   instance.wantedRole = 'Unknown';
@@ -86,20 +88,20 @@ function readEntries(reader: Reader, context: EntryContext, history: ResourceHis
   return onNode;
 }
 
-/** The first that was read for the instance there. */
+/** The first history that was read for the instance on the node. */
 export function historyOn(instance: PrimitiveInstance, node: Node): ResourceHistoryOnNode | undefined {
   const read = instance.histories.find((history) => history.node === node);
   return read === undefined ? undefined : (read.parsed ?? parseHistory(read.source));
 }
 
 /**
- * The last failure outlives the record of its recurring operation. Taken for an operation that still recurs, it would be
- * cancelled at each look (simulator, seed 501845).
+ * Whether a last-failure entry belongs to a recurring operation that has been cancelled. The entry outlives the
+ * operation's own record; treating it as still active would cancel the operation again in every transition.
  */
 const wasCancelled = (failure: HistoryEntry, entries: readonly HistoryEntry[]): boolean =>
   failure.record.id.endsWith('_last_failure_0') && !entries.some((one) => one !== failure && one.key === failure.key);
 
-/** A history as it stands, its entries in order; what reading makes of them is not in it. */
+/** Parses and sorts a history without applying it to any resource. */
 export const parseHistory = (source: ResourceHistory): ResourceHistoryOnNode => historyOf(source, entriesOf(source));
 
 function historyOf(source: ResourceHistory, entries: readonly HistoryEntry[]): ResourceHistoryOnNode {
@@ -107,7 +109,7 @@ function historyOf(source: ResourceHistory, entries: readonly HistoryEntry[]): R
   return { source, id: source.id, entries, startIndex, stopIndex };
 }
 
-/** The records, oldest first. Most have one or two: a probe that found nothing, or a start and a monitor. */
+/** The records, oldest first. Optimized for one or two records: a single probe, or a start and a monitor. */
 function entriesOf({ operations }: ResourceHistory): readonly HistoryEntry[] {
   const [first, second] = operations;
   if (operations.length > 2) return operations.toReversed().toSorted(compareRecords).map(parseEntry);
@@ -127,7 +129,7 @@ const parseEntry = (record: OperationRecord): HistoryEntry => ({
   lastChange: record.lastChange ?? 0,
 });
 
-/** A shutdown lock: the resource waits for its node, unless the lock has expired. */
+/** Reads a shutdown lock, which makes the resource wait for its node unless the lock has expired. */
 function readLock(reader: Reader, instance: DraftPrimitive, node: DraftNode, history: ResourceHistory): void {
   const since = wholeNumber(history.shutdownLock) ?? 0;
   if (since === 0) return;
@@ -142,7 +144,7 @@ function readLock(reader: Reader, instance: DraftPrimitive, node: DraftNode, his
 
 type Range = Pick<ResourceHistoryOnNode, 'startIndex' | 'stopIndex'>;
 
-/** Which entries are of the time since it was last started; a monitor's success implies a start that is not recorded. */
+/** Finds the latest start and stop. Without a recorded start, a role change or a successful monitor implies one. */
 function activeRange(entries: readonly HistoryEntry[]): Range {
   let stopIndex = -1;
   let startIndex = -1;
@@ -222,12 +224,13 @@ function limitFencing(reader: Reader, { instance, node, onFail }: EntryContext):
 
 function noteInactive(reader: Reader, instance: DraftPrimitive, node: DraftNode): void {
   if (instance.historyId?.includes(':') === true && instance.parent !== undefined) {
-    // Very old histories number their instances; a stopped one must not look like a removed one.
+    // Very old histories number their anonymous instances. A stopped one must not be mistaken for a removed one.
     instance.historyId = undefined;
   } else {
     withdrawStop(reader, instance, node);
   }
-  // A stop on the source of a migration does not make it stopped on the target. (Pacemaker forgets that where it had failed.)
+  // A stop on a migration's source does not stop the resource on the target. Pacemaker overlooks this if the migration
+  // failed.
   const isSource = reader.options.isLive || instance.partialMigration?.source === node;
   if (instance.role === 'Stopped' && instance.activeNodes.length > 0 && isSource) instance.role = 'Started';
 }
@@ -264,7 +267,7 @@ function applyFailure(
       block(instance);
       return;
     case 'ban':
-      addReadScore(reader, instance, node, -INFINITY, 'it failed here, and on-fail says that it must leave');
+      addReadScore(reader, instance, node, -INFINITY, 'it failed here, and on-fail bans it from this node');
       return;
     case 'stop':
       instance.wantedRole = 'Stopped';
@@ -294,11 +297,11 @@ function resetRemote(reader: Reader, instance: DraftPrimitive, node: DraftNode, 
     fence(reader, remote, 'remote connection is unrecoverable');
   }
   if (isActive) demandStop(reader, instance, node);
-  // Stopped until the reconnect interval has passed and the failure is cleared.
+  // Keep the connection stopped until the reconnect interval has passed and the failure is cleared.
   if (instance.reconnectMs > 0) instance.wantedRole = 'Stopped';
 }
 
-/** `target-role` lowers what is wanted, never raises it. */
+/** Applies `target-role`, which can only lower the desired role. */
 function applyTargetRole(instance: DraftPrimitive): void {
   const { isPromotable } = topDraft(instance, false);
   const wanted = instance.isDisabled || isPromotable ? targetRole(instance.meta, isPromotable) : undefined;

@@ -1,6 +1,6 @@
 /**
- * A cluster state in the words that an operator reads: each node with its state, each resource with its role, place and
- * what is unusual about it. Fields are those of the format `systole-simulate/1`, `status`.
+ * Builds the status report for operators: each node with its state, and each resource with its role, nodes and flags.
+ * The fields are those of `status` in the `systole-simulate/1` format.
  */
 import {
   type CloneInstance,
@@ -46,22 +46,23 @@ type ResourceFlag =
   | 'monitoring';
 
 export interface ResourceReport {
-  /** With an instance number only if instances can be told apart. */
+  /** Includes the instance number only for unique clone instances. */
   readonly rsc: string;
   readonly role: string;
-  /** In the order of their names. */
+  /** Sorted by name. */
   readonly nodes: readonly string[];
   readonly flags: readonly ResourceFlag[];
-  /** The clone, group or bundle that it is listed under. */
+  /** The clone, group or bundle that the resource is listed under. */
   readonly within?: string;
 }
 
 export interface ReportOptions {
-  /** Operations that have been started and not finished show in the role: `Starting`; true unless said otherwise. */
+  /** Show pending operations in the role, such as `Starting`. Default: true. */
   readonly showsPending?: boolean;
   /**
-   * Also what Pacemaker's summary leaves out. There an anonymous clone has rows for its active instances only, without flags; with
-   * this, what runs nowhere in it has one row, and rows say that no promotion is wanted. A node's maintenance is told in any state.
+   * Include what Pacemaker's summary omits. Pacemaker lists only the active instances of an anonymous clone, without
+   * flags. With this option, an inactive cloned resource gets one row, rows show `target-role=Unpromoted`, and a node's
+   * maintenance is reported in every node state.
    */
   readonly isComplete?: boolean;
 }
@@ -95,7 +96,7 @@ function completed(clone: CloneInstance, rows: readonly ResourceReport[]): reado
   return [...rows.map(marked), ...unlisted.map((one) => reportPrimitive(one, false, clone.id))];
 }
 
-/** The most urgent thing about a node is told first: unclean, then pending, standby, maintenance. */
+/** Reports only a node's most urgent condition: unclean, then pending, standby, maintenance. */
 function reportNode(node: Node, isComplete: boolean): NodeReport {
   const isPending = node.isPending && !node.isUnclean;
   const isStandby = !node.isUnclean && !node.isPending && node.isStandby;
@@ -115,7 +116,7 @@ function reportRoot(instance: Instance, showsPending: boolean): readonly Resourc
   if (instance.isRemoved && !isActive(instance, true)) return [];
   switch (instance.kind) {
     case 'primitive':
-      // The connections of guests are not configured, and not shown.
+      // Guest connections are implicit resources and are not shown.
       return instance.meta.get('internal_rsc') === 'true' ? [] : [reportPrimitive(instance, showsPending)];
     case 'group':
       return instance.children.map((member) => reportPrimitive(member, showsPending, instance.id));
@@ -126,7 +127,7 @@ function reportRoot(instance: Instance, showsPending: boolean): readonly Resourc
   }
 }
 
-/** Active (or perhaps active) anywhere; with `all`, in every part. */
+/** Whether the resource is or may be active on any node. With `all`, every part of it must be. */
 export function isActive(instance: Instance, all: boolean): boolean {
   if (instance.kind !== 'primitive' && instance.kind !== 'bundle') {
     const children: readonly Instance[] = instance.children;
@@ -171,7 +172,9 @@ function reportClone(clone: CloneInstance, showsPending: boolean): readonly Reso
 
 const isShown = (row: ResourceReport): boolean => row.role !== 'Stopped' || row.flags.includes('failed');
 
-/** The node of an instance that is as it should be: wholly active on one node that is there, nothing else to say of it. */
+/**
+ * The node of a healthy, managed instance that is fully active on exactly one node; undefined for any other instance.
+ */
 function listedHost(child: PrimitiveInstance | GroupInstance, showsPending: boolean): Node | undefined {
   const all: readonly Instance[] = child.kind === 'group' ? [child, ...child.children] : [child];
   if (showsPending && child.kind === 'primitive' && child.pending !== undefined) return undefined;
@@ -191,7 +194,7 @@ const pendingRoles: Readonly<Record<string, string>> = {
   demote: 'Demoting',
 };
 
-/** What it is just becoming, if an operation is under way that changes its role. */
+/** The transitional role, such as `Starting`, while an operation that changes the role is pending. */
 export const pendingRole = ({ pending }: PrimitiveInstance): string | undefined =>
   pendingRoles[pending?.operation ?? ''];
 
@@ -207,7 +210,7 @@ function reportPrimitive(instance: PrimitiveInstance, showsPending: boolean, wit
   );
 }
 
-/** A replica goes by its guest node's name, in the role of what is inside, on the container's node. */
+/** A replica is reported under its guest node's name, with the bundled resource's role and the container's node. */
 function reportReplica(replica: Replica, showsPending: boolean, bundle: string): ResourceReport {
   const subject = replica.child ?? replica.container;
   return report(

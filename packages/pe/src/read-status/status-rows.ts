@@ -1,4 +1,4 @@
-/** Resources of a status as programs are told of them: with their agents, and what is unusual as yes or no. */
+/** Resource status rows for programs: the status report plus each resource's agent and boolean flags. */
 import type { ClusterState } from '../cluster-state/cluster-state.ts';
 import { type Replica, replicaOf } from '../cluster-state/nodes-and-instances.ts';
 import { type ReportOptions, reportStatus, type ResourceReport } from './status-report.ts';

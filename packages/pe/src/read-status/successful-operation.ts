@@ -1,8 +1,7 @@
 /**
- * What an operation says that did not fail: the role it leaves the resource in, which failure before it is cleared, and
- * what is still under way.
+ * Applies successful and pending operations: the resulting role, and whether an earlier failure is cleared.
  *
- * Semantics: Pacemaker's update_resource_state() and unpack_rsc_op()'s pending results (lib/pengine/unpack.c).
+ * Semantics: Pacemaker's update_resource_state() and the pending case of unpack_rsc_op() (lib/pengine/unpack.c).
  */
 import { isProbe } from '../config/operations.ts';
 import { findNode, type Reader } from '../read-configuration/reader.ts';
@@ -11,7 +10,7 @@ import { demandStop, setActive } from './active-nodes.ts';
 import { readMigrationSent } from './migrations.ts';
 import { exit, isMaskedProbe, type Judged, type EntryContext } from './entry-context.ts';
 
-/** The result was `exitCode`, and that is no failure. */
+/** Updates the role after an operation that counts as successful with `exitCode`. */
 export function updateRole(reader: Reader, context: EntryContext, { entry }: Judged, exitCode: number): void {
   const { instance, node } = context;
   let clears = false;
@@ -52,7 +51,7 @@ export function updateRole(reader: Reader, context: EntryContext, { entry }: Jud
   if (clears) clearFailure(context);
 }
 
-/** A success clears what failed before, except where the configuration wants an operator to look first. */
+/** A success clears an earlier failure, unless its `on-fail` action persists until the failure is cleaned up. */
 function clearFailure(context: EntryContext): void {
   switch (context.onFail) {
     case 'stop':
@@ -76,7 +75,7 @@ function clearFailure(context: EntryContext): void {
 
 export function readPending(reader: Reader, context: EntryContext, { entry }: Judged): void {
   const { instance, node, lastFailure } = context;
-  // A recurring monitor may be pending in its own entry and failed since in the entry for failures.
+  // Ignore a pending recurring monitor if its last-failure entry shows that it has failed since.
   if (
     lastFailure !== undefined &&
     lastFailure.operation === entry.operation &&

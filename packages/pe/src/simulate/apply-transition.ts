@@ -1,7 +1,7 @@
 /**
- * What the status will be when a transition has been carried out: every action is taken to succeed, except those that
- * are said to fail. With a failure, actions that wait for the failed one are not carried out, and of the others only
- * those that cannot be put off.
+ * Simulates the execution of a transition and returns the resulting status. Every action succeeds unless it is listed
+ * in `failures`. After a failure, the failed action's successors are skipped, and of the other actions only
+ * pseudo-actions and those with INFINITY priority run.
  */
 import { INFINITY, type Cib } from '@systole/cib';
 import { withoutNumber } from '../config/values.ts';
@@ -9,23 +9,23 @@ import type { Transition, TransitionAction } from '../graph/transition.ts';
 import { StatusDraft } from './records.ts';
 
 export interface ApplyOptions {
-  /** When it is carried out, in seconds since 1970. */
+  /** The execution time, in seconds since the Unix epoch. */
   readonly at: number;
-  /** The exit code of actions that are to fail, by `RESOURCE_OPERATION_INTERVAL@NODE`. */
+  /** Exit codes of the actions that should fail, by `RESOURCE_OPERATION_INTERVAL@NODE`. */
   readonly failures?: ReadonlyMap<string, number>;
 }
 
 export interface Applied {
   readonly cib: Cib;
-  /** Indexes into `transition.actions`, in the order in which they were carried out. */
+  /** Indexes into `transition.actions`, in execution order. */
   readonly done: readonly number[];
-  /** Those that were said to fail and did. */
+  /** Indexes of the actions that failed as requested. */
   readonly failed: readonly number[];
 }
 
 export function applyTransition(cib: Cib, transition: Transition, options: ApplyOptions): Applied {
   const draft = new StatusDraft(cib);
-  // Its results are newer than all that is recorded, also where a stored input pretends an earlier time.
+  // The results must be newer than all existing records, even if a stored input is replayed with an earlier time.
   const at = Math.max(options.at, newestRecord(cib) + 1);
   const { actions, orderings, settings } = transition;
   const waitsFor = new Int32Array(actions.length);
@@ -65,7 +65,7 @@ const newestRecord = (cib: Cib): number => {
   return newest;
 };
 
-/** Names by which an action's resource may be called. */
+/** The names that an action's resource can have in the history. */
 const namesOf = (action: TransitionAction): readonly string[] => {
   const names = [action.instance, action.resource].filter((name) => name !== undefined);
   return [...new Set(names)];
@@ -135,7 +135,7 @@ function recordResult(
   const [agentClass = '', ...rest] = (action.agent ?? '').split(':');
   const [provider, type] = rest.length > 1 ? rest : [undefined, rest[0]];
   const intervalMs = action.intervalMs ?? 0;
-  // The name in the action's key is the one that the history is to have.
+  // The history uses the name from the action's key.
   const inKey = action.key.replace(/_[a-z-]+(?:_[a-z]+)*_\d+$/, '');
   const known = namesOf(action);
   const preferred = known.find((name) => action.key.startsWith(`${name}_`)) ?? inKey;

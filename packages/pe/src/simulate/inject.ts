@@ -1,6 +1,6 @@
 /**
- * "What if": a copy of the CIB with changes that have not happened: nodes that come or go, results of operations,
- * quorum, tickets. As crm_simulate does it (Pacemaker's lib/pacemaker/pcmk_injections.c).
+ * Injects hypothetical events into a copy of the CIB: nodes joining or leaving, operation results, quorum and ticket
+ * changes. Equivalent to crm_simulate's injections (Pacemaker's lib/pacemaker/pcmk_injections.c).
  */
 import { type AgentName, type Cib, type CibHeader, type TicketState, withoutTicketExpiry } from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
@@ -10,11 +10,11 @@ import { readClusterState } from '../read-status/read-cluster-state.ts';
 import { StatusDraft } from './records.ts';
 
 export interface Injections {
-  /** Nodes that come up, leave cleanly (and forget what ran there), or are lost. */
+  /** Nodes that come up, shut down cleanly (which clears their history), or fail. */
   readonly nodesUp?: readonly string[];
   readonly nodesDown?: readonly string[];
   readonly nodesFailed?: readonly string[];
-  /** `RESOURCE_OPERATION_INTERVAL@NODE=EXITCODE`: results that arrive before the decision. */
+  /** Results to record before the decision, as `RESOURCE_OPERATION_INTERVAL@NODE=EXITCODE`. */
   readonly results?: readonly string[];
   readonly hasQuorum?: boolean;
   readonly hasWatchdog?: boolean;
@@ -22,7 +22,7 @@ export interface Injections {
   readonly ticketsRevoked?: readonly string[];
   readonly ticketsStandby?: readonly string[];
   readonly ticketsActive?: readonly string[];
-  /** `NODE:NAME=AMOUNT` or `RESOURCE:NAME=AMOUNT`: capacities and demands. */
+  /** Node capacities and resource requirements, as `NODE:NAME=AMOUNT` or `RESOURCE:NAME=AMOUNT`. */
   readonly utilization?: readonly string[];
 }
 
@@ -36,7 +36,7 @@ export interface ResultSpec {
 
 const form = /^(.+?)_(migrate_(?:to|from)|[a-z]+(?:-[a-z]+)*)_(\d+)@([^=]+)=(\d{1,3})$/;
 
-/** Reads `web_monitor_10000@alpha=7`. */
+/** Parses a result such as `web_monitor_10000@alpha=7`. */
 export function parseResultSpec(text: string): Result<ResultSpec, string> {
   const match = form.exec(text.trim());
   if (match === null) {
@@ -46,7 +46,7 @@ export function parseResultSpec(text: string): Result<ResultSpec, string> {
   return ok({ resource, operation, intervalMs: Number(interval), node, exitCode: Number(code) });
 }
 
-/** `now`: milliseconds since 1970. Fails with a sentence for each thing that is unknown or malformed. */
+/** `now` is in milliseconds since the Unix epoch. Fails with one message for each unknown or malformed injection. */
 export function inject(cib: Cib, injections: Injections, now: number): Result<Cib, readonly string[]> {
   const problems: string[] = [];
   const draft = new StatusDraft(cib);
@@ -85,7 +85,7 @@ export function inject(cib: Cib, injections: Injections, now: number): Result<Ci
   });
 }
 
-/** An option of a live cluster is in the set that wins; this one has no rival. */
+/** An option set for `have-watchdog`, with the highest score so that it overrides other scored sets. */
 const watchdog = (isThere: boolean) => ({
   id: 'simulated-options',
   score: 1_000_000,

@@ -1,19 +1,19 @@
-/** Puts results into a copy of the status, as the cluster itself would record them. Used by simulations only. */
+/** Writes results into a copy of the status section, as the cluster would record them. Used only by simulations. */
 import { type Cib, type NodeState, operationDigest, type OperationRecord, type ResourceHistory } from '@systole/cib';
 
 /** A result to be recorded. */
 export interface Result {
   readonly node: string;
-  /** The node's id in the status, if it has no entry yet. */
+  /** The node id to use if the node has no status entry yet. */
   readonly nodeId: string;
-  /** Names that the history may have for the resource; the last one is used if there is none yet. */
+  /** The names that the resource's history can have. The last one is used for a new history. */
   readonly names: readonly string[];
   readonly agent: ResourceHistory['agent'];
   readonly operation: string;
   readonly intervalMs: number;
   readonly exitCode: number;
   readonly expectedExitCode: number;
-  /** Seconds since 1970. */
+  /** Seconds since the Unix epoch. */
   readonly at: number;
   readonly parameters?: Readonly<Record<string, string>>;
   readonly timeoutMs?: number;
@@ -26,7 +26,7 @@ type DraftState = Mutable<Omit<NodeState, 'history' | 'transientAttributes'>> & 
   transientAttributes: NodeState['transientAttributes'];
 };
 
-/** A status that is being changed; the CIB it came from stays as it is. */
+/** A mutable copy of the status section. The original CIB is not modified. */
 export class StatusDraft {
   readonly #cib: Cib;
   readonly #states: DraftState[];
@@ -44,12 +44,12 @@ export class StatusDraft {
     }
   }
 
-  /** The changed CIB. */
+  /** Returns the CIB with the modified status. */
   finish(): Cib {
     return { ...this.#cib, status: { ...this.#cib.status, nodes: this.#states } };
   }
 
-  /** The entry of a node; made if there is none. An entry that has only an id gets the name. */
+  /** Finds or creates a node's status entry. An entry that has only an id is given the name. */
   node(name: string, id: string): DraftState {
     const known = this.#byName.get(name);
     if (known !== undefined) return known;
@@ -61,7 +61,7 @@ export class StatusDraft {
     return state;
   }
 
-  /** In the cluster and joined, or out of it. */
+  /** Marks a node as a joined member or as down. */
   setMember(name: string, id: string, isUp: boolean): DraftState {
     const state = this.node(name, id);
     state.inCluster = String(isUp);
@@ -71,7 +71,7 @@ export class StatusDraft {
     return state;
   }
 
-  /** What a restart clears: the histories and transient attributes of a node. */
+  /** Clears a node's histories and transient attributes, as a restart does. */
   forget(name: string, id: string): void {
     const state = this.node(name, id);
     state.history = [];
@@ -130,7 +130,7 @@ export class StatusDraft {
   }
 }
 
-/** Of the history with the first name that any has; else behind the last. */
+/** Index of the history that matches the earliest of `names`; the length of the list if none matches. */
 function placeOf(histories: readonly ResourceHistory[], names: readonly string[]): number {
   for (const name of names) {
     const at = histories.findIndex((history) => history.id === name);
@@ -139,16 +139,20 @@ function placeOf(histories: readonly ResourceHistory[], names: readonly string[]
   return histories.length;
 }
 
-/** A failure goes to an entry of its own; a failed one-time operation to that of the last one as well. */
+/**
+ * The records for a result. A failure gets a `last_failure` entry; a failed non-recurring operation also replaces the
+ * `last` entry.
+ */
 function recordsFor(result: Result, history: ResourceHistory): readonly OperationRecord[] {
   const { intervalMs, exitCode, expectedExitCode } = result;
-  // An agent that reloaded runs with its new parameters, as if it had been started with them.
+  // After a reload the agent runs with its new parameters, so record it as a start.
   const operation = result.operation === 'reload-agent' || result.operation === 'reload' ? 'start' : result.operation;
   const key = `${history.id}_${operation}_${intervalMs}`;
   const isMigration = operation === 'migrate_to' || operation === 'migrate_from';
   const isFailure = !isMigration && exitCode !== expectedExitCode;
   const callId = Math.max(0, ...history.operations.map((one) => one.callId)) + 1;
-  // Of no transition: newer than what is pending in one of the same DC (stored inputs name theirs by crosses).
+  // Transition -1 sorts after any pending operation from the same DC. Stored inputs mask their DC's id with x
+  // characters.
   const transitionKey = `${callId}:-1:${expectedExitCode}:xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx`;
   const last = `${history.id}_last_0`;
   const ids = isMigration

@@ -1,4 +1,4 @@
-/** A decision in the format `systole-simulate/1`, for tools, comparisons and the shell. */
+/** Renders a decision in the `systole-simulate/1` format, for tools, comparisons and the shell. */
 import { formatScore } from '@systole/cib';
 import type { Decision } from '../decision/schedule.ts';
 import type { StatusReport } from '../read-status/status-report.ts';
@@ -16,11 +16,11 @@ export interface SimulateResult {
   readonly actions: readonly Readonly<Record<string, unknown>>[];
   readonly orderings: readonly (readonly [number, number])[];
   readonly scores: readonly Readonly<Record<string, unknown>>[];
-  /** What is wrong with the configuration, or was ignored. */
+  /** Errors and warnings about the configuration. */
   readonly messages: readonly { readonly level: string; readonly text: string }[];
 }
 
-/** `after` is the status once the transition has been carried out. */
+/** `after` is the status after the transition has been executed. */
 export function simulateResult(decision: Decision, before: StatusReport, after: StatusReport): SimulateResult {
   const { transition, placement, clusterState } = decision;
   return {
@@ -49,7 +49,7 @@ function graphSettings({ transition, clusterState }: Decision): SimulateResult['
   };
 }
 
-/** Fields under their names in the format; absent ones are left out. */
+/** An action with the format's field names. Undefined fields are omitted. */
 function actionRow(action: TransitionAction): Readonly<Record<string, unknown>> {
   const row: Record<string, unknown> = {
     kind: action.kind,

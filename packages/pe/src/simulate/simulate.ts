@@ -1,4 +1,4 @@
-/** A whole simulation: what is, what would be done, and what would be then. */
+/** Runs a complete simulation: the current status, the decision, and the status after executing it. */
 import type { Cib } from '@systole/cib';
 import { type Decision, schedule, type ScheduleOptions } from '../decision/schedule.ts';
 import { readClusterState } from '../read-status/read-cluster-state.ts';
@@ -13,7 +13,7 @@ export interface Simulation {
 }
 
 export interface SimulateOptions extends ScheduleOptions {
-  /** The exit code of actions that are to fail, by `RESOURCE_OPERATION_INTERVAL@NODE`. */
+  /** Exit codes of the actions that should fail, by `RESOURCE_OPERATION_INTERVAL@NODE`. */
   readonly failures?: ReadonlyMap<string, number>;
 }
 
@@ -29,13 +29,16 @@ export function simulate(cib: Cib, options: SimulateOptions): Simulation {
   return { decision, applied, before, after: { ...after, nodes: withLeft(after.nodes, before.nodes) } };
 }
 
-/** A remote node whose connection was removed is not known any more: it has not vanished for the reader, it is offline. */
+/** Lists a remote node whose connection was removed as offline, instead of dropping it from the report. */
 function withLeft(after: readonly NodeReport[], before: readonly NodeReport[]): readonly NodeReport[] {
   const known = new Set(after.map(({ name }) => name));
   const left = before.filter(({ name, kind }) => kind === 'remote' && !known.has(name));
   return [...after, ...left.map(({ name, kind }): NodeReport => ({ name, kind, state: 'offline' }))];
 }
 
-/** When the policy engine is to pretend it is: as asked, else as the CIB says, else `clock`. Milliseconds since 1970. */
+/**
+ * The time to simulate, in milliseconds since the Unix epoch: `at` if given, otherwise the CIB's execution date,
+ * otherwise `clock`.
+ */
 export const timeFor = (cib: Cib, at: number | undefined, clock: number): number =>
   at ?? (cib.header.executionDate === undefined ? clock : cib.header.executionDate * 1000);

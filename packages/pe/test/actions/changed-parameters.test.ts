@@ -1,4 +1,4 @@
-/** What follows when a resource is configured otherwise than it was started. */
+/** Actions for a resource whose parameters have changed since it was started. */
 import { expect, test } from 'vitest';
 import { applyTransition, schedule } from '@systole/pe';
 import { dummy, meta, noon } from '../support/cluster.ts';

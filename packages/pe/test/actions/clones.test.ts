@@ -4,7 +4,7 @@ import { decided } from '../support/decided.ts';
 
 const stateful = (id: string): string => `<primitive id="${id}" class="ocf" provider="pacemaker" type="Stateful"/>`;
 
-test('instances of agents that do not know instances have no monitor where they do not run', () => {
+test('an inactive instance of an agent that does not support unique instances gets no monitor', () => {
   const resources = `<clone id="c">${meta('c', { 'globally-unique': 'true' })}<primitive id="s" class="systemd" type="s"><operations><op id="s-m" name="monitor" interval="10s" role="Stopped"/></operations></primitive></clone>`;
   const { actions, find } = decided({ nodes: ['a'], resources });
   expect(actions).toEqual(['monitor s:0 a', 'start s:0 a']);
@@ -12,7 +12,7 @@ test('instances of agents that do not know instances have no monitor where they 
 });
 
 describe('a clone', () => {
-  test('asks one instance on each node, and starts after all have answered', () => {
+  test('probes one instance on each node, and starts after all probes', () => {
     const { actions, isBefore } = decided({ nodes: ['a', 'b'], resources: `<clone id="c">${dummy('x')}</clone>` });
     expect(actions.filter((action) => action.startsWith('start'))).toHaveLength(2);
     expect(actions.filter((action) => action.startsWith('monitor'))).toHaveLength(2);
@@ -22,13 +22,13 @@ describe('a clone', () => {
     }
   });
 
-  test('has points in time for the start of all instances', () => {
+  test('has pseudo-actions around the start of its instances', () => {
     const { points, isBefore } = decided({ nodes: ['a'], resources: `<clone id="c">${dummy('x')}</clone>` });
     expect(points).toEqual(['c_running_0', 'c_start_0']);
     expect(isBefore('c_start_0', 'c_running_0')).toBe(true);
   });
 
-  test('that is interleaved goes down only where what it depends on goes down', () => {
+  test('with interleave=true stops only on nodes where its dependency stops', () => {
     const interleaved = meta('two', { interleave: 'true' });
     const resources = `<clone id="one">${dummy('x')}</clone><clone id="two">${interleaved}${dummy('y')}</clone>`;
     const constraints = '<rsc_order id="o" first="one" then="two"/>';
@@ -41,7 +41,7 @@ describe('a clone', () => {
     expect(actions.some((action) => action.startsWith('start'))).toBe(false);
   });
 
-  test('that is not interleaved waits for all instances', () => {
+  test('with interleave=false waits for all instances', () => {
     const resources = `<clone id="one">${dummy('x')}</clone><clone id="two">${dummy('y')}</clone>`;
     const constraints = '<rsc_order id="o" first="one" then="two"/>';
     const { actions, isBefore } = decided({ nodes: ['a', 'b'], resources, constraints });
@@ -52,11 +52,11 @@ describe('a clone', () => {
     }
   });
 
-  test('tells its instances around the start of another, with who is what', () => {
+  test('notifies its instances before and after another one starts, with the instance lists', () => {
     const resources = `<clone id="c">${meta('c', { notify: 'true' })}${dummy('x')}</clone>`;
     const { actions, find, isBefore } = decided({ nodes: ['a', 'b'], resources, running: ['x@a'] });
     const notifications = actions.filter((action) => action.startsWith('notify'));
-    expect(notifications).toHaveLength(3); // before: the one that runs; after: both
+    expect(notifications).toHaveLength(3); // pre: the active instance; post: both
     const start = actions.find((action) => action.startsWith('start')) as string;
     const told = notifications.find((one) => find(one).meta['notify_type'] === 'pre') as string;
     expect(isBefore(told, start)).toBe(true);
@@ -83,7 +83,7 @@ describe('a promotable clone', () => {
     }
   });
 
-  test('says to agents how many there may be, by the old names as well', () => {
+  test('passes its instance limits to agents, under the legacy names too', () => {
     const { find, actions } = decided({ nodes: ['a', 'b'], resources, attributes });
     const start = actions.find((action) => action.startsWith('start')) as string;
     expect(find(start).meta).toMatchObject({ clone_max: '2', promoted_max: '1', master_max: '1', notify: 'false' });

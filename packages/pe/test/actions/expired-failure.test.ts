@@ -1,6 +1,6 @@
 /**
- * What is done about a start or stop that failed, once its failure is older than `failure-timeout`: whether the resource
- * runs is unknown then, and a second copy must not be started beside it.
+ * Handling of a failed start or stop that is older than `failure-timeout`. The resource's state is then unknown, and a
+ * second copy must not be started.
  */
 import { describe, expect, test } from 'vitest';
 import { applyTransition, schedule } from '@systole/pe';
@@ -10,7 +10,7 @@ import { cibWith, type Parts } from '../support/history.ts';
 const member = 'in_ccm="true" crmd="online" join="member" expected="member"';
 const away = 'in_ccm="false" crmd="offline" join="down" expected="down"';
 
-/** What happens to `web` and to the nodes after an operation that failed on alpha two hours ago. */
+/** The actions on `web` and on the nodes after an operation failed on alpha two hours ago. */
 function answerTo(operation: string, parts: Parts) {
   const resources = dummy('web', meta('web', { 'failure-timeout': '10min' }));
   const failed = { operation, exit: 1, ago: 7200 };
@@ -28,18 +28,18 @@ function answerTo(operation: string, parts: Parts) {
 }
 
 describe.for(['start', 'stop'])('an expired failure to %s', (operation) => {
-  test('has the resource looked for, and started only when that has found nothing', () => {
+  test('probes the resource, and starts it only if the probe finds it stopped', () => {
     const { done, isBefore } = answerTo(operation, { states: { beta: away } });
     expect(done).toEqual(['monitor alpha', 'start alpha']);
     expect(isBefore('monitor alpha', 'start alpha')).toBe(true);
   });
 
-  test('does not disturb the resource where it runs well', () => {
+  test('does not disturb a healthy copy of the resource', () => {
     const ran = [{ node: 'beta', operation: 'start' }];
     expect(answerTo(operation, { ran }).done).toEqual(['monitor alpha']);
   });
 
-  test('has the resource stopped first on a node that is about to leave', () => {
+  test('stops the resource first on a node that is shutting down', () => {
     const attributes = { alpha: { shutdown: '1782907100' } };
     const { done, isBefore } = answerTo(operation, { attributes });
     expect(done).toEqual(['do_shutdown alpha', 'monitor beta', 'start beta', 'stop alpha']);
@@ -47,13 +47,13 @@ describe.for(['start', 'stop'])('an expired failure to %s', (operation) => {
     expect(isBefore('stop alpha', 'do_shutdown alpha')).toBe(true);
   });
 
-  test('has a node fenced that has left meanwhile', () => {
+  test('fences a node that has left in the meantime', () => {
     const { done, isBefore } = answerTo(operation, { states: { alpha: away, beta: member } });
     expect(done).toContain('reboot alpha');
     expect(isBefore('reboot alpha', 'start beta')).toBe(true);
   });
 
-  test('has the resource stopped first where it is not looked for', () => {
+  test('stops the resource first on a node where it is not probed', () => {
     const options = { 'enable-startup-probes': 'false' };
     const { done, isBefore } = answerTo(operation, { options, states: { beta: away } });
     expect(done).toEqual(['start alpha', 'stop alpha']);
@@ -61,11 +61,11 @@ describe.for(['start', 'stop'])('an expired failure to %s', (operation) => {
   });
 });
 
-// Pacemaker believes an earlier success, so that what is still down is never seen.
+// Pacemaker trusts an earlier success, and so never notices that the resource is still down.
 test.for([
   ['and nothing else is known', []],
   ['though it succeeded before (differs from Pacemaker)', [{ operation: 'monitor', interval: 10_000, ago: 8000 }]],
-] as const)('a monitor whose failure has expired is run anew once, %s', ([, before]) => {
+] as const)('a monitor whose failure has expired is rescheduled once, %s', ([, before]) => {
   const monitor = '<operations><op id="web-m" name="monitor" interval="10s"/></operations>';
   const stays = meta('web', { 'failure-timeout': '10min', 'resource-stickiness': 1 });
   const failed = { operation: 'monitor', interval: 10_000, exit: 7, ago: 7200, id: 'web_last_failure_0' };

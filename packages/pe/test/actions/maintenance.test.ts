@@ -1,12 +1,12 @@
-/** What is in maintenance is not touched, and what depends on it does not suffer for that. */
+/** A resource in maintenance is left alone, and its dependents are not affected. */
 import { expect, test } from 'vitest';
 import { schedule } from '@systole/pe';
 import { dummy, meta, noon } from '../support/cluster.ts';
 import { cibWith } from '../support/history.ts';
 
-// Pacemaker restarts the second in every transition, to start it after a start that never comes.
+// Pacemaker restarts the second resource in every transition, to order it after a start that never happens.
 test.for(['maintenance=true', 'is-managed=false'])(
-  'a failure of what has %s restarts nothing that runs after it (differs from Pacemaker)',
+  'the failure of a resource with %s does not restart resources ordered after it (differs from Pacemaker)',
   (setting) => {
     const [name = '', value = ''] = setting.split('=');
     const resources = `<group id="shop">${dummy('db', meta('db', { [name]: value }))}${dummy('web')}</group>`;

@@ -5,13 +5,13 @@ import { decided } from '../support/decided.ts';
 const both = dummy('db') + dummy('web');
 const order = (attributes: string): string => `<rsc_order id="o" first="db" then="web" ${attributes}/>`;
 
-describe('an order', () => {
-  test('is kept when both start', () => {
+describe('an ordering constraint', () => {
+  test('is enforced when both resources start', () => {
     const { isBefore } = decided({ nodes: ['a'], resources: both, constraints: order('') });
     expect(isBefore('start db a', 'start web a')).toBe(true);
   });
 
-  test('is kept the other way round when both stop', () => {
+  test('is enforced in reverse when both resources stop', () => {
     const { isBefore } = decided({
       nodes: ['a?', 'b'],
       resources: both,
@@ -22,7 +22,7 @@ describe('an order', () => {
     expect(isBefore('start db b', 'start web b')).toBe(true);
   });
 
-  test('restarts the second with the first', () => {
+  test('restarts the second resource with the first', () => {
     const location = '<rsc_location id="l" rsc="db" node="b" score="INFINITY"/>';
     const { actions } = decided({
       nodes: ['a', 'b'],
@@ -34,7 +34,7 @@ describe('an order', () => {
     expect(actions.some((action) => action.startsWith('start web'))).toBe(true);
   });
 
-  test('that is optional does not restart the second', () => {
+  test('that is optional does not restart the second resource', () => {
     const constraints =
       order('kind="Optional"') +
       '<rsc_location id="l" rsc="db" node="b" score="INFINITY"/><rsc_location id="m" rsc="web" node="a" score="100"/>';
@@ -43,13 +43,13 @@ describe('an order', () => {
     expect(actions).toContain('stop db a');
   });
 
-  test('keeps the second down while the first cannot start', () => {
+  test('keeps the second resource stopped while the first cannot start', () => {
     const resources = dummy('db', meta('db', { 'target-role': 'Stopped' })) + dummy('web');
     const { actions } = decided({ nodes: ['a'], resources, constraints: order('') });
     expect(actions).toEqual(['monitor db a', 'monitor web a']);
   });
 
-  test('without an inverse does not hold back the stop', () => {
+  test('with symmetrical=false does not delay the stop', () => {
     const { isBefore } = decided({
       nodes: ['a?', 'b'],
       resources: both,
@@ -59,7 +59,7 @@ describe('an order', () => {
     expect(isBefore('stop web a', 'stop db a')).toBe(false);
   });
 
-  test('that contradicts another is not kept, and both are named', () => {
+  test('that forms a cycle with another is dropped, and the cycle is reported', () => {
     const constraints = `${order('')}<rsc_order id="p" first="web" then="db"/>`;
     const { circles, actions } = decided({ nodes: ['a'], resources: both, constraints });
     expect(actions).toEqual(expect.arrayContaining(['start db a', 'start web a']));
@@ -70,29 +70,29 @@ describe('an order', () => {
 describe('a group', () => {
   const group = `<group id="g">${dummy('ip') + dummy('web')}</group>`;
 
-  test('starts its members in order and stops them in the opposite order', () => {
+  test('starts its members in order and stops them in reverse order', () => {
     const { isBefore } = decided({ nodes: ['a?', 'b'], resources: group, running: ['ip@a', 'web@a'] });
     expect(isBefore('stop web a', 'stop ip a')).toBe(true);
     expect(isBefore('stop ip a', 'start ip b')).toBe(true);
     expect(isBefore('start ip b', 'start web b')).toBe(true);
   });
 
-  test('starts what is missing without disturbing what runs', () => {
+  test('starts inactive members without disturbing active ones', () => {
     expect(decided({ nodes: ['a'], resources: group, running: ['ip@a'] }).actions).toEqual([
       'monitor web a',
       'start web a',
     ]);
   });
 
-  test('goes down from its end to restart an earlier member', () => {
+  test('stops its later members first to restart an earlier member', () => {
     const { actions, isBefore } = decided({ nodes: ['a'], resources: group, running: ['web@a'] });
     expect(actions).toEqual(expect.arrayContaining(['stop web a', 'start ip a', 'start web a']));
     expect(isBefore('stop web a', 'start ip a')).toBe(true);
   });
 });
 
-describe('room on a node', () => {
-  test('is waited for only where the resource might have gone before the others were placed', () => {
+describe('free capacity on a node', () => {
+  test('is awaited only on nodes that were candidates before other resources were placed', () => {
     const node =
       '<node id="a" uname="a"><utilization id="u"><nvpair id="u-c" name="cpu" value="4"/></utilization></node>';
     const needy = dummy('x', '<utilization id="x-u"><nvpair id="x-c" name="cpu" value="1"/></utilization>');

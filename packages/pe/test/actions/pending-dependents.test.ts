@@ -46,14 +46,14 @@ describe('an operation in flight', () => {
     expect(schedule(cib, { now: noon }).transition.pending).toBeUndefined();
   });
 
-  test.each(['start', 'stop'])('holds back what is ordered after its group, and nothing else: %s', (operation) => {
+  test.each(['start', 'stop'])('delays only the actions ordered after its group: %s', (operation) => {
     const resources = `<group id="g">${dummy('fs')}${dummy('db')}</group>${dummy('app')}${dummy('other')}`;
     const ran = [...absent('fs', 'db', 'app', 'other'), started('fs'), started('db'), pending('db', operation)];
     const constraints = `${on('g', 'alpha')}${on('app', 'beta')}<rsc_order id="o" first="g" then="app"/>`;
     expect(waiting(planned({ resources, ran }, constraints))).toEqual(['app beta']);
   });
 
-  test('does not hold back a resource that only shares a prerequisite with it', () => {
+  test('does not delay a resource that only shares a prerequisite with it', () => {
     const resources = dummy('storage') + dummy('vm1') + dummy('vm2');
     const ran = [...absent('storage', 'vm1', 'vm2'), started('storage'), started('vm1'), pending('vm1', 'stop')];
     const orders = ['vm1', 'vm2'].map((vm) => `<rsc_order id="o-${vm}" first="storage" then="${vm}"/>`).join('');
@@ -74,14 +74,14 @@ describe('an operation in flight', () => {
       ['a demotion', [promoted, pending('db', 'demote'), started('db', 'beta')], ['vip alpha']],
       ['a notification', [promoted, pending('db', 'notify'), started('db', 'beta')], ['vip alpha']],
       ['the start of a replica', [promoted, pending('db', 'start', { node: 'beta' })], []],
-    ])('holds back what needs the promoted instance only if it affects that: %s', (_, more, expected) => {
+    ])('delays dependents of the promoted instance only if it affects that instance: %s', (_, more, expected) => {
       const transition = planned({ resources, attributes, ran: [...absent('vip'), started('db'), ...more] }, order);
       expect(transition.actions.map(({ key }) => key)).toContain('vip_start_0');
       expect(waiting(transition)).toEqual(expected);
     });
   });
 
-  test('that migrates keeps its target free of what must not run beside it, even if it is no longer wanted there', () => {
+  test('that is a migration keeps anti-colocated resources off its target, even if the resource is now placed elsewhere', () => {
     const resources = dummy('vm', meta('vm', { 'allow-migrate': 'true' })) + dummy('rival') + dummy('other');
     const ran = [
       ...absent('vm', 'rival', 'other'),
@@ -94,7 +94,7 @@ describe('an operation in flight', () => {
     ]);
   });
 
-  test('of a removed resource holds back the stops of other removed resources on its node', () => {
+  test('of a removed resource delays the stops of other removed resources on its node', () => {
     const ran = [...absent('web'), started('fs'), started('other', 'beta'), pending('db', 'start')];
     const { actions, pending: dependencies } = planned({ ran });
     const held = dependencies?.flatMap((one) => one.actions.map((index) => actions[index]?.key));

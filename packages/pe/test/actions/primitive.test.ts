@@ -7,7 +7,7 @@ const monitored = (id: string, inner = ''): string =>
   dummy(id, `${inner}<operations><op id="${id}-m" name="monitor" interval="10s" timeout="5s"/></operations>`);
 
 describe('a primitive', () => {
-  test('is looked for on every node before it starts, and monitored after', () => {
+  test('is probed on every node before it starts, and monitored afterwards', () => {
     const { actions, isBefore } = decided({ nodes: ['a', 'b'], resources: monitored('web') });
     expect(actions).toEqual(['monitor web a', 'monitor web b', 'monitor/10000 web a', 'start web a']);
     expect(isBefore('monitor web a', 'start web a')).toBe(true);
@@ -15,7 +15,7 @@ describe('a primitive', () => {
     expect(isBefore('start web a', 'monitor/10000 web a')).toBe(true);
   });
 
-  test('is expected not to run where nothing is known of it', () => {
+  test('is expected to be stopped on nodes where its state is unknown', () => {
     expect(decided({ nodes: ['a'], resources: dummy('web') }).find('monitor web a').expectedExitCode).toBe(7);
   });
 
@@ -24,16 +24,16 @@ describe('a primitive', () => {
     expect(isBefore('stop web a', 'start web b')).toBe(true);
   });
 
-  test('that is as it should be needs nothing', () => {
+  test('that is already in its desired state needs no actions', () => {
     expect(decided({ nodes: ['a'], resources: dummy('web'), running: ['web@a'] }).actions).toEqual([]);
   });
 
-  test('that is not managed is neither stopped nor started, and its state is still found out', () => {
+  test('that is unmanaged is neither stopped nor started, but is still probed', () => {
     const resources = dummy('web', meta('web', { 'is-managed': 'false' }));
     expect(decided({ nodes: ['a?', 'b'], resources, running: ['web@a'] }).actions).toEqual(['monitor web b']);
   });
 
-  test('migrates instead of stopping and starting where it may', () => {
+  test('migrates instead of stopping and starting if migration is allowed', () => {
     const resources = dummy('vm', meta('vm', { 'allow-migrate': 'true' }));
     const { actions, points, isBefore, find } = decided({ nodes: ['a?', 'b'], resources, running: ['vm@a'] });
     expect(actions).toEqual(['migrate_from vm b', 'migrate_to vm a', 'monitor vm b', 'stop vm a']);
@@ -41,7 +41,7 @@ describe('a primitive', () => {
     expect(isBefore('migrate_to vm a', 'migrate_from vm b')).toBe(true);
     expect(isBefore('migrate_from vm b', 'stop vm a')).toBe(true);
     expect(find('migrate_to vm a')).toMatchObject({ source: 'a', target: 'b' });
-    // Agents read both, and the history keeps both.
+    // Agents read both attributes, and the history records both.
     expect(executorMeta(find('migrate_to vm a'))).toMatchObject({ migrate_source: 'a', migrate_target: 'b' });
   });
 
@@ -51,7 +51,7 @@ describe('a primitive', () => {
     expect(isBefore('stop web b', 'start web a')).toBe(true);
   });
 
-  test('with stop_unexpected stays where it belongs and stops elsewhere', () => {
+  test('with stop_unexpected keeps running on its assigned node and stops elsewhere', () => {
     const resources = dummy('web', meta('web', { 'multiple-active': 'stop_unexpected' }));
     const { actions } = decided({ nodes: ['a', 'b'], resources, running: ['web@a', 'web@b'] });
     expect(actions).toEqual(['stop web b']);
@@ -61,7 +61,7 @@ describe('a primitive', () => {
     expect(decided({ nodes: ['a'], resources: monitored('web') }).find('monitor web a').timeoutMs).toBe(5000);
   });
 
-  test('brings its parameters and what agents read of the operation', () => {
+  test("passes its parameters and the operation's meta attributes to the agent", () => {
     const parameters =
       '<instance_attributes id="p"><nvpair id="p1" name="ip" value="192.0.2.1"/></instance_attributes>';
     const { find } = decided({ nodes: ['a'], resources: monitored('web', parameters) });
@@ -77,7 +77,7 @@ describe('a primitive', () => {
 describe('a node', () => {
   const device = '<primitive id="pdu" class="stonith" type="fence_pdu"/>';
 
-  test('that leaves is shut down after all that runs there has stopped', () => {
+  test('is shut down after all its resources have stopped', () => {
     const { isBefore } = decided({
       nodes: ['a', 'b'],
       resources: dummy('web'),
@@ -87,7 +87,7 @@ describe('a node', () => {
     expect(isBefore('stop web a', 'shutdown a')).toBe(true);
   });
 
-  test('that is lost is fenced before anything starts in its place; what ran there needs no stop', () => {
+  test('that is lost is fenced before its resources start elsewhere, and the fencing implies their stops', () => {
     const state = '<node_state id="1" uname="a" in_ccm="false" crmd="offline" join="member" expected="member">';
     const { actions, isBefore, points } = decidedWithState(state, {
       nodes: ['a', 'b'],

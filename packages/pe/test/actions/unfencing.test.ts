@@ -20,19 +20,19 @@ const cluster = (parameters: Readonly<Record<string, string>>, inner = '', attri
     attributes,
   }).actions.filter((action) => action.startsWith('on '));
 
-describe('a node is let back', () => {
-  test('before its devices are asked, unless there is a note that it was', () => {
+describe('a node is unfenced', () => {
+  test('before its devices are probed, unless an unfencing is already recorded', () => {
     expect(cluster({})).toEqual(['on a', 'on b']);
     expect(cluster({}, '', ['a #node-unfenced=1700000000'])).toEqual(['on b']);
   });
 
-  test('only where a device may have kept it out', () => {
+  test('only if a device can fence it', () => {
     expect(cluster({ pcmk_host_list: 'A' })).toEqual(['on a']);
     expect(cluster({ pcmk_host_map: 'b:7' })).toEqual(['on b']);
     expect(cluster({ pcmk_host_list: 'a', pcmk_host_check: 'none' })).toEqual(['on a', 'on b']);
   });
 
-  test('before what needs that is looked for or started there', () => {
+  test('before a resource that requires unfencing is probed or started there', () => {
     const data = dummy('data', meta('data', { requires: 'unfencing' }));
     expect(cluster({ pcmk_host_list: 'a' }, data)).toEqual(['on a']);
     expect(isLetBackFirst(device({}) + data)).toBe(true);

@@ -12,11 +12,11 @@ describe('a colocation', () => {
     expect(read('<rsc_colocation id="c" rsc="web" with-rsc="db" score="INFINITY"/>')).toEqual(['web with db 1000000']);
   });
 
-  test('of score 0 means nothing', () => {
+  test('with score 0 has no effect', () => {
     expect(read('<rsc_colocation id="c" rsc="web" with-rsc="db" score="0"/>')).toEqual([]);
   });
 
-  test('with an unknown resource is reported and left out', () => {
+  test('with an unknown resource is reported and ignored', () => {
     const { colocations, messages } = constraintsOf({
       resources: three,
       constraints: '<rsc_colocation id="c" rsc="web" with-rsc="ghost" score="10"/>',
@@ -27,7 +27,7 @@ describe('a colocation', () => {
     ]);
   });
 
-  test('lets a resource that is not critical follow without pulling', () => {
+  test('gives a non-critical dependent no influence on its primary', () => {
     const resources = dummy('web', meta('web', { critical: 'false' })) + dummy('db');
     const constraints = '<rsc_colocation id="c" rsc="web" with-rsc="db" score="10"/>';
     expect(constraintsOf({ resources, constraints }).colocations[0]?.hasInfluence).toBe(false);
@@ -35,7 +35,7 @@ describe('a colocation', () => {
     expect(constraintsOf({ resources, constraints: explicit }).colocations[0]?.hasInfluence).toBe(true);
   });
 
-  test('of -INFINITY also keeps the two from meeting: who loses the place goes before who gains it', () => {
+  test('with score -INFINITY orders the departure of one resource before the arrival of the other', () => {
     const { orders } = constraintsOf({
       resources: three,
       constraints: '<rsc_colocation id="c" rsc="web" with-rsc="db" score="-INFINITY"/>',
@@ -52,7 +52,7 @@ const set = (id: string, members: readonly string[], attributes = ''): string =>
   `<resource_set id="${id}" ${attributes}>${members.map((member) => `<resource_ref id="${member}"/>`).join('')}</resource_set>`;
 
 describe('a colocation set', () => {
-  test('with a positive score is a chain: each goes with the one before it', () => {
+  test('with a positive score colocates each member with the previous one', () => {
     const constraint = `<rsc_colocation id="c" score="10">${set('s', ['web', 'db', 'log'])}</rsc_colocation>`;
     expect(read(constraint)).toEqual(['db with web 10', 'log with db 10']);
   });
@@ -62,12 +62,12 @@ describe('a colocation set', () => {
     expect(read(constraint)).toEqual(['db with web -10', 'log with web -10', 'log with db -10']);
   });
 
-  test('that is not sequential says nothing of its members among themselves', () => {
+  test('that is not sequential creates no colocations among its members', () => {
     const constraint = `<rsc_colocation id="c" score="10">${set('s', ['web', 'db'], 'sequential="false"')}</rsc_colocation>`;
     expect(read(constraint)).toEqual([]);
   });
 
-  test('depends on the next set: the first member of a chain, or every member, on the last of a chain, or every one', () => {
+  test('depends on the next set, using the nearest member of a sequential set and all members of any other', () => {
     const both = `<rsc_colocation id="c" score="10">${set('s', ['web'])}${set('t', ['db', 'log'])}</rsc_colocation>`;
     expect(read(both)).toEqual(['log with db 10', 'web with log 10']);
     const loose = `<rsc_colocation id="c" score="10">${set('s', ['web'])}${set('t', ['db', 'log'], 'sequential="false"')}</rsc_colocation>`;
@@ -78,14 +78,14 @@ describe('a colocation set', () => {
 describe('a tag in a colocation', () => {
   const tags = '<tag id="back"><obj_ref id="db"/><obj_ref id="log"/></tag>';
 
-  test('stands for each of its members with the other end', () => {
+  test('colocates each of its members with the other side', () => {
     expect(read('<rsc_colocation id="c" rsc="back" with-rsc="web" score="10"/>', tags)).toEqual([
       'db with web 10',
       'log with web 10',
     ]);
   });
 
-  test('at both ends is reported and left out', () => {
+  test('on both sides is reported and ignored', () => {
     const constraints = '<rsc_colocation id="c" rsc="back" with-rsc="back" score="10"/>';
     const { colocations, messages } = constraintsOf({ resources: three, constraints, tags });
     expect(colocations).toEqual([]);

@@ -9,12 +9,12 @@ const read = (constraints: string, parts: Partial<ClusterParts> = {}): readonly 
   constraintsOf({ resources: two, constraints, ...parts }).locations.map(brief);
 const ruled = (rule: string): string => `<rsc_location id="l" rsc="web">${rule}</rsc_location>`;
 
-describe('a location', () => {
+describe('a location constraint', () => {
   test('scores a resource on the node it names', () => {
     expect(read('<rsc_location id="l" rsc="web" node="b" score="-INFINITY"/>')).toEqual(['web: b -1000000']);
   });
 
-  test('for a node that is not there is silently without effect', () => {
+  test('for an unknown node is silently ignored', () => {
     const { locations, messages } = constraintsOf({
       resources: two,
       constraints: '<rsc_location id="l" rsc="web" node="gone" score="10"/>',
@@ -22,7 +22,7 @@ describe('a location', () => {
     expect([locations, messages]).toEqual([[], []]);
   });
 
-  test('for the role Started or Unpromoted means every role', () => {
+  test('for the role Started or Unpromoted applies to every role', () => {
     expect(read('<rsc_location id="l" rsc="web" node="b" score="1" role="Started"/>')).toEqual(['web: b 1']);
     expect(read('<rsc_location id="l" rsc="web" node="b" score="1" role="Promoted"/>')).toEqual(['web Promoted: b 1']);
   });
@@ -34,12 +34,12 @@ describe('a location', () => {
 });
 
 describe('a pattern', () => {
-  test('means the resources whose id it matches, and after ! those that it does not', () => {
+  test('selects the resources whose id matches or, with a leading !, does not match', () => {
     expect(read('<rsc_location id="l" rsc-pattern="^w" node="a" score="1"/>')).toEqual(['web: a 1']);
     expect(read('<rsc_location id="l" rsc-pattern="!^w" node="a" score="1"/>')).toEqual(['db: a 1']);
   });
 
-  test('is a POSIX extended expression, in which a backslash makes no class of digits', () => {
+  test('is a POSIX extended regular expression, in which backslash-d is not a digit class', () => {
     const resources = dummy('d1') + dummy('dd');
     const found = (pattern: string): readonly string[] =>
       read(`<rsc_location id="l" rsc-pattern="${pattern}" node="a" score="1"/>`, { resources });
@@ -47,11 +47,11 @@ describe('a pattern', () => {
     expect(found('^d[[:digit:]]')).toEqual(['d1: a 1']);
   });
 
-  test('knows the classes of POSIX', () => {
+  test('supports POSIX character classes', () => {
     expect(read('<rsc_location id="l" rsc-pattern="^[[:lower:]]b$" node="a" score="1"/>')).toEqual(['db: a 1']);
   });
 
-  test('that is none is reported', () => {
+  test('that is invalid is reported', () => {
     const constraints = '<rsc_location id="l" rsc-pattern="(" node="a" score="1"/>';
     expect(constraintsOf({ resources: two, constraints }).messages[0]?.text).toContain('not a regular expression');
   });
@@ -60,17 +60,17 @@ describe('a pattern', () => {
 describe('a rule', () => {
   const attributes = ['a site=east', 'b site=west', 'b rank=7'];
 
-  test('scores the nodes for which it holds', () => {
+  test('scores the nodes that it matches', () => {
     const rule = '<rule id="r" score="3"><expression id="e" attribute="site" operation="eq" value="west"/></rule>';
     expect(read(ruled(rule), { attributes })).toEqual(['web: b 3']);
   });
 
-  test('can take the score from an attribute of the node', () => {
+  test('can take the score from a node attribute', () => {
     const rule = '<rule id="r" score-attribute="rank"><expression id="e" attribute="site" operation="defined"/></rule>';
     expect(read(ruled(rule), { attributes })).toEqual(['web: b 7']);
   });
 
-  test('on dates says when it will change its mind', () => {
+  test('with a date expression sets the recheck time', () => {
     const rule = '<rule id="r" score="3"><date_expression id="e" operation="gt" start="2026-07-02T00:00:00Z"/></rule>';
     const { locations, recheck } = constraintsOf({ resources: two, constraints: ruled(rule) });
     expect(locations[0]?.scores).toEqual([]);

@@ -8,33 +8,33 @@ const brief = ({ first, then, effects }: OrderRelation): string => `${end(first)
 const read = (constraints: string, resources = three): readonly string[] =>
   constraintsOf({ resources, constraints }).orders.map(brief);
 
-describe('an order', () => {
-  test('that is mandatory blocks what comes after, and is undone in the opposite direction', () => {
+describe('an ordering constraint', () => {
+  test('that is mandatory blocks its successor, and has an inverse', () => {
     expect(read('<rsc_order id="o" first="db" then="web"/>')).toEqual([
       'start db → start web: ordered firstImpliesThen unrunnableFirstBlocks',
       'stop web → stop db: ordered thenImpliesFirst',
     ]);
   });
 
-  test('that is optional (or has the score 0) only sorts what is done anyway', () => {
+  test('that is optional (or has score 0) only orders actions that run anyway', () => {
     const both = ['start db → start web: ordered', 'stop web → stop db: ordered'];
     expect(read('<rsc_order id="o" first="db" then="web" kind="Optional"/>')).toEqual(both);
     expect(read('<rsc_order id="o" first="db" then="web" score="0"/>')).toEqual(both);
   });
 
-  test('that is not symmetrical has one direction', () => {
+  test('with symmetrical=false has no inverse', () => {
     expect(read('<rsc_order id="o" first="db" then="web" symmetrical="false"/>')).toEqual([
       'start db → start web: ordered asymmetric',
     ]);
   });
 
-  test('that serializes has no opposite', () => {
+  test('of kind Serialize has no inverse', () => {
     expect(read('<rsc_order id="o" first="db" then="web" kind="Serialize"/>')).toEqual([
       'start db → start web: serialized',
     ]);
   });
 
-  test('takes the action of its second end from the first where it does not say', () => {
+  test('defaults then-action to first-action', () => {
     expect(read('<rsc_order id="o" first="db" first-action="stop" then="web" symmetrical="false"/>')).toEqual([
       'stop db → stop web: ordered asymmetric',
     ]);
@@ -44,8 +44,8 @@ describe('an order', () => {
 const set = (id: string, members: readonly string[], attributes = ''): string =>
   `<resource_set id="${id}" ${attributes}>${members.map((member) => `<resource_ref id="${member}"/>`).join('')}</resource_set>`;
 
-describe('an order with sets', () => {
-  test('goes through a sequential set in its order, and back', () => {
+describe('an ordering constraint with sets', () => {
+  test('orders a sequential set forwards for starts and backwards for stops', () => {
     const constraint = `<rsc_order id="o" kind="Optional">${set('s', ['db', 'web', 'log'])}</rsc_order>`;
     expect(read(constraint)).toEqual([
       'start db → start web: ordered',
@@ -55,7 +55,7 @@ describe('an order with sets', () => {
     ]);
   });
 
-  test('opens a gate where one of several is enough', () => {
+  test('inserts a gate for require-all=false', () => {
     const constraint = `<rsc_order id="o">${set('s', ['db', 'log'], 'sequential="false" require-all="false"')}${set('t', ['web'])}</rsc_order>`;
     const { orders, gates } = constraintsOf({ resources: three, constraints: constraint });
     expect(gates).toEqual([{ name: 'one-or-more:s', required: 1 }]);
@@ -69,7 +69,7 @@ describe('an order with sets', () => {
   });
 });
 
-test('a clone with clone-min opens a gate for what comes after it', () => {
+test('a clone with clone-min inserts a gate before its successors', () => {
   const clone = `<clone id="pool">${meta('pool', { 'clone-min': 2 })}${dummy('db')}</clone>`;
   const { gates, orders } = constraintsOf({
     resources: clone + dummy('web'),

@@ -4,7 +4,7 @@ import { clusterStateOf, constraintsOf, dummy, noon, type ClusterParts } from '.
 const read = (constraints: string, parts: Partial<ClusterParts> = {}) =>
   constraintsOf({ resources: dummy('web') + dummy('db'), constraints, ...parts }).tickets;
 
-test('a ticket that nobody has heard of is not granted', () => {
+test('a ticket without a recorded state is not granted', () => {
   const [rule] = read('<rsc_ticket id="t" rsc="web" ticket="site-a"/>');
   expect(rule).toMatchObject({ ticket: 'site-a', isGranted: false, lossPolicy: 'stop' });
 });
@@ -15,23 +15,23 @@ test('the state of a ticket comes from the status', () => {
   expect(rule).toMatchObject({ isGranted: true, isStandby: true });
 });
 
-test('what only the promoted role needs is demoted when the ticket is lost', () => {
+test('the default loss policy for the promoted role is demote', () => {
   expect(read('<rsc_ticket id="t" rsc="web" rsc-role="Promoted" ticket="x"/>')[0]?.lossPolicy).toBe('demote');
 });
 
-test('fencing as the loss policy is stop while fencing is not enabled, with a message', () => {
+test('loss-policy=fence falls back to stop with an error if fencing is disabled', () => {
   const parts = {
     resources: dummy('web'),
     constraints: '<rsc_ticket id="t" rsc="web" ticket="x" loss-policy="fence"/>',
   };
   const { tickets, messages } = constraintsOf(parts);
   expect(tickets[0]?.lossPolicy).toBe('stop');
-  expect(messages[0]?.text).toContain('fencing is not enabled');
+  expect(messages[0]?.text).toContain('fencing is disabled');
   const fencing = constraintsOf({ ...parts, options: { 'fencing-enabled': 'true' } });
   expect(fencing.tickets[0]?.lossPolicy).toBe('fence');
 });
 
-test('every member of a set needs the ticket', () => {
+test('every member of a set requires the ticket', () => {
   const set = '<resource_set id="s"><resource_ref id="web"/><resource_ref id="db"/></resource_set>';
   expect(read(`<rsc_ticket id="t" ticket="x">${set}</rsc_ticket>`).map(({ resource }) => resource.id)).toEqual([
     'web',
@@ -47,7 +47,7 @@ test.each([
   ['it was granted for good', 'expires="0"', true],
   ['an operator has ended the guard', `expires="${noonSeconds}" systole-guard="off"`, true],
   ['what is written there is no time', 'expires="soon"', true],
-])('a ticket that booth lends, where %s', (_what, attributes, isGranted) => {
+])('a ticket granted by booth, when %s', (_what, attributes, isGranted) => {
   const tickets = `<ticket_state id="x" granted="true" owner="4" ${attributes}/>`;
   const parts = { resources: dummy('web'), constraints: '<rsc_ticket id="t" rsc="web" ticket="x"/>', tickets };
   expect(constraintsOf(parts).tickets[0]).toMatchObject({ isGranted });

@@ -6,13 +6,13 @@ const after =
   (index: number): readonly number[] =>
     pairs.filter(([first]) => first === index).map(([, then]) => then);
 
-describe('actions that wait for each other', () => {
-  test('a chain, however long, is no circle', () => {
+describe('ordering cycles', () => {
+  test('a chain of any length is not a cycle', () => {
     const pairs = Array.from({ length: 50_000 }, (_, at): [number, number] => [at, at + 1]);
     expect(isAcyclic(50_001, pairs)).toBe(true);
   });
 
-  test('two that wait for each other are a circle, and what only waits for them is not in it', () => {
+  test('two actions that wait for each other form a cycle, which excludes their successors', () => {
     const pairs = [
       [0, 1],
       [1, 2],
@@ -23,7 +23,7 @@ describe('actions that wait for each other', () => {
     expect(circles(4, after(pairs))).toEqual([[1, 2]]);
   });
 
-  test('circles that touch are one, circles apart are several', () => {
+  test('overlapping cycles are reported as one, and disjoint cycles separately', () => {
     const touching = [
       [0, 1],
       [1, 0],
@@ -43,7 +43,7 @@ describe('actions that wait for each other', () => {
     ]);
   });
 
-  test('a long circle is found without exhausting the stack', () => {
+  test('a long cycle is found without overflowing the stack', () => {
     const count = 50_000;
     const next = (index: number): readonly number[] => [(index + 1) % count];
     expect(circles(count, next)[0]?.length).toBe(count);

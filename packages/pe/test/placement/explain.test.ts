@@ -24,7 +24,7 @@ test('every score of a resource is the sum of its contributions', () => {
   ]);
 });
 
-test('without being asked nothing is kept', () => {
+test('contributions are not recorded unless requested', () => {
   const { placement } = placed({
     resources: dummy('web'),
     constraints: '<rsc_location id="l" rsc="web" node="a" score="7"/>',

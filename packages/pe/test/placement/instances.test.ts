@@ -2,7 +2,7 @@ import { byCodeUnit } from '@systole/kernel';
 import { describe, expect, test } from 'vitest';
 import { dummy, meta, placed } from '../support/cluster.ts';
 
-/** Absent names come last. */
+/** Undefined names sort last. */
 const byName = (a: string | undefined, b: string | undefined): number => byCodeUnit(a ?? '~', b ?? '~');
 
 const clone = (values: Readonly<Record<string, string | number>> = {}): string =>
@@ -19,7 +19,7 @@ describe('a clone', () => {
     expect(nodesOf(placed({ resources: clone() }), 'db').toSorted(byName)).toEqual(['a', 'b', 'c']);
   });
 
-  test('has no more instances than clone-max, and keeps those that run', () => {
+  test('has at most clone-max instances, and keeps the active ones', () => {
     const cluster = placed({ resources: clone({ 'clone-max': 2 }), running: ['db@b', 'db@c'] });
     expect(nodesOf(cluster, 'db').toSorted(byName)).toEqual(['b', 'c']);
   });
@@ -30,7 +30,7 @@ describe('a clone', () => {
     expect(nodesOf(cluster, 'db').toSorted(byName)).toEqual(['a', 'a', 'b', 'b']);
   });
 
-  test('leaves out the node that its failures ban, with all of its instances', () => {
+  test('is banned as a whole from a node where it has failed too often', () => {
     const cluster = placed({
       resources: clone({ 'migration-threshold': 1 }),
       running: ['db@a', 'db@b', 'db@c'],
@@ -43,13 +43,13 @@ describe('a clone', () => {
     ).toEqual(['a', 'c']);
   });
 
-  test('of a group has each group together', () => {
+  test('of a group keeps each group instance on one node', () => {
     const resources = `<clone id="pool"><group id="g">${dummy('x')}${dummy('y')}</group></clone>`;
     const cluster = placed({ resources });
     expect(nodesOf(cluster, 'x')).toEqual(nodesOf(cluster, 'y'));
   });
 
-  test('draws what must be with it to any of its nodes, and keeps it from others', () => {
+  test('restricts a colocated resource to the nodes of its instances', () => {
     const constraints = '<rsc_colocation id="k" rsc="web" with-rsc="pool" score="INFINITY"/>';
     const cluster = placed({
       resources: clone({ 'clone-max': 1 }) + dummy('web'),
@@ -91,20 +91,20 @@ describe('a promotable clone', () => {
     expect(promotedNodes(placed({ resources: promotable(), running: promotedOnC, attributes }))).toEqual(['c']);
   });
 
-  test('leaves the promotion where it is while a node with a higher lasting score has not been looked at', () => {
+  test('keeps the promoted instance while a node with a higher permanent score has not been probed', () => {
     const attributes = ['a master-db=1000', 'b master-db=1001'];
     const promotedOnA = ['db@a:promoted', 'db@c'];
     expect(promotedNodes(placed({ resources: promotable(), running: promotedOnA, attributes }))).toEqual(['a']);
   });
 
-  test('promotes as many as promoted-max', () => {
+  test('promotes up to promoted-max instances', () => {
     const attributes = ['a master-db=5', 'b master-db=10', 'c master-db=1'];
     expect(
       promotedNodes(placed({ resources: promotable({ 'promoted-max': 2 }), running, attributes })).toSorted(byName),
     ).toEqual(['a', 'b']);
   });
 
-  test('is promoted where what goes with the promoted instance can be', () => {
+  test('is promoted on a node where the dependents of the promoted role can run', () => {
     const cluster = placed({
       resources: promotable() + dummy('web'),
       running,
@@ -116,14 +116,14 @@ describe('a promotable clone', () => {
     expect([promotedNodes(cluster), cluster.nodeOf('web')]).toEqual([['b'], 'b']);
   });
 
-  test('has no promoted instance without the ticket that the role needs', () => {
+  test('has no promoted instance without the ticket that the role requires', () => {
     const constraints = '<rsc_ticket id="t" rsc="pool" rsc-role="Promoted" ticket="site"/>';
     const cluster = placed({ resources: promotable(), running, attributes: ['a master-db=5'], constraints });
     expect(promotedNodes(cluster)).toEqual([]);
     expect(nodesOf(cluster, 'db').toSorted(byName)).toEqual(['a', 'b', 'c']);
   });
 
-  test('of which nothing is wanted but unpromoted instances has only those', () => {
+  test('with target-role=Unpromoted has only unpromoted instances', () => {
     const cluster = placed({
       resources: promotable({ 'target-role': 'Unpromoted' }),
       running: ['db@a:promoted', 'db@b'],
@@ -138,13 +138,13 @@ describe('a bundle', () => {
   const bundle = (attributes: string, network = '<network control-port="3121"/>'): string =>
     `<bundle id="box"><docker image="i" ${attributes}/>${network}${dummy('app')}</bundle>`;
 
-  test('has its containers on different hosts, and in each the primitive', () => {
+  test('places its containers on different hosts, each with an instance of the primitive', () => {
     const cluster = placed({ resources: bundle('replicas="2"') });
     expect([cluster.nodeOf('box-docker-0'), cluster.nodeOf('box-docker-1')]).toEqual(['a', 'b']);
     expect([cluster.nodeOf('app:0'), cluster.nodeOf('app:1')]).toEqual(['box-0', 'box-1']);
   });
 
-  test('has each address with its container', () => {
+  test('places each IP address with its container', () => {
     const resources = bundle('replicas="1"', '<network ip-range-start="10.0.0.1"/>');
     const cluster = placed({ resources, constraints: at('box', 'c', '5') });
     expect([cluster.nodeOf('box-docker-0'), cluster.nodeOf('box-ip-10.0.0.1'), cluster.nodeOf('box-0')]).toEqual([
@@ -154,7 +154,7 @@ describe('a bundle', () => {
     ]);
   });
 
-  test('lets nothing else run inside', () => {
+  test('allows no other resource inside its containers', () => {
     const cluster = placed({ nodes: ['a'], resources: bundle('replicas="1"') + dummy('web') });
     expect(cluster.nodeOf('web')).toBe('a');
   });
@@ -163,7 +163,7 @@ describe('a bundle', () => {
 describe('a remote node', () => {
   const remote = '<primitive id="far" class="ocf" provider="pacemaker" type="remote"/>';
 
-  test('runs resources as soon as its connection has a place, and never its own connection', () => {
+  test('runs resources as soon as its connection is placed, but never its own connection', () => {
     const cluster = placed({ nodes: ['a'], resources: dummy('web') + remote, constraints: at('web', 'far', '5') });
     expect([cluster.nodeOf('far'), cluster.nodeOf('web')]).toEqual(['a', 'far']);
   });
@@ -175,7 +175,7 @@ describe('a remote node', () => {
   });
 });
 
-test('an instance acts with the priority of its clone, whatever its promotion score was', () => {
+test("an instance's actions have the priority of its clone, regardless of its promotion score", () => {
   const resources = `<clone id="pool">${meta('pool', { promotable: 'true', priority: 3 })}<primitive id="db" class="ocf" provider="pacemaker" type="Stateful"/></clone>`;
   const { placeOf } = placed({ nodes: ['a'], resources, running: ['db@a'], attributes: ['a master-db=100'] });
   expect(placeOf('db:0').priority).toBe(3);

@@ -24,8 +24,9 @@ test('a chain of thousands of colocations is followed from end to end, in either
   expect([last.nodeOf('p0'), last.nodeOf(`p${count - 1}`)]).toEqual(['c', 'c']);
 });
 
-test('colocations in diamonds count every way, and take no longer for it', () => {
-  // Each of two in a layer goes with both of the layer before: 2^20 ways from the last layer to the first.
+test('diamond-shaped colocations count every path without taking exponential time', () => {
+  // Both resources of each layer are colocated with both of the previous layer, giving 2^20 paths from the last layer
+  // to the first.
   const layers = 20;
   const constraints = numbers(layers - 1)
     .flatMap((layer) =>
@@ -38,7 +39,7 @@ test('colocations in diamonds count every way, and take no longer for it', () =>
   expect(nodeOf('p0')).toBe('b');
 });
 
-test('a circle of diamonds comes to an end', () => {
+test('a cycle of diamonds terminates', () => {
   const count = 24;
   const constraints = numbers(count)
     .flatMap((at) => [1, 2, 3].map((step) => colocation(at, (at + step) % count, step === 2 ? '100' : 'INFINITY')))

@@ -27,7 +27,7 @@ const seeds = fc.integer({ min: 0, max: 1_000_000 });
 const runs = { numRuns: 60 };
 
 describe('in every cluster', () => {
-  test('the order in which nodes and constraints are written changes nothing', () => {
+  test('the order of nodes and constraints in the configuration does not matter', () => {
     fc.assert(
       fc.property(seeds, fc.infiniteStream(fc.nat()), (seed, stream) => {
         const cib = cibOf(seed, false);
@@ -51,13 +51,13 @@ describe('in every cluster', () => {
     );
   });
 
-  test('nothing that is managed is placed on a node that cannot run it', () => {
+  test('no managed resource is placed on an unavailable node', () => {
     fc.assert(
       fc.property(seeds, fc.boolean(), (seed, isRich) => {
         const { placement } = placeAll(cibOf(seed, isRich));
         for (const { instance, node, isManaged } of placement.places) {
           if (node === undefined || !isManaged || instance.kind !== 'primitive') continue;
-          // A guest may come up together with what runs on it.
+          // A guest can start together with its resources.
           expect(placement.nodes[node.index]?.isAvailable === true || node.kind === 'guest').toBe(true);
         }
       }),
@@ -65,7 +65,7 @@ describe('in every cluster', () => {
     );
   });
 
-  test('what must be together is together, and what must not is not', () => {
+  test('mandatory colocations and anti-colocations are satisfied', () => {
     fc.assert(
       fc.property(seeds, (seed) => {
         const { constraints, placement } = placeAll(cibOf(seed, false));
@@ -90,7 +90,7 @@ describe('in every cluster', () => {
     );
   });
 
-  test('a clone has no more instances on a node, and no more promoted ones, than it may', () => {
+  test('a clone respects clone-node-max and promoted-max', () => {
     fc.assert(
       fc.property(seeds, fc.boolean(), (seed, isRich) => {
         const { placement } = placeAll(cibOf(seed, isRich));

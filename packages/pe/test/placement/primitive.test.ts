@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { dummy, meta, placed } from '../support/cluster.ts';
 
-describe('a resource goes', () => {
-  test('to the node with the higher score', () => {
+describe('a resource is placed', () => {
+  test('on the node with the highest score', () => {
     const { nodeOf } = placed({
       resources: dummy('web'),
       constraints: '<rsc_location id="l" rsc="web" node="c" score="5"/>',
@@ -10,21 +10,21 @@ describe('a resource goes', () => {
     expect(nodeOf('web')).toBe('c');
   });
 
-  test('among equal nodes to the one with fewer resources, then to the smaller name', () => {
+  test('on the node with fewer resources if scores tie, then by node name', () => {
     const { nodeOf } = placed({ resources: ['w', 'x', 'y', 'z'].map((id) => dummy(id)).join('') });
     expect(['w', 'x', 'y', 'z'].map(nodeOf)).toEqual(['a', 'b', 'c', 'a']);
   });
 
-  test('where it is, if that is as good as any and better than nothing', () => {
+  test('on its current node if that ties for the best score and the score is positive', () => {
     const parts = { resources: dummy('web'), running: ['web@c'] };
     const sticky = placed({ ...parts, resources: dummy('web', meta('web', { 'resource-stickiness': 1 })) });
     expect(sticky.nodeOf('web')).toBe('c');
     expect(sticky.scoreOf('web', 'c')).toBe(1);
-    // With the same number of resources on each node it stays even without stickiness.
+    // With the same number of resources on each node, it stays even without stickiness.
     expect(placed(parts).nodeOf('web')).toBe('c');
   });
 
-  test('away from a node that something else wants more than it sticks', () => {
+  test('on another node if a constraint outweighs its stickiness', () => {
     const { nodeOf } = placed({
       resources: dummy('web', meta('web', { 'resource-stickiness': 10 })),
       constraints: '<rsc_location id="l" rsc="web" node="a" score="11"/>',
@@ -33,21 +33,21 @@ describe('a resource goes', () => {
     expect(nodeOf('web')).toBe('a');
   });
 
-  test('never to a node that is offline or in standby, whatever its score', () => {
+  test('never on a node that is offline or in standby, whatever its score', () => {
     const constraints =
       '<rsc_location id="l" rsc="web" node="a" score="INFINITY"/><rsc_location id="m" rsc="web" node="b" score="INFINITY"/>';
     const { nodeOf } = placed({ nodes: ['a!', 'b?', 'c'], resources: dummy('web'), constraints });
     expect(nodeOf('web')).toBe('c');
   });
 
-  test('nowhere, if it is banned everywhere', () => {
+  test('nowhere if it is banned everywhere', () => {
     const ban = (node: string): string => `<rsc_location id="l${node}" rsc="web" node="${node}" score="-INFINITY"/>`;
     const { nodeOf, placeOf } = placed({ resources: dummy('web'), constraints: ['a', 'b', 'c'].map(ban).join('') });
     expect(nodeOf('web')).toBeUndefined();
     expect(placeOf('web').nextRole).toBe('Stopped');
   });
 
-  test('in a cluster that opts in only where a constraint lets it', () => {
+  test('in an opt-in cluster only where a constraint allows it', () => {
     const { nodeOf, placement } = placed({
       options: { 'symmetric-cluster': 'false' },
       resources: dummy('web') + dummy('db'),
@@ -59,7 +59,7 @@ describe('a resource goes', () => {
 });
 
 describe('a resource that', () => {
-  test('has failed as often as its migration threshold leaves the node', () => {
+  test('has reached its migration threshold leaves the node', () => {
     const { nodeOf } = placed({
       resources: dummy('web', meta('web', { 'migration-threshold': 2, 'resource-stickiness': 100 })),
       running: ['web@a'],
@@ -68,7 +68,7 @@ describe('a resource that', () => {
     expect(nodeOf('web')).toBe('b');
   });
 
-  test('is not managed stays on its node, even one that cannot run anything', () => {
+  test('is unmanaged stays on its node, even an unavailable one', () => {
     const { nodeOf, placeOf } = placed({
       nodes: ['a?', 'b'],
       resources: dummy('web', meta('web', { 'is-managed': 'false' })),
@@ -77,7 +77,7 @@ describe('a resource that', () => {
     expect([nodeOf('web'), placeOf('web').isManaged]).toEqual(['a', false]);
   });
 
-  test('is not wanted is banned everywhere', () => {
+  test('has target-role=Stopped is banned everywhere', () => {
     const { nodeOf, scoreOf } = placed({
       resources: dummy('web', meta('web', { 'target-role': 'Stopped' })),
       running: ['web@a'],
@@ -85,33 +85,33 @@ describe('a resource that', () => {
     expect([nodeOf('web'), scoreOf('web', 'a')]).toEqual([undefined, -1_000_000]);
   });
 
-  test('has a higher priority chooses first', () => {
+  test('has a higher priority is placed first', () => {
     const { placement } = placed({ resources: dummy('low') + dummy('high', meta('high', { priority: 5 })) });
     expect(placement.order.map(({ id }) => id)).toEqual(['high', 'low']);
   });
 
-  test('cannot be fenced safely is left alone: fencing is enabled and there is no device', () => {
+  test('cannot be recovered safely is left unmanaged: fencing is enabled but there is no device', () => {
     const { placeOf } = placed({ options: { 'fencing-enabled': 'true' }, resources: dummy('web'), running: ['web@b'] });
     expect([placeOf('web').isManaged, placeOf('web').node?.name]).toEqual([false, 'b']);
   });
 });
 
-describe('without quorum and with the policy freeze', () => {
+describe('without quorum and with no-quorum-policy=freeze', () => {
   const cib = { hasQuorum: false, options: { 'no-quorum-policy': 'freeze' }, running: ['web@b'] };
   const prefersC = '<rsc_location id="l" rsc="web" node="c" score="INFINITY"/>';
 
-  test('what runs stays on its node, whatever it prefers', () => {
+  test('an active resource stays on its node, whatever it prefers', () => {
     const parts = { ...cib, resources: dummy('web'), constraints: prefersC };
     expect(placed(parts).nodeOf('web')).toBe('b');
     expect(placed({ ...parts, hasQuorum: true }).nodeOf('web')).toBe('c');
   });
 
-  test('what may not stay goes nowhere', () => {
+  test('a resource that cannot stay is not placed elsewhere', () => {
     const constraints = '<rsc_location id="l" rsc="web" node="b" score="-INFINITY"/>';
     expect(placed({ ...cib, resources: dummy('web'), constraints }).nodeOf('web')).toBeUndefined();
   });
 
-  test('what requires nothing moves', () => {
+  test('a resource with requires=nothing can move', () => {
     const resources = dummy('web', meta('web', { requires: 'nothing' }));
     expect(placed({ ...cib, resources, constraints: prefersC }).nodeOf('web')).toBe('c');
   });
@@ -127,13 +127,13 @@ describe('a ticket', () => {
     expect(placed({ resources, constraints, tickets }).nodeOf('web')).toBe('a');
   });
 
-  test('lost with the policy freeze leaves its resources where they are, and blocks them', () => {
+  test('lost with loss-policy=freeze blocks its resources on their current nodes', () => {
     const constraints = '<rsc_ticket id="t" rsc="web" ticket="site" loss-policy="freeze"/>';
     const { nodeOf, placeOf } = placed({ resources, constraints, running: ['web@c'] });
     expect([nodeOf('web'), placeOf('web').isBlocked]).toEqual(['c', true]);
   });
 
-  test('lost with the policy fence has the nodes fenced', () => {
+  test('lost with loss-policy=fence fences the nodes of its resources', () => {
     const { placement, nodeOf } = placed({
       options: { 'fencing-enabled': 'true' },
       resources: `${resources}<primitive id="fence" class="stonith" type="fence_x"/>`,
@@ -159,13 +159,13 @@ describe('a shutdown lock', () => {
     expect(placeOf('web').lock).toMatchObject({ node: { name: 'b' }, since: 1_700_000_000 });
   });
 
-  test('has an end where a limit is set', () => {
+  test('expires if a limit is set', () => {
     const limited = placed({ ...parts, options: { ...parts.options, 'shutdown-lock-limit': '2min' } });
     expect(limited.placement.recheck?.at).toBe(1_700_000_121);
   });
 });
 
-test('a rule that holds on every node lets nothing be looked for inside bundles', () => {
+test('a rule that matches every node does not enable probes inside bundles', () => {
   const bundle = `<bundle id="b"><docker image="i" replicas="1"/><network control-port="3121"/>${dummy('inner')}</bundle>`;
   const { placeOf, clusterState } = placed({
     nodes: ['a'],

@@ -6,11 +6,11 @@ const node = (name: string, cpu: number): string =>
 const needs = (id: string, cpu: number, more = ''): string =>
   dummy(id, `${more}<utilization id="${id}-u"><nvpair id="${id}-cpu" name="cpu" value="${cpu}"/></utilization>`);
 
-test('by default capacities do not count', () => {
+test('capacity is ignored by default', () => {
   expect(placed({ nodes: [node('a', 1)], resources: needs('web', 5) }).nodeOf('web')).toBe('a');
 });
 
-test('a node without room is left out', () => {
+test('a node without enough capacity is skipped', () => {
   const { nodeOf } = placed({
     nodes: [node('a', 1), node('b', 5)],
     options: { 'placement-strategy': 'utilization' },
@@ -19,7 +19,7 @@ test('a node without room is left out', () => {
   expect([nodeOf('web'), nodeOf('db')]).toEqual(['b', undefined]);
 });
 
-test('what must be together needs room together', () => {
+test('colocated resources need capacity for all of them', () => {
   const { nodeOf } = placed({
     nodes: [node('a', 3), node('b', 4)],
     options: { 'placement-strategy': 'utilization' },
@@ -29,7 +29,7 @@ test('what must be together needs room together', () => {
   expect([nodeOf('db'), nodeOf('web')]).toEqual(['b', 'b']);
 });
 
-test('with balanced the node with most left comes first, with minimal the one that has some already', () => {
+test('balanced prefers the node with the most free capacity, minimal the node that is already in use', () => {
   const parts = { nodes: [node('a', 4), node('b', 8)], resources: needs('x', 1) + needs('y', 1) };
   const balanced = placed({ ...parts, options: { 'placement-strategy': 'balanced' } });
   expect([balanced.nodeOf('x'), balanced.nodeOf('y')]).toEqual(['b', 'b']);
@@ -37,7 +37,7 @@ test('with balanced the node with most left comes first, with minimal the one th
   expect([minimal.nodeOf('x'), minimal.nodeOf('y')]).toEqual(['a', 'a']);
 });
 
-test('with a strategy those that are most bound to a node choose first', () => {
+test('with a placement strategy, resources with the strongest node preferences are placed first', () => {
   const { placement } = placed({
     nodes: [node('a', 4), node('b', 8)],
     options: { 'placement-strategy': 'utilization' },
@@ -47,7 +47,7 @@ test('with a strategy those that are most bound to a node choose first', () => {
   expect(placement.order.map(({ id }) => id)).toEqual(['bound', 'free']);
 });
 
-test('what is placed takes of the capacity that is left', () => {
+test('a placed resource consumes free capacity', () => {
   const { placement } = placed({
     nodes: [node('a', 4)],
     options: { 'placement-strategy': 'utilization' },

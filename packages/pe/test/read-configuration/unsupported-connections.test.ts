@@ -7,7 +7,7 @@ const remote = '<primitive id="r1" class="ocf" provider="pacemaker" type="remote
 const device = '<primitive id="power" class="stonith" type="fence_test"/>';
 const bundle = `<bundle id="cache"><podman image="x" replicas="1"/><network ip-range-start="192.0.2.9"/>${dummy('memory')}</bundle>`;
 
-/** Two members that know of nothing but these records: `<lrm_resource>` elements on node a. */
+/** A two-member cluster whose only history is the given `<lrm_resource>` elements on node a. */
 function cluster(resources: string, more: { constraints?: string; history?: string; states?: string } = {}): Cib {
   const member = 'in_ccm="true" crmd="online" join="member" expected="member"';
   const { constraints = '', history = '', states = '' } = more;
@@ -24,7 +24,7 @@ const record = (resource: string, operation: string, exit: number, expected: num
   `<lrm_rsc_op id="${resource}_last_0" operation_key="${resource}_${operation}_0" operation="${operation}" interval="0" call-id="5"
     rc-code="${exit}" op-status="0" transition-key="1:1:${expected}:t" transition-magic="0:${exit};1:1:${expected}:t" op-digest="f2317cad3d54cec5d7d7aa7d0bf35cf8" last-rc-change="${noon / 1000 - 60}"/>`;
 
-/** As the placeholder agent ends whatever it is asked. */
+/** The placeholder agent gives this result for every operation. */
 const failedProbe = `<lrm_resource id="r1" class="ocf" provider="pacemaker" type="remote">${record('r1', 'monitor', 1, 7)}</lrm_resource>`;
 
 /** Remote nodes and bundles are connected unless the configuration forbids it. */
@@ -35,7 +35,7 @@ const forbidding = (cib: Cib): Cib => {
   return { ...cib, configuration: { ...cib.configuration, options } };
 };
 
-/** Real actions of one transition after another until nothing is left to do, all of them done as wanted. */
+/** The real actions of successive transitions, all succeeding, until nothing is left to do. */
 function plans(from: Cib): readonly (readonly string[])[] {
   const rounds: string[][] = [];
   let cib = withClusterFacts(forbidding(from));
@@ -53,7 +53,7 @@ function plans(from: Cib): readonly (readonly string[])[] {
 
 const actionsOf = (cib: Cib): readonly string[] => plans(cib).flat();
 
-describe('where a cluster cannot connect to remote nodes,', () => {
+describe('when a cluster cannot connect to remote nodes,', () => {
   test.for([
     ['configured', remote],
     [
@@ -61,15 +61,15 @@ describe('where a cluster cannot connect to remote nodes,', () => {
       `<primitive id="r1" class="ocf" provider="pacemaker" type="remote">${meta('r1', { 'is-managed': 'false' })}</primitive>`,
     ],
     ['deleted', ''],
-  ] as const)('the node of a connection that is %s and once failed is never fenced or asked', ([, resources]) => {
+  ] as const)('the node of a connection that is %s and once failed is never fenced or probed', ([, resources]) => {
     const cib = cluster(resources, { history: failedProbe });
     expect(actionsOf(cib).filter((text) => text.includes('r1'))).toEqual([]);
-    // As the engine plans where it is not told: the loop that this ends.
+    // Without `systole-connections` the engine plans the endless recovery that this feature prevents.
     const untold = schedule(cib, { now: noon }).transition.actions;
     expect(untold.some(({ kind, node }) => kind === 'fence' && node === 'r1')).toBe(true);
   });
 
-  test('what ran behind the connection asks for no fencing either', () => {
+  test('resources recorded on the remote node cause no fencing either', () => {
     const running = `<node_state id="r1" uname="r1" remote_node="true" in_ccm="true"><lrm id="r1"><lrm_resources>
       <lrm_resource id="web" class="ocf" provider="pacemaker" type="Dummy">${record('web', 'start', 0, 0)}</lrm_resource></lrm_resources></lrm></node_state>`;
     const actions = actionsOf(cluster(remote + dummy('web'), { history: failedProbe, states: running }));
@@ -77,7 +77,7 @@ describe('where a cluster cannot connect to remote nodes,', () => {
     expect(actions.filter((text) => text.startsWith('web_start'))).toHaveLength(1);
   });
 
-  test('a resource that prefers the node runs on a member, one that needs it stays stopped, and both say why', () => {
+  test('a resource that prefers the node runs on a member, one that requires it stays stopped, and both are explained', () => {
     const constraints = `<rsc_location id="l1" rsc="web" node="r1" score="100"/>
       <rsc_location id="l2" rsc="db"><rule id="l2r" score="-INFINITY"><expression id="l2e" attribute="#uname" operation="ne" value="r1"/></rule></rsc_location>`;
     const cib = cluster(remote + dummy('web') + dummy('db'), { constraints });
@@ -97,7 +97,7 @@ describe('where a cluster cannot connect to remote nodes,', () => {
     );
   });
 
-  test('what must follow the connection is held back', () => {
+  test('resources ordered after the connection are blocked', () => {
     const constraints = '<rsc_order id="o" first="r1" then="web" kind="Mandatory"/>';
     expect(actionsOf(cluster(remote + dummy('web'), { constraints })).filter((text) => /start/.test(text))).toEqual([
       'power_start_0 a',
@@ -105,14 +105,14 @@ describe('where a cluster cannot connect to remote nodes,', () => {
   });
 });
 
-test('a virtual machine with remote-node runs as any resource where guests cannot be connected', () => {
+test('a virtual machine with remote-node runs as an ordinary resource if guests cannot be connected', () => {
   const vm = dummy('vm', meta('vm', { 'remote-node': 'g1' }));
   expect(actionsOf(cluster(vm)).filter((text) => !text.includes('power'))).toEqual([
     'vm_monitor_0 a',
     'vm_monitor_0 b',
     'vm_start_0 a',
   ]);
-  // As earlier versions left it: the connection had failed, and the machine was started again for ever.
+  // The state that earlier versions left behind: the connection failed, and the machine was restarted endlessly.
   const failed = `<lrm_resource id="vm" class="ocf" provider="pacemaker" type="Dummy">${record('vm', 'start', 0, 0)}</lrm_resource>
     <lrm_resource id="g1" class="ocf" provider="pacemaker" type="remote" container="vm">${record('g1', 'start', 1, 0)}</lrm_resource>`;
   expect(actionsOf(cluster(vm, { history: failed })).filter((text) => !text.includes('power'))).toEqual([
@@ -120,14 +120,14 @@ test('a virtual machine with remote-node runs as any resource where guests canno
   ]);
 });
 
-describe('a bundle with a primitive inside, where that is not carried out,', () => {
-  test('does not start, and holds back what must follow it', () => {
+describe('a bundle with a primitive, when such bundles are unsupported,', () => {
+  test('does not start, and blocks the resources ordered after it', () => {
     const constraints = '<rsc_order id="o" first="cache" then="web" kind="Mandatory"/>';
     const actions = actionsOf(cluster(bundle + dummy('web'), { constraints }));
     expect(actions.filter((text) => /start/.test(text))).toEqual(['power_start_0 a']);
   });
 
-  test('is stopped in order where an earlier version left a container', () => {
+  test('is stopped gracefully if an earlier version left a container running', () => {
     const started = (id: string, type: string): string =>
       `<lrm_resource id="${id}" class="ocf" provider="heartbeat" type="${type}">${record(id, 'start', 0, 0)}</lrm_resource>`;
     const history = `${started('cache-podman-0', 'podman')}${started('cache-ip-192.0.2.9', 'IPaddr2')}
@@ -141,17 +141,17 @@ describe('a bundle with a primitive inside, where that is not carried out,', () 
     }
   });
 
-  test('and one without runs as ever', () => {
+  test('does not affect a bundle without a primitive', () => {
     const plain = '<bundle id="cache"><podman image="x" replicas="1"/></bundle>';
     expect(actionsOf(cluster(plain))).toContain('cache-podman-0_start_0 b');
   });
 });
 
-describe('a bundle with a primitive inside, in a live cluster,', () => {
+describe('a bundle with a primitive, in a live cluster,', () => {
   const starts = (cib: Cib) =>
     schedule(cib, { now: noon }).transition.actions.filter(({ key }) => /^cache-(?:podman-)?0_start/.test(key));
 
-  test('has the parameters that Pacemaker gives it, and its host is told which replica it starts', () => {
+  test("has the same parameters as in Pacemaker, and passes the replica's name to its host", () => {
     const [live, ofFile] = [starts(withClusterFacts(cluster(bundle))), starts(cluster(bundle))];
     expect(live.map(({ parameters }) => parameters)).toEqual(ofFile.map(({ parameters }) => parameters));
     expect(live.map(({ meta }) => meta['systole_replica'])).toEqual(['cache-0', 'cache-0']);
@@ -168,7 +168,7 @@ describe('a bundle with a primitive inside, in a live cluster,', () => {
   });
 });
 
-test('a summary names no action for what is not carried out', () => {
+test('a summary lists no actions for unsupported connections', () => {
   const decision = schedule(withClusterFacts(forbidding(cluster(remote, { history: failedProbe }))), { now: noon });
   expect(summarize(decision).filter(({ rsc, node }) => rsc === 'r1' || node === 'r1')).toEqual([]);
 });

@@ -1,4 +1,4 @@
-/** Guest nodes whose connection is gone, while the history still says what runs there. */
+/** Guest nodes that have lost their connection while their history still shows active resources. */
 import { importCib, withClusterFacts } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { type Decision, explain, schedule } from '../../src/index.ts';
@@ -12,7 +12,7 @@ const started = (resource: string, more = '', agent = 'provider="pacemaker" type
 
 const withWeb = `in_ccm="false"><lrm id="g1"><lrm_resources>${started('web')}</lrm_resources></lrm>`;
 
-/** What a cluster decides that has `histories` on node a, and `guest` as the state of g1. */
+/** The decision for a cluster with `histories` on node a and `guest` as the status entry of g1. */
 function decide(histories: string, settings: Record<string, string>, guest = withWeb, web = dummy('web')) {
   const vm = dummy('vm', meta('vm', { 'remote-node': 'g1', ...settings }));
   const imported = importCib(`<cib validate-with="pacemaker-3.9" have-quorum="1"><configuration>
@@ -36,22 +36,22 @@ function actions(histories: string, settings = {}, guest = withWeb): readonly st
 const waitsFor = (decision: Decision, key: string) =>
   explain(decision, 'web')?.instances[0]?.actions.find((one) => one.key === key)?.waitsFor;
 
-test('while its machine runs on, the link is made anew, and nothing is restarted', () => {
+test('while the virtual machine keeps running, the guest is reconnected and nothing is restarted', () => {
   expect(actions(started('vm')).filter((text) => !text.startsWith('power'))).toEqual(['g1_start_0 a']);
 });
 
-test('a stop inside waits for the new link', () => {
+test('a stop on the guest waits for the new connection', () => {
   const decision = decide(started('vm'), {}, withWeb, dummy('web', meta('web', { 'target-role': 'Stopped' })));
   expect(waitsFor(decision, 'web_stop_0')).toContain('g1_start_0 on a');
 });
 
-test('where its machine is down, what ran there is recovered', () => {
+test("if the virtual machine is down, the guest's resources are recovered", () => {
   const texts = actions('');
   expect(texts).toContain('vm_start_0 a');
   expect(texts.some((text) => text.startsWith('web_start_0'))).toBe(true);
 });
 
-test('of one that is no guest any more the services are moved out, and its machine goes on', () => {
+test('when a virtual machine stops being a guest node, its resources move away and it keeps running', () => {
   const connection = started('g1', ' guest-machine="vm"', 'provider="pacemaker" type="remote"');
   const texts = actions(started('vm') + connection, { 'remote-node': '' });
   expect(texts).toEqual(expect.arrayContaining(['web_stop_0 g1', 'g1_stop_0 a']));
@@ -61,11 +61,11 @@ test('of one that is no guest any more the services are moved out, and its machi
 describe.for([
   ['a state that says nothing', '>'],
   ['no state', ''],
-] as const)('one that was not connected since the cluster started, with %s,', ([, unprobed]) => {
-  test('holds back what may run there while its machine is not managed, and says so', () => {
+] as const)('a guest that has not been connected since the cluster started, with %s,', ([, unprobed]) => {
+  test('blocks the resources that may run on it while its virtual machine is unmanaged, and reports that', () => {
     const decision = decide(started('vm'), { 'is-managed': 'false' }, unprobed);
     expect(decision.transition.actions.map(({ key }) => key)).not.toContain('web_start_0');
-    expect(JSON.stringify(explain(decision, 'web'))).toContain('it may run on g1, which has not been connected');
+    expect(JSON.stringify(explain(decision, 'web'))).toContain('it may be running on g1, which has not been connected');
   });
 
   test('is stopped before anything starts elsewhere', () => {
@@ -73,7 +73,7 @@ describe.for([
     expect(waitsFor(decision, 'web_start_0')).toContain('vm_stop_0 on a');
   });
 
-  test('has its machine looked for before anything starts', () => {
+  test('has its virtual machine probed before anything starts', () => {
     const decision = decide('', { 'target-role': 'Stopped' }, unprobed);
     expect(waitsFor(decision, 'web_start_0')).toEqual(
       expect.arrayContaining(['vm_monitor_0 on a', 'vm_monitor_0 on b']),

@@ -1,4 +1,4 @@
-/** What recorded results say of a resource: its role, its failures, and what they demand. */
+/** How recorded results determine a resource's role, its failures and the resulting demands. */
 import { type Cib, type OperationRecord, withClusterFacts } from '@systole/cib';
 import { failCount, readClusterState } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
@@ -22,32 +22,32 @@ const onFail = (value: string): Parts => ({
 });
 
 describe('a role', () => {
-  test('is what the newest result says', () => {
+  test('follows from the latest result', () => {
     expect(web([started]).web.role).toBe('Started');
     expect(web([started, { operation: 'stop' }]).web.role).toBe('Stopped');
     expect(web([started, { operation: 'stop' }, started]).web.activeNodes.map((node) => node.name)).toEqual(['alpha']);
   });
 
-  test('is not running where a probe expected that and found it', () => {
+  test('is Stopped if a probe found the resource stopped, as expected', () => {
     const { web: one } = web([{ operation: 'monitor' }]);
     expect(one.role).toBe('Stopped');
     expect([...one.probedNodes].map((node) => node.name)).toEqual(['alpha']);
   });
 
-  test('is running where a probe found it though nobody started it', () => {
+  test('is Started if a probe found the resource running although the cluster did not start it', () => {
     const { web: one, clusterState } = web([{ operation: 'monitor', exit: 0 }]);
     expect(one.role).toBe('Started');
     expect(one.isFailed).toBe(false);
     expect(clusterState.failedOperations).toHaveLength(0);
   });
 
-  test('is unknown, and not stopped, where a probe could not ask', () => {
+  test('is unknown, not Stopped, if a probe could not run', () => {
     const { web: one } = web([{ operation: 'monitor', exit: 5 }]);
     expect(one.role).toBe('Stopped');
     expect([...one.allowed].find(([node]) => node.name === 'alpha')?.[1].score).toBe(-1_000_000);
   });
 
-  test('shows an operation that has not finished', () => {
+  test('reflects a pending operation', () => {
     const { web: one } = web([{ operation: 'start', status: -1 }]);
     expect(one.pending).toMatchObject({ operation: 'start' });
     expect(one.hasPendingStart).toBe(true);
@@ -55,7 +55,7 @@ describe('a role', () => {
 });
 
 describe('a failed monitor', () => {
-  test('means a restart unless on-fail says otherwise', () => {
+  test('causes a restart unless on-fail specifies otherwise', () => {
     const { web: one, stops } = web([started, watched, failedMonitor]);
     expect(one).toMatchObject({ isFailed: true, mustStopIfFailed: true, role: 'Started' });
     expect(stops).toMatchObject([{ node: { name: 'alpha' }, isOptional: false }]);
@@ -65,24 +65,24 @@ describe('a failed monitor', () => {
     expect(web([started, failedMonitor, watched]).web.isFailed).toBe(false);
   });
 
-  test('with on-fail=ignore is noted and nothing more', () => {
+  test('with on-fail=ignore is only recorded', () => {
     const { web: one, stops, clusterState } = web([started, failedMonitor], onFail('ignore'));
     expect(one).toMatchObject({ isFailed: false, hasIgnoredFailure: true });
     expect(stops).toHaveLength(0);
     expect(clusterState.failedOperations).toHaveLength(1);
   });
 
-  test('with on-fail=block leaves the resource alone', () => {
+  test('with on-fail=block blocks the resource', () => {
     expect(web([started, failedMonitor], onFail('block')).web).toMatchObject({ isBlocked: true, isManaged: false });
   });
 
-  test('with on-fail=stop keeps it stopped everywhere', () => {
+  test('with on-fail=stop keeps the resource stopped everywhere', () => {
     const { web: one } = web([started, failedMonitor], onFail('stop'));
     expect(one.wantedRole).toBe('Stopped');
     expect([...one.allowed.values()].every(({ score }) => score === -1_000_000)).toBe(true);
   });
 
-  test('with on-fail=standby empties the node', () => {
+  test('with on-fail=standby puts the node in standby', () => {
     const { clusterState } = web([started, failedMonitor], onFail('standby'));
     expect(clusterState.nodeByName.get('alpha')).toMatchObject({ isStandby: true, isStandbyByFailure: true });
   });
@@ -97,11 +97,11 @@ describe('a failed monitor', () => {
 describe('a failed stop', () => {
   const failedStop: Ran = { operation: 'stop', exit: 1, id: 'web_last_failure_0' };
 
-  test('is recovered from by fencing', () => {
+  test('is recovered by fencing', () => {
     expect(web([started, failedStop]).clusterState.nodeByName.get('alpha')?.isUnclean).toBe(true);
   });
 
-  test('blocks the resource where fencing is off', () => {
+  test('blocks the resource if fencing is disabled', () => {
     const { web: one, clusterState } = web([started, failedStop], { options: { 'stonith-enabled': 'false' } });
     expect(one.isBlocked).toBe(true);
     expect(clusterState.nodeByName.get('alpha')?.isUnclean).toBe(false);
@@ -120,7 +120,7 @@ describe('failures', () => {
     expect(failCount(clusterState, one, beta, { isEffective: true }).count).toBe(0);
   });
 
-  test('expire after failure-timeout, and their count is to be cleared', () => {
+  test('expire after failure-timeout, and their fail count is cleared', () => {
     const resources = dummy('web', meta('web', { 'failure-timeout': '10min' }));
     const { web: one, clusterState } = web([started, failedMonitor], { resources, attributes: counted });
     expect(one.isFailed).toBe(false);
@@ -130,7 +130,7 @@ describe('failures', () => {
     expect(clusterState.demands.length).toBeGreaterThan(0);
   });
 
-  test.for(['start', 'stop'])('of a %s leave it unknown whether it runs, however old', (operation) => {
+  test.for(['start', 'stop'])("of a %s leave the resource's state unknown, however old they are", (operation) => {
     const resources = dummy('web', meta('web', { 'failure-timeout': '10min' }));
     const failed: Ran = { operation, exit: 1, ago: 7200, id: 'web_last_failure_0' };
     const { web: one } = web([{ operation: 'start', exit: 1, ago: 7300 }, failed], { resources, attributes: counted });
@@ -138,7 +138,7 @@ describe('failures', () => {
     expect([...one.probedNodes]).toEqual([]);
   });
 
-  test('that will expire say when', () => {
+  test('that will expire set the recheck time', () => {
     const resources = dummy('web', meta('web', { 'failure-timeout': '2h' }));
     const { web: one, clusterState } = web([started, failedMonitor], { resources, attributes: counted });
     expect(one.isFailed).toBe(true);
@@ -150,13 +150,13 @@ describe('a live migration', () => {
   const sent: Ran = { operation: 'migrate_to', from: 'alpha', to: 'beta' };
   const seenOnBeta: Ran = { operation: 'monitor', node: 'beta', ago: 7200 };
 
-  test('that left the source and did not arrive is partial', () => {
+  test('that completed on the source but not on the target is partial', () => {
     const { web: one } = web([seenOnBeta, started, sent]);
     expect(one.partialMigration).toMatchObject({ source: { name: 'alpha' }, target: { name: 'beta' } });
     expect(one.activeNodes.map((node) => node.name).toSorted()).toEqual(['alpha', 'beta']);
   });
 
-  test('that arrived and was not stopped on the source is dangling there', () => {
+  test('that completed on the target without a stop on the source is dangling', () => {
     const { web: one } = web([started, sent, arrived]);
     expect(one.danglingSources.map((node) => node.name)).toEqual(['alpha']);
     expect(one.activeNodes.map((node) => node.name)).toEqual(['beta']);
@@ -168,7 +168,7 @@ describe('a live migration', () => {
   const tomorrow = { ago: -86_400 };
   const yesterday = { ago: 86_400 };
 
-  /** As the members of a live cluster note that the target has told something since. */
+  /** Marks the migration as closed, as a live cluster does once the target has reported. */
   const closed = (cib: Cib): Cib => {
     const close = (record: OperationRecord): OperationRecord =>
       record.operation === 'migrate_to' ? { ...record, isClosed: true } : record;
@@ -179,7 +179,7 @@ describe('a live migration', () => {
     return { ...cib, status: { ...cib.status, nodes } };
   };
 
-  test('that was over before the target started it anew is no news, though the clocks say so', () => {
+  test('that ended before the target started the resource again is ignored, whatever the timestamps say', () => {
     const cib = cibWith({ ran: [started, sent, stopped, { operation: 'start', node: 'beta', ...yesterday }] });
     const isPartial = (of: Cib): boolean => primitiveOf(readClusterState(of, noon)).partialMigration !== undefined;
     expect([isPartial(cib), isPartial(closed(cib))]).toEqual([true, false]);
@@ -191,12 +191,12 @@ describe('a live migration', () => {
       .toSorted();
 
   test.for<readonly [string, readonly Ran[]]>([
-    ['was stopped there at a time that is still to come', [{ ...stoppedOnBeta, ...tomorrow }, started, sent]],
-    ['has arrived there before', [arrived, stoppedOnBeta, started, sent]],
-    ['has arrived there before, and its source is stopped', [arrived, stoppedOnBeta, started, sent, stopped]],
-    ['could not be sent, as its source says', [stoppedOnBeta, started, { ...sent, exit: 1 }, stopped]],
-    ['could not be sent, which has expired', [stoppedOnBeta, started, { ...sent, exit: 1, ago: 7200 }, stopped]],
-  ])('may have arrived as long as the target has not told of it: what %s', ([, ran]) => {
+    ['was stopped there with a future timestamp', [{ ...stoppedOnBeta, ...tomorrow }, started, sent]],
+    ['migrated there earlier', [arrived, stoppedOnBeta, started, sent]],
+    ['migrated there earlier and is stopped on the source', [arrived, stoppedOnBeta, started, sent, stopped]],
+    ['failed migrate_to', [stoppedOnBeta, started, { ...sent, exit: 1 }, stopped]],
+    ['has an expired migrate_to failure', [stoppedOnBeta, started, { ...sent, exit: 1, ago: 7200 }, stopped]],
+  ])('may have arrived until the target reports on it: a resource that %s', ([, ran]) => {
     const resources = dummy('web', meta('web', { 'failure-timeout': '1h' }));
     expect(activeOn(cibWith({ ran, resources }))).toContain('beta');
   });
@@ -217,14 +217,14 @@ describe('a live migration', () => {
   });
 });
 
-test('what the configuration does not know is removed: to be stopped, and allowed nowhere', () => {
+test('an unconfigured resource is treated as removed: it is stopped and banned everywhere', () => {
   const clusterState = clusterStateWith({ ran: [{ resource: 'old', operation: 'start' }] });
   const old = primitiveOf(clusterState, 'old');
   expect(old).toMatchObject({ isRemoved: true, role: 'Started', isManaged: true });
   expect([...old.allowed.values()].every(({ score }) => score === -1_000_000)).toBe(true);
 });
 
-test('a failure-timeout of more than 49 days is one of 49 days, as in Pacemaker', () => {
+test('failure-timeout is capped at 49 days, as in Pacemaker', () => {
   const resources = dummy('web', meta('web', { 'failure-timeout': '100d' }));
   const failed = (days: number): boolean =>
     primitiveOf(

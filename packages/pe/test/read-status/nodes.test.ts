@@ -1,4 +1,4 @@
-/** Which nodes are there, and what is known of them. */
+/** How node states are read from the status section. */
 import { compareNodeNames } from '../../src/read-configuration/nodes.ts';
 import { describe, expect, test } from 'vitest';
 import { dummy, meta } from '../support/cluster.ts';
@@ -18,18 +18,18 @@ describe('a member', () => {
     });
   });
 
-  test('that left cleanly is offline, and nothing has to be fenced', () => {
+  test('that left cleanly is offline and is not fenced', () => {
     expect(alpha('in_ccm="false" crmd="offline" join="down" expected="down"')).toMatchObject({
       isOnline: false,
       isUnclean: false,
     });
   });
 
-  test('that should be there and is not is unclean', () => {
+  test('that is expected to be up but is not is unclean', () => {
     expect(alpha('in_ccm="false" crmd="offline" join="down" expected="member"').isUnclean).toBe(true);
   });
 
-  test('without fencing is only offline', () => {
+  test('that is lost is only offline if fencing is disabled', () => {
     const node = alpha('in_ccm="false" crmd="offline" join="down" expected="member"', {
       options: { 'stonith-enabled': 'false' },
     });
@@ -57,14 +57,14 @@ describe('a member', () => {
   });
 });
 
-test('a primitive with remote-node makes a guest node, with a connection that nobody configured', () => {
+test('a primitive with remote-node creates a guest node with an implicit connection', () => {
   const resources = dummy('vm', meta('vm', { 'remote-node': 'guest1' }));
   const clusterState = clusterStateWith({ resources });
   expect(clusterState.nodeByName.get('guest1')).toMatchObject({ kind: 'guest', isOnline: false });
   expect(clusterState.instanceById.get('guest1')).toMatchObject({ isConnection: true, launcher: { id: 'vm' } });
 });
 
-test('node health becomes a score and a colour', () => {
+test('node health yields a score and a colour', () => {
   const attributes = { alpha: { '#health-disk': 'red' }, beta: { '#health-disk': 'yellow' } };
   const options = { 'node-health-strategy': 'migrate-on-red' };
   const { nodeByName } = clusterStateWith({ attributes, options });
@@ -72,7 +72,7 @@ test('node health becomes a score and a colour', () => {
   expect(nodeByName.get('beta')).toMatchObject({ health: 'yellow', healthScore: 0 });
 });
 
-test('nodes are listed with numbers in their names compared as numbers, and letters without case', () => {
+test('nodes are sorted by name, case-insensitively and with numbers compared numerically', () => {
   expect(['node10', 'Node9', 'node1', 'alpha'].toSorted(compareNodeNames)).toEqual([
     'alpha',
     'node1',

@@ -1,4 +1,4 @@
-/** What-if questions, transitions carried out in thought, summaries and explanations. */
+/** Injections, simulated transitions, summaries and explanations. */
 import { explain, inject, parseResultSpec, schedule, simulate, summarize } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
 import { dummy, meta, noon } from '../support/cluster.ts';
@@ -14,14 +14,14 @@ const running: Parts = {
   ran: [...probed, { operation: 'start' }, { resource: 'power', node: 'beta', operation: 'start' }],
 };
 
-describe('what if', () => {
+describe('an injection', () => {
   const changed = (injections: Parameters<typeof inject>[1]) => {
     const injected = inject(cibWith(running), injections, now);
     if (!injected.ok) throw new Error(injected.error.join());
     return simulate(injected.value, { now });
   };
 
-  test('a node is lost: it is fenced, and what ran there starts elsewhere after that', () => {
+  test('of a node failure fences the node, then starts its resources elsewhere', () => {
     const { decision, after } = changed({ nodesFailed: ['alpha'] });
     expect(summarize(decision)).toMatchObject([
       { change: 'fence', node: 'alpha', fence: 'reboot' },
@@ -30,22 +30,22 @@ describe('what if', () => {
     expect(after.resources.find((one) => one.rsc === 'web')?.nodes).toEqual(['beta']);
   });
 
-  test('a node leaves cleanly: nothing is fenced', () => {
+  test('of a clean node shutdown fences nothing', () => {
     const { decision } = changed({ nodesDown: ['alpha'] });
     expect(summarize(decision).map((one) => one.change)).toEqual(['start']);
   });
 
-  test('a monitor fails: the resource is recovered', () => {
+  test('of a monitor failure recovers the resource', () => {
     const { decision } = changed({ results: ['web_monitor_10000@alpha=1'] });
     expect(summarize(decision)).toMatchObject([{ change: 'recover', rsc: 'web', from: 'alpha' }]);
   });
 
-  test('quorum is lost: what needs it stops', () => {
+  test('of quorum loss stops the resources that require quorum', () => {
     const { decision } = changed({ hasQuorum: false });
     expect(summarize(decision)).toContainEqual(expect.objectContaining({ change: 'stop', rsc: 'web' }));
   });
 
-  test('the only fence device was removed: it is stopped, and nothing else is left alone before it is gone', () => {
+  test('that removes the only fence device stops it, and keeps other resources managed until it is gone', () => {
     const cib = cibWith({ ...running, states: { alpha: lost } });
     const resources = cib.configuration.resources.filter((one) => one.id !== 'power');
     const { decision } = simulate({ ...cib, configuration: { ...cib.configuration, resources } }, { now });
@@ -56,7 +56,7 @@ describe('what if', () => {
     ]);
   });
 
-  test('a resource changes its agent: its history is deleted, unless a probe is to write it anew', () => {
+  test("that changes a resource's agent deletes its history, unless a probe will rewrite it", () => {
     const resources = dummy('web').replace('Dummy', 'Other');
     const deleted = (ran: readonly Ran[]): boolean =>
       simulate(cibWith({ ran, resources }), { now }).decision.transition.actions.some(
@@ -66,7 +66,7 @@ describe('what if', () => {
     expect(deleted([...probed.slice(1), { operation: 'stop', status: 1 }])).toBe(false);
   });
 
-  test('unknown nodes and resources are said, all of them', () => {
+  test('reports all unknown nodes and resources', () => {
     const injected = inject(cibWith(running), { nodesDown: ['gamma'], results: ['nix_start_0@alpha=0', 'what?'] }, now);
     expect(injected.ok ? [] : injected.error).toHaveLength(3);
   });
@@ -80,21 +80,21 @@ describe('what if', () => {
       'my_db_migrate_to_0@b.example=1',
       { resource: 'my_db', operation: 'migrate_to', intervalMs: 0, node: 'b.example', exitCode: 1 },
     ],
-  ])('%s is read', (text, expected) => {
+  ])('%s is parsed', (text, expected) => {
     expect(parseResultSpec(text)).toEqual({ ok: true, value: expected });
   });
 });
 
-describe('a transition carried out in thought', () => {
+describe('a simulated transition', () => {
   const fresh = cibWith({ ran: probed });
 
-  test('leads to what it is for', () => {
+  test('reaches the desired state', () => {
     const { before, after } = simulate(fresh, { now });
     expect(before.resources.find((one) => one.rsc === 'web')?.role).toBe('Stopped');
     expect(after.resources.find((one) => one.rsc === 'web')).toMatchObject({ role: 'Started' });
   });
 
-  test('with a failed start counts the failure, and does not go on from there', () => {
+  test('with a failed start increments the fail count and skips the successors', () => {
     const decision = schedule(fresh, { now });
     const start = decision.transition.actions.find((action) => action.key === 'web_start_0');
     const failures = new Map([[`web_start_0@${start?.node}`, 1]]);
@@ -109,7 +109,7 @@ describe('a transition carried out in thought', () => {
 describe('an explanation', () => {
   const decide = (parts: Parts) => schedule(cibWith(parts), { now, explains: true });
 
-  test('says why here, with the constraint and its number, and why not there', () => {
+  test('gives the constraint and score for the chosen node, and the reason against each other node', () => {
     const resources = dummy('web', meta('web', { 'resource-stickiness': 100 }));
     const more = '';
     const cib = cibWith({ ...running, resources, more });
@@ -131,7 +131,7 @@ describe('an explanation', () => {
     expect(beta?.sentence).toContain('below the 100 on alpha');
   });
 
-  test('names the tie-break that the placement strategy has', () => {
+  test('names the tie-break of the placement strategy', () => {
     const cib = cibWith({});
     const filled = {
       ...cib,
@@ -144,9 +144,9 @@ describe('an explanation', () => {
     expect(sentence).toMatch(/is the same on beta; among equals the smaller name wins$/);
   });
 
-  test('says why a resource does not run', () => {
+  test('gives the reason why a resource does not run', () => {
     const stopped = decide({ ...running, resources: dummy('web', meta('web', { 'target-role': 'Stopped' })) });
-    expect(explain(stopped, 'web')?.instances[0]?.sentence).toContain('target-role says Stopped');
+    expect(explain(stopped, 'web')?.instances[0]?.sentence).toContain('target-role is Stopped');
   });
 
   test('does not blame a target role that only forbids promotion', () => {
@@ -154,23 +154,23 @@ describe('an explanation', () => {
     const decision = decide({ resources: `<clone id="webs">${roles}${dummy('web')}</clone>` });
     const unplaced = explain(decision, 'webs')?.instances.filter(({ sentence }) => sentence.includes('will not run'));
     expect(unplaced?.map(({ sentence }) => sentence)).toEqual([
-      expect.stringContaining('alpha (there are as many instances as there may be)'),
+      expect.stringContaining('alpha (the maximum number of instances has been reached)'),
     ]);
   });
 
-  test('says what holds it', () => {
+  test('lists what blocks the resource', () => {
     const unmanaged = decide({ ...running, resources: dummy('web', meta('web', { 'is-managed': 'false' })) });
     expect(explain(unmanaged, 'web')?.instances[0]?.held).toEqual(['web is not managed (is-managed=false)']);
   });
 
-  test('says of each action why it is there and what it waits for', () => {
+  test('gives the reason for each action and what it waits for', () => {
     const { instances } = explain(decide({}), 'web') ?? { instances: [] };
     const start = instances[0]?.actions.find((action) => action.operation === 'start');
     expect(start?.sentence).toContain('it is to run on');
     expect(start?.waitsFor).toContain('web_monitor_0 on alpha');
   });
 
-  test('of what does not exist is none', () => {
+  test('of an unknown resource is undefined', () => {
     expect(explain(decide({}), 'nix')).toBeUndefined();
   });
 });

@@ -1,4 +1,4 @@
-/** Small clusters for tests, written as the configuration's XML because that says most in few words. */
+/** Builds small test clusters from configuration XML, which is the most compact way to write them. */
 import { importCib } from '@systole/cib';
 import { assign, type PlaceOptions } from '../../src/placement/assign.ts';
 import type { Place, Placement } from '../../src/placement/placement.ts';
@@ -8,13 +8,13 @@ import type { ClusterState } from '../../src/cluster-state/cluster-state.ts';
 import { readClusterState } from '../../src/read-status/read-cluster-state.ts';
 
 export interface ClusterParts {
-  /** Names; `name!` is offline, `name?` in standby. Or whole `<node>` elements. */
+  /** Node names (`name!` is offline, `name?` is in standby) or complete `<node>` elements. */
   readonly nodes?: readonly string[];
   readonly options?: Readonly<Record<string, string>>;
   readonly resources: string;
   readonly constraints?: string;
   readonly tags?: string;
-  /** `resource@node` for what runs where; `resource@node:promoted`. Agents are ocf:pacemaker:Dummy. */
+  /** Active resources as `resource@node` or `resource@node:promoted`. The agent is ocf:pacemaker:Dummy. */
   readonly running?: readonly string[];
   /** Transient attributes: `node name=value`. */
   readonly attributes?: readonly string[];
@@ -22,7 +22,7 @@ export interface ClusterParts {
   readonly tickets?: string;
 }
 
-/** The digest of no parameters: what runs was started with what is configured. */
+/** Digest of an empty parameter list, so that active resources match their configuration. */
 const noParameters = 'f2317cad3d54cec5d7d7aa7d0bf35cf8';
 
 export const noon = Date.UTC(2026, 6, 1, 12);
@@ -35,7 +35,7 @@ export const meta = (owner: string, values: Readonly<Record<string, string | num
     .map(([name, value]) => `<nvpair id="${owner}-meta-${name}" name="${name}" value="${value}"/>`)
     .join('')}</meta_attributes>`;
 
-/** `edit` changes the XML before it is read, for what the parts cannot say. */
+/** `edit` modifies the XML before it is parsed, for cases that `parts` cannot express. */
 export function clusterStateOf(parts: ClusterParts, edit = (xml: string): string => xml): ClusterState {
   const imported = importCib(edit(xmlOf(parts)));
   if (!imported.ok) throw new Error(imported.error.message);
@@ -44,14 +44,14 @@ export function clusterStateOf(parts: ClusterParts, edit = (xml: string): string
 
 export const constraintsOf = (parts: ClusterParts): Constraints => readConstraints(clusterStateOf(parts));
 
-/** A placement with look-ups by id. */
+/** A placement with lookups by id. */
 export interface Placed {
   readonly placement: Placement;
   readonly clusterState: ClusterState;
-  /** The node's name; undefined: nowhere. */
+  /** The assigned node's name; undefined if the resource is unassigned. */
   readonly nodeOf: (id: string) => string | undefined;
   readonly placeOf: (id: string) => Place;
-  /** The score when `id` was placed: the last of its rows for the stage `primitive`. */
+  /** The score at the time `id` was placed: its last row of the `primitive` stage. */
   readonly scoreOf: (id: string, node: string) => number | undefined;
 }
 

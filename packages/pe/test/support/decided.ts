@@ -1,4 +1,4 @@
-/** The actions of a small cluster, in words short enough for a test's expectation. */
+/** Schedules a small cluster and describes its actions in a form short enough for assertions. */
 import { planActions } from '../../src/actions/plan-actions.ts';
 import { assign } from '../../src/placement/assign.ts';
 import { readConstraints } from '../../src/constraints/read-constraints.ts';
@@ -9,11 +9,11 @@ import { type ClusterParts, clusterStateOf } from './cluster.ts';
 export interface Decided {
   /** Real actions, sorted: `start web a` (operation, resource, node), `monitor/10000 web a`, `reboot a`. */
   readonly actions: readonly string[];
-  /** Points in time, by their keys. */
+  /** Keys of the pseudo-actions. */
   readonly points: readonly string[];
   readonly circles: readonly (readonly string[])[];
   readonly find: (words: string) => TransitionAction;
-  /** Whether the first is complete before the second begins; both must be there. */
+  /** Whether the first action completes before the second starts. Both must exist. */
   readonly isBefore: (first: string, then: string) => boolean;
 }
 
@@ -29,11 +29,11 @@ function words(action: TransitionAction): string {
 
 export const decided = (parts: ClusterParts): Decided => decide(clusterStateOf(parts));
 
-/** With another opening tag for the first node's state: how the cluster sees that node. */
+/** Replaces the opening tag of the first node's status entry, to set that node's state. */
 export const decidedWithState = (state: string, parts: ClusterParts): Decided =>
   decide(clusterStateOf(parts, (xml) => xml.replace(/<node_state id="1"[^>]*>/, state)));
 
-/** With the CIB's text edited before it is read. */
+/** Edits the CIB's XML before it is parsed. */
 export const decidedAfter = (edit: (xml: string) => string, parts: ClusterParts): Decided =>
   decide(clusterStateOf(parts, edit));
 

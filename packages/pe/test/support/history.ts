@@ -1,4 +1,4 @@
-/** Clusters with histories for tests: nodes alpha and beta, a fence device, and what ran where. */
+/** Builds test clusters with operation histories: the nodes alpha and beta, a fence device, and the given results. */
 import { type Cib, importCib } from '@systole/cib';
 import { readClusterState, type PrimitiveInstance, type ClusterState } from '@systole/pe';
 import { dummy, noon } from './cluster.ts';
@@ -9,7 +9,7 @@ export interface Ran {
   readonly operation: string;
   readonly interval?: number;
   readonly exit?: number;
-  /** What was expected; 0, for probes 7. */
+  /** The expected exit code. Default: 0, or 7 for probes. */
   readonly expected?: number;
   /** -1 pending, 0 done, 2 timed out, … */
   readonly status?: number;
@@ -18,14 +18,14 @@ export interface Ran {
   readonly id?: string;
   readonly from?: string;
   readonly to?: string;
-  /** The number of the transition that has ordered it; each has one of its own unless told. */
+  /** The number of the transition that initiated the operation. By default, each operation has its own. */
   readonly transition?: number;
 }
 
 export interface Parts {
   readonly resources?: string;
   readonly options?: Readonly<Record<string, string>>;
-  /** Attributes of `<node_state>` by node; both are members unless said otherwise. */
+  /** Attributes of `<node_state>` by node. By default both nodes are members. */
   readonly states?: Readonly<Record<string, string>>;
   readonly attributes?: Readonly<Record<string, Readonly<Record<string, string>>>>;
   readonly nodes?: string;
@@ -35,7 +35,7 @@ export interface Parts {
 
 const member = 'in_ccm="true" crmd="online" join="member" expected="member"';
 
-/** The digest of no parameters. */
+/** Digest of an empty parameter list. */
 const noParameters = 'f2317cad3d54cec5d7d7aa7d0bf35cf8';
 
 function recordOf(ran: Ran, callId: number): string {

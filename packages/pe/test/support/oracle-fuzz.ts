@@ -1,10 +1,11 @@
 /**
- * Compares scores and places with an installed Pacemaker (`crm_simulate`) on random clusters:
+ * Compares placement scores with those of an installed Pacemaker (`crm_simulate`) on random clusters:
  *
- *   node packages/pe/test/support/oracle-fuzz.ts [FIRST_SEED [COUNT [DIRECTORY]]]
+ * `node packages/pe/test/support/oracle-fuzz.ts [FIRST_SEED [COUNT [DIRECTORY]]]`
  *
- * CRM_SIMULATE names another program than the one on the path. A difference is printed with its seed; the CIB is left in DIRECTORY (/tmp/pe-fuzz). Debian's Pacemaker 2.1.5 is older
- * than the behaviour we follow, so a difference is a question, not a verdict.
+ * Set CRM_SIMULATE to use a program other than the one on the PATH. Each difference is printed with its seed, and the
+ * CIB is left in DIRECTORY (default /tmp/pe-fuzz). Debian's Pacemaker 2.1.5 predates the behaviour that Systole
+ * follows, so a difference is not necessarily a bug.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';

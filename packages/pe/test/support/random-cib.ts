@@ -1,9 +1,9 @@
 /**
- * Random clusters as Pacemaker XML, small and full of constraints: for comparing decisions with an installed Pacemaker
- * and for properties that hold in every cluster. The same seed gives the same text.
+ * Generates small random clusters with many constraints, as Pacemaker XML, for property tests and for comparisons with
+ * an installed Pacemaker. The same seed always gives the same text.
  */
 
-/** Numbers in [0, 1) from a seed (mulberry32). */
+/** A seeded generator of numbers in [0, 1) (mulberry32). */
 function numbersFrom(seed: number): () => number {
   let state = seed >>> 0;
   return () => {
@@ -33,7 +33,7 @@ function diceFrom(seed: number): Dice {
 interface Resource {
   readonly id: string;
   readonly kind: 'primitive' | 'group' | 'clone' | 'promotable' | 'guest' | 'remote' | 'bundle';
-  /** Primitives in it. */
+  /** Ids of the primitives in the resource. */
   readonly members: readonly string[];
   readonly xml: string;
 }
@@ -50,11 +50,14 @@ const scores = ['-INFINITY', 'INFINITY', 'INFINITY', '10', '100', '1000', '-10',
 
 export interface RandomOptions {
   readonly usesUtilization?: boolean;
-  /** Fencing, failures, orders, tickets, remote and guest nodes, bundles, migration, maintenance, health. */
+  /**
+   * Also generate fencing, failures, orderings, tickets, remote and guest nodes, bundles, migration, maintenance and
+   * node health.
+   */
   readonly isRich?: boolean;
 }
 
-/** A whole `<cib>`. Unless it is rich, fencing is off, so that every case leads to a decision. */
+/** A complete `<cib>`. Without `isRich`, fencing is disabled, so that every case produces actions. */
 export function randomCib(seed: number, options: RandomOptions = {}): string {
   const { usesUtilization = seed % 5 === 0, isRich = false } = options;
   const dice = diceFrom(seed);

@@ -1,10 +1,11 @@
 /**
- * Compares placement alone with the scheduler suite's scores (its level C), case by case:
+ * Compares only the placement scores with those of the scheduler suite (its level C). This is faster than the suite's
+ * own scorer, because the later stages are skipped.
  *
- *   node packages/pe/test/support/suite-scores.ts                 the number of cases that agree, and the others' names
- *   node packages/pe/test/support/suite-scores.ts NAME [NAME …]   the rows in which these cases differ
+ * `node packages/pe/test/support/suite-scores.ts [NAME …]`
  *
- * Quicker than the suite's own scorer, because nothing behind placement is run.
+ * Without arguments, prints the number of matching cases and the names of the others. With names, prints the rows that
+ * differ in those cases.
  */
 import { readFileSync } from 'node:fs';
 import { importCib } from '@systole/cib';

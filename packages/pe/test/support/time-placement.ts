@@ -1,4 +1,7 @@
-/** How long each of the first stages takes for CIBs: node packages/pe/test/support/time-placement.ts FILE … (milliseconds of CPU). */
+/**
+ * Prints the CPU time, in milliseconds, of each stage up to placement. Usage: `node
+ * packages/pe/test/support/time-placement.ts FILE …`
+ */
 import { readFileSync } from 'node:fs';
 import { importCib } from '@systole/cib';
 import { assign } from '../../src/placement/assign.ts';
