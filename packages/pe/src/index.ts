@@ -1,5 +1,5 @@
 /** The policy engine: a pure function from a CIB and a time to a transition and its explanation. */
-export { noteInWords } from './actions/reason.ts';
+export { describeNote } from './actions/reason.ts';
 export { type ClusterState, isPrimitive } from './cluster-state/cluster-state.ts';
 export { expectedExitCode, failCount } from './cluster-state/fail-counts.ts';
 export {

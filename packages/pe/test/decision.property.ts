@@ -43,7 +43,7 @@ function nodesOf(placement: Placement, instance: Instance): ReadonlySet<Node> {
 }
 
 /** The same cluster with every unordered collection reversed. */
-function turnedAround(cib: Cib): Cib {
+function reversed(cib: Cib): Cib {
   const turn = <T>(value: T): T => {
     if (Array.isArray(value)) return value.map(turn) as T;
     if (typeof value !== 'object' || value === null) return value;
@@ -71,7 +71,7 @@ describe('a decision', () => {
     fc.assert(
       fc.property(seeds, fc.boolean(), (seed, isRich) => {
         const cib = cibOf(seed, isRich);
-        expect(realActions(decide(turnedAround(cib)))).toEqual(realActions(decide(cib)));
+        expect(realActions(decide(reversed(cib)))).toEqual(realActions(decide(cib)));
       }),
       runs,
     );
@@ -99,8 +99,8 @@ describe('a decision', () => {
           expect(node, nameOf(action)).toBeDefined();
           // A remote or guest node can come online in this transition, when its connection starts.
           const placed = decision.placement.nodes[node?.index ?? -1];
-          const isThere = node?.isOnline === true || (node?.kind !== 'member' && placed?.isOnline === true);
-          expect(isThere, nameOf(action)).toBe(true);
+          const isPresent = node?.isOnline === true || (node?.kind !== 'member' && placed?.isOnline === true);
+          expect(isPresent, nameOf(action)).toBe(true);
         }
       }),
       runs,

@@ -18,9 +18,9 @@ test('a long chain of orderings is followed to its end in both directions', () =
   const forwards = each(count - 1, (at) => `<rsc_order id="o${at}" first="p${at}" then="p${at + 1}"/>`);
   const backwards = each(count - 1, (at) => `<rsc_order id="o${at}" first="p${at + 1}" then="p${at}"/>`);
   for (const constraints of [forwards, backwards]) {
-    const { actions, circles } = decided({ resources, constraints });
+    const { actions, cycles } = decided({ resources, constraints });
     expect(starts(actions)).toBe(count);
-    expect(circles).toEqual([]);
+    expect(cycles).toEqual([]);
   }
 });
 

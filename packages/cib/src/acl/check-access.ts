@@ -8,6 +8,7 @@
  */
 import type { Cib } from '../model/cib.ts';
 import type { AclPermission, Configuration } from '../model/configuration.ts';
+import { resourceIdOf } from '../model/instance-name.ts';
 import type { Resource } from '../model/resources.ts';
 import type { ResourceHistory } from '../model/status.ts';
 import { clusterOption } from '../options/read.ts';
@@ -96,7 +97,7 @@ function judgedHistories(
     ...(request.type === 'cleanUp' ? idsWithin(configuration.resources, request.resource ?? '') : []),
   ]);
   return ({ id, operations }) =>
-    ids.has(id) || ids.has(id.replace(/:\d+$/, '')) || operations.some((record) => ids.has(record.id));
+    ids.has(id) || ids.has(resourceIdOf(id)) || operations.some((record) => ids.has(record.id));
 }
 
 /** The names of all elements of histories begin with `lrm`; other steps that reach them name no element. */
@@ -296,7 +297,7 @@ function refusedCleanUp(
     .filter(({ name, attributes }) => name === 'node_state' && (node === undefined || attributes['uname'] === node))
     .flatMap((state) => (state.children ?? []).filter(({ name }) => name === 'lrm'))
     .flatMap((lrm) => (lrm.children ?? []).flatMap(({ children = [] }) => children))
-    .filter(({ attributes }) => ids === undefined || ids.has((attributes['id'] ?? '').replace(/:\d+$/, '')));
+    .filter(({ attributes }) => ids === undefined || ids.has(resourceIdOf(attributes['id'] ?? '')));
   const refused = histories.filter((history) => rights.get(history)?.write !== true);
   if (histories.length === 0 && status !== undefined && rights.get(status)?.write !== true)
     return [`clean up ${resource ?? 'resources'}`];

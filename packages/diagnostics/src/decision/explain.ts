@@ -9,7 +9,7 @@ import {
   explain,
   isPrimitive,
   isToBeStopped,
-  noteInWords,
+  describeNote,
   topOf,
   formatLacking,
 } from '@systole/pe';
@@ -104,7 +104,7 @@ function nodeReasons(node: ClusterNode, placed: PlacedNode | undefined): readonl
 /** What should be done and cannot: the first thing to know at night. */
 function blockedChange(change: Change | undefined): readonly string[] {
   if (change?.blocked !== true) return [];
-  const because = change.reason === undefined ? '' : `: ${noteInWords(change.reason)}`;
+  const because = change.reason === undefined ? '' : `: ${describeNote(change.reason)}`;
   return [`it should ${change.change}, and cannot${because}`];
 }
 

@@ -9,8 +9,8 @@ import { hasSameParametersEverywhere } from '../cluster-state/parameters.ts';
 import { durationOf } from '../config/values.ts';
 import { type CloneInstance, type Node, replicaOf } from '../cluster-state/nodes-and-instances.ts';
 import { plainOperation } from '../graph/collective.ts';
-import type { Draft, Subject } from '../graph/plan-elements.ts';
-import type { Plan } from '../graph/plan.ts';
+import type { ActionDraft, Subject } from '../graph/plan-elements.ts';
+import type { ActionPlan } from '../graph/action-plan.ts';
 import { isPrimitive, primitive } from '../graph/subject.ts';
 import { currentNode } from './primitive.ts';
 import { defaultTimeoutMs, metaOf } from '../cluster-state/operation-meta.ts';
@@ -43,9 +43,9 @@ interface Common extends Described {
   readonly all: ReadonlyMap<string, string>;
 }
 
-export function actionMeta(plan: Plan): (draft: Draft) => Described {
+export function actionMeta(plan: ActionPlan): (draft: ActionDraft) => Described {
   const known = new Map<Subject, Map<string, Common>>();
-  const common = (draft: Draft, subject: Subject): Common => {
+  const common = (draft: ActionDraft, subject: Subject): Common => {
     let ofSubject = known.get(subject);
     if (ofSubject === undefined) known.set(subject, (ofSubject = new Map<string, Common>()));
     const key = dependsOnNode(draft, subject) ? `${draft.key} ${draft.node?.name}` : draft.key;
@@ -79,11 +79,11 @@ export function actionMeta(plan: Plan): (draft: Draft) => Described {
 }
 
 /** A fence device's timeout can come from a parameter, whose value can differ between nodes. */
-const dependsOnNode = (draft: Draft, subject: Subject): boolean =>
+const dependsOnNode = (draft: ActionDraft, subject: Subject): boolean =>
   isPrimitive(subject) &&
   primitive(subject).isFenceDevice &&
   !hasSameParametersEverywhere(subject.of) &&
-  (draft.madeAs === 'start' || (draft.madeAs === 'monitor' && draft.intervalMs === 0));
+  (draft.originalOperation === 'start' || (draft.originalOperation === 'monitor' && draft.intervalMs === 0));
 
 function split(all: ReadonlyMap<string, string>): Described {
   const meta: [string, string][] = [];
@@ -95,19 +95,19 @@ function split(all: ReadonlyMap<string, string>): Described {
   return { meta: Object.fromEntries(meta), special };
 }
 
-function operationMetaOf(plan: Plan, draft: Draft, subject: Subject): ReadonlyMap<string, string> {
+function operationMetaOf(plan: ActionPlan, draft: ActionDraft, subject: Subject): ReadonlyMap<string, string> {
   const { clusterState } = plan;
   if (isPrimitive(subject)) {
     const instance = primitive(subject);
-    const configured = findOperation(instance.operations, draft.madeAs, draft.intervalMs);
+    const configured = findOperation(instance.operations, draft.originalOperation, draft.intervalMs);
     const config =
       configured ?? (draft.key.includes('_notify_') ? findOperation(instance.operations, 'notify', 0) : undefined);
-    return metaOf(clusterState, instance, draft.node, draft.madeAs, draft.intervalMs, config);
+    return metaOf(clusterState, instance, draft.node, draft.originalOperation, draft.intervalMs, config);
   }
   const meta = new Map<string, string>();
   mergeSets(
     clusterState.cib.configuration.operationDefaults,
-    { ...clusterState.ruleContext, operation: { name: draft.madeAs, intervalMs: draft.intervalMs } },
+    { ...clusterState.ruleContext, operation: { name: draft.originalOperation, intervalMs: draft.intervalMs } },
     meta,
   );
   const timeoutMs = durationOf(meta.get('timeout'));
@@ -141,7 +141,7 @@ function addCloneMeta(clone: CloneInstance, add: Add): void {
  * Adds the physical host of a guest node: the current host for stops and demotions, the assigned host for starts,
  * promotions and monitors.
  */
-function addGuestMeta(plan: Plan, draft: Draft, subject: Subject, add: Add): void {
+function addGuestMeta(plan: ActionPlan, draft: ActionDraft, subject: Subject, add: Add): void {
   const launcher = draft.node === undefined ? undefined : plan.launcherOf(draft.node);
   if (launcher === undefined) return;
   const about =

@@ -1,8 +1,8 @@
 /** Builds the parameters of an action, evaluated for its node. The operation's parameters override the resource's. */
 import { findOperation } from '../config/operations.ts';
 import { hasSameParametersEverywhere, operationParameters, parametersOn } from '../cluster-state/parameters.ts';
-import type { Draft, Subject } from '../graph/plan-elements.ts';
-import type { Plan } from '../graph/plan.ts';
+import type { ActionDraft, Subject } from '../graph/plan-elements.ts';
+import type { ActionPlan } from '../graph/action-plan.ts';
 import { isPrimitive, primitive } from '../graph/subject.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import type { TransitionAction } from '../graph/transition.ts';
@@ -13,7 +13,7 @@ type Described = Pick<TransitionAction, 'parameters' | 'resourceParameters'>;
 
 const nothing: Described = { parameters: {} };
 
-export function actionParameters(plan: Plan): (draft: Draft) => Described {
+export function actionParameters(plan: ActionPlan): (draft: ActionDraft) => Described {
   const known = new Map<Subject, Described>();
   return (draft) => {
     const { subject, node } = draft;
@@ -33,19 +33,19 @@ export function actionParameters(plan: Plan): (draft: Draft) => Described {
 
 /** Parameters configured on the operation itself, if any. */
 function ownParameters(
-  plan: Plan,
-  draft: Draft,
+  plan: ActionPlan,
+  draft: ActionDraft,
   subject: Subject,
   node: Node,
 ): ReadonlyMap<string, string> | undefined {
   if (!isPrimitive(subject)) return undefined;
-  const config = findOperation(primitive(subject).operations, draft.madeAs, draft.intervalMs);
+  const config = findOperation(primitive(subject).operations, draft.originalOperation, draft.intervalMs);
   if (config === undefined || config.source.parameters.length === 0) return undefined;
   return operationParameters(plan.clusterState, config.source.parameters, node);
 }
 
 function collect(
-  plan: Plan,
+  plan: ActionPlan,
   subject: Subject,
   node: Node | undefined,
   own: ReadonlyMap<string, string> | undefined,

@@ -4,9 +4,9 @@
  */
 import { INFINITY } from '@systole/cib';
 import { Flag, isOptional, isRunnable, set } from '../graph/draft.ts';
-import { has, Means } from '../graph/link-meaning.ts';
-import type { Plan } from '../graph/plan.ts';
-import type { Draft, Subject } from '../graph/plan-elements.ts';
+import { has, OrderFlag } from '../graph/order-flags.ts';
+import type { ActionPlan } from '../graph/action-plan.ts';
+import type { ActionDraft, Subject } from '../graph/plan-elements.ts';
 import type { CloneInstance } from '../cluster-state/nodes-and-instances.ts';
 import { draftNotificationPoints, type Notifications } from './notification-points.ts';
 
@@ -19,7 +19,11 @@ interface Activity {
 }
 
 /** Drafts the start and stop pseudo-actions. Call it after the instances' own actions have been drafted. */
-export function draftInstancePoints(plan: Plan, collective: Subject, instances: readonly Subject[]): Notifications {
+export function draftInstancePseudoActions(
+  plan: ActionPlan,
+  collective: Subject,
+  instances: readonly Subject[],
+): Notifications {
   const state: Activity = { isActive: false, isStarting: false, isStopping: false, isRestarting: false };
   for (const instance of instances) addActivity(plan, instance, state);
   const start = plan.pseudo(collective, 'start', { isOptional: !state.isStarting, isRunnable: true });
@@ -35,11 +39,11 @@ export function draftInstancePoints(plan: Plan, collective: Subject, instances: 
     start: draftNotificationPoints(plan, collective, 'start', start, started),
     stop: draftNotificationPoints(plan, collective, 'stop', stop, stopped),
   };
-  plan.link(notifications.stop?.postDone, notifications.start?.pre, Means.ordered);
+  plan.link(notifications.stop?.postDone, notifications.start?.pre, OrderFlag.ordered);
   return notifications;
 }
 
-function addActivity(plan: Plan, instance: Subject, state: Activity): void {
+function addActivity(plan: ActionPlan, instance: Subject, state: Activity): void {
   if (instance.kind !== 'primitive') {
     for (const child of instance.children) addActivity(plan, child, state);
     return;
@@ -56,7 +60,7 @@ function addActivity(plan: Plan, instance: Subject, state: Activity): void {
 }
 
 /** Drafts the promote and demote pseudo-actions of a promotable clone. */
-export function draftRolePoints(plan: Plan, clone: Subject, soFar: Notifications): Notifications {
+export function draftRolePseudoActions(plan: ActionPlan, clone: Subject, soFar: Notifications): Notifications {
   const change = { isPromoting: false, isDemoting: false };
   for (const instance of clone.children) addRoleChange(plan, instance, change);
   const promote = plan.pseudo(clone, 'promote', { isOptional: !change.isPromoting, isRunnable: true });
@@ -67,20 +71,24 @@ export function draftRolePoints(plan: Plan, clone: Subject, soFar: Notifications
   const demoted = plan.pseudo(clone, 'demoted', { isOptional: !change.isDemoting, isRunnable: true });
   demoted.priority = INFINITY;
   const onDemote = draftNotificationPoints(plan, clone, 'demote', demote, demoted);
-  plan.link(soFar.stop?.postDone, onPromote?.pre, Means.ordered);
-  plan.link(soFar.start?.postDone, onPromote?.pre, Means.ordered);
-  plan.link(onDemote?.postDone, onPromote?.pre, Means.ordered);
-  plan.link(onDemote?.postDone, soFar.start?.pre, Means.ordered);
-  plan.link(onDemote?.postDone, soFar.stop?.pre, Means.ordered);
+  plan.link(soFar.stop?.postDone, onPromote?.pre, OrderFlag.ordered);
+  plan.link(soFar.start?.postDone, onPromote?.pre, OrderFlag.ordered);
+  plan.link(onDemote?.postDone, onPromote?.pre, OrderFlag.ordered);
+  plan.link(onDemote?.postDone, soFar.start?.pre, OrderFlag.ordered);
+  plan.link(onDemote?.postDone, soFar.stop?.pre, OrderFlag.ordered);
   return { ...soFar, promote: onPromote, demote: onDemote };
 }
 
-function addRoleChange(plan: Plan, instance: Subject, change: { isPromoting: boolean; isDemoting: boolean }): void {
+function addRoleChange(
+  plan: ActionPlan,
+  instance: Subject,
+  change: { isPromoting: boolean; isDemoting: boolean },
+): void {
   if (instance.kind !== 'primitive') {
     for (const child of instance.children) addRoleChange(plan, child, change);
     return;
   }
-  const isRequired = (draft: Draft): boolean => !isOptional(draft);
+  const isRequired = (draft: ActionDraft): boolean => !isOptional(draft);
   change.isPromoting ||= plan.find(instance, 'promote_0').some(isRequired);
   change.isDemoting ||= plan.find(instance, 'demote_0').some(isRequired);
 }
@@ -89,7 +97,7 @@ function addRoleChange(plan: Plan, instance: Subject, change: { isPromoting: boo
  * Drafts a bundle's promote and demote pseudo-actions as optional; the bundled resource determines whether they are
  * required.
  */
-export function draftBundleRolePoints(plan: Plan, bundle: Subject): void {
+export function draftBundleRolePseudoActions(plan: ActionPlan, bundle: Subject): void {
   for (const [begin, end] of [
     ['promote', 'promoted'],
     ['demote', 'demoted'],
@@ -100,47 +108,55 @@ export function draftBundleRolePoints(plan: Plan, bundle: Subject): void {
 }
 
 /** Orders a clone relative to its instances and, for an ordered clone, the instances relative to each other. */
-export function orderClone(plan: Plan, clone: Subject, orderInstance: (instance: Subject) => void): void {
+export function orderClone(plan: ActionPlan, clone: Subject, orderInstance: (instance: Subject) => void): void {
   const { isOrdered, isPromotable } = clone.of as CloneInstance;
-  plan.orderActions(clone, 'stopped', clone, 'start', Means.ordered);
-  plan.orderActions(clone, 'start', clone, 'running', Means.unrunnableFirstBlocks);
-  plan.orderActions(clone, 'stop', clone, 'stopped', Means.unrunnableFirstBlocks);
+  plan.orderActions(clone, 'stopped', clone, 'start', OrderFlag.ordered);
+  plan.orderActions(clone, 'start', clone, 'running', OrderFlag.unrunnableFirstBlocks);
+  plan.orderActions(clone, 'stop', clone, 'stopped', OrderFlag.unrunnableFirstBlocks);
   if (isPromotable) {
-    plan.orderActions(clone, 'demoted', clone, 'stop', Means.ordered);
-    plan.orderActions(clone, 'running', clone, 'promote', Means.unrunnableFirstBlocks);
+    plan.orderActions(clone, 'demoted', clone, 'stop', OrderFlag.ordered);
+    plan.orderActions(clone, 'running', clone, 'promote', OrderFlag.unrunnableFirstBlocks);
   }
   for (const [index, instance] of clone.children.entries()) {
     orderInstance(instance);
-    plan.orderActions(clone, 'start', instance, 'start', Means.unrunnableFirstBlocks | Means.thenImpliesFirstGraphed);
-    plan.orderActions(instance, 'start', clone, 'running', Means.firstImpliesThenGraphed);
-    plan.orderActions(clone, 'stop', instance, 'stop', Means.thenImpliesFirstGraphed);
-    plan.orderActions(instance, 'stop', clone, 'stopped', Means.firstImpliesThenGraphed);
+    plan.orderActions(
+      clone,
+      'start',
+      instance,
+      'start',
+      OrderFlag.unrunnableFirstBlocks | OrderFlag.thenImpliesFirstGraphed,
+    );
+    plan.orderActions(instance, 'start', clone, 'running', OrderFlag.firstImpliesThenGraphed);
+    plan.orderActions(clone, 'stop', instance, 'stop', OrderFlag.thenImpliesFirstGraphed);
+    plan.orderActions(instance, 'stop', clone, 'stopped', OrderFlag.firstImpliesThenGraphed);
     if (!isOrdered) continue;
-    for (const later of clone.children.slice(index + 1)) {
-      plan.orderActions(instance, 'start', later, 'start', Means.ordered);
-      plan.orderActions(later, 'stop', instance, 'stop', Means.ordered);
+    for (const enqueue of clone.children.slice(index + 1)) {
+      plan.orderActions(instance, 'start', enqueue, 'start', OrderFlag.ordered);
+      plan.orderActions(enqueue, 'stop', instance, 'stop', OrderFlag.ordered);
     }
   }
   if (isPromotable) orderPromotions(plan, clone, isOrdered);
 }
 
-function orderPromotions(plan: Plan, clone: Subject, isOrdered: boolean): void {
+function orderPromotions(plan: ActionPlan, clone: Subject, isOrdered: boolean): void {
   orderRoleChanges(plan, clone);
   let previous: Subject | undefined;
   for (const instance of clone.children) {
-    plan.orderActions(instance, 'demote', instance, 'promote', Means.ordered);
-    plan.orderActions(clone, 'promote', instance, 'promote', Means.ordered);
-    plan.orderActions(instance, 'promote', clone, 'promoted', Means.ordered);
-    if (isOrdered && previous !== undefined) plan.orderActions(previous, 'promote', instance, 'promote', Means.ordered);
-    plan.orderActions(clone, 'demote', instance, 'demote', Means.thenImpliesFirstGraphed);
-    plan.orderActions(instance, 'demote', clone, 'demoted', Means.firstImpliesThenGraphed);
-    if (isOrdered && previous !== undefined) plan.orderActions(instance, 'demote', previous, 'demote', Means.ordered);
+    plan.orderActions(instance, 'demote', instance, 'promote', OrderFlag.ordered);
+    plan.orderActions(clone, 'promote', instance, 'promote', OrderFlag.ordered);
+    plan.orderActions(instance, 'promote', clone, 'promoted', OrderFlag.ordered);
+    if (isOrdered && previous !== undefined)
+      plan.orderActions(previous, 'promote', instance, 'promote', OrderFlag.ordered);
+    plan.orderActions(clone, 'demote', instance, 'demote', OrderFlag.thenImpliesFirstGraphed);
+    plan.orderActions(instance, 'demote', clone, 'demoted', OrderFlag.firstImpliesThenGraphed);
+    if (isOrdered && previous !== undefined)
+      plan.orderActions(instance, 'demote', previous, 'demote', OrderFlag.ordered);
     previous = instance;
   }
 }
 
 /** Orders all demotions first, then stops, then starts, then promotions. */
-export function orderRoleChanges(plan: Plan, collective: Subject): void {
+export function orderRoleChanges(plan: ActionPlan, collective: Subject): void {
   const pairs = [
     ['stopped', 'start'],
     ['stopped', 'promote'],
@@ -150,5 +166,5 @@ export function orderRoleChanges(plan: Plan, collective: Subject): void {
     ['running', 'promote'],
     ['demote', 'demoted'],
   ] as const;
-  for (const [first, then] of pairs) plan.orderActions(collective, first, collective, then, Means.ordered);
+  for (const [first, then] of pairs) plan.orderActions(collective, first, collective, then, OrderFlag.ordered);
 }

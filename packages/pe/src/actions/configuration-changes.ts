@@ -7,8 +7,8 @@ import type { AgentName, ResourceHistory } from '@systole/cib';
 import { findOperation } from '../config/operations.ts';
 import { topOf, type Node } from '../cluster-state/nodes-and-instances.ts';
 import { Flag, giveReason, note, set } from '../graph/draft.ts';
-import { Means } from '../graph/link-meaning.ts';
-import type { Plan } from '../graph/plan.ts';
+import { OrderFlag } from '../graph/order-flags.ts';
+import type { ActionPlan } from '../graph/action-plan.ts';
 import { isPrimitive, primitive } from '../graph/subject.ts';
 import { compareDigests } from '../cluster-state/digests.ts';
 import { failCount } from '../cluster-state/fail-counts.ts';
@@ -20,7 +20,7 @@ import {
   isSameAgent,
   needsHost,
   startLike,
-  tellsOfStart,
+  recordsStartParameters,
 } from './changed-definition.ts';
 import { draftCancel } from './recurring.ts';
 import { draftCleanUp } from './primitive.ts';
@@ -38,7 +38,7 @@ export interface PostponedEntry {
  * Checks the operation history of every available node, and of nodes in maintenance so that their recurring operations
  * are cancelled. Returns the entries that must be checked later.
  */
-export function checkHistories(plan: Plan): readonly PostponedEntry[] {
+export function checkHistories(plan: ActionPlan): readonly PostponedEntry[] {
   const postponed: PostponedEntry[] = [];
   const owners = ownersByName(plan);
   const fenced = new Set(plan.placement.fencing.map(({ node }) => node));
@@ -73,7 +73,7 @@ interface OwnedHistory {
  * The histories to check on a node. A node has a history for every resource, but if the agent is unchanged, only the
  * resources active on that node need to be compared.
  */
-function toCheckOn(plan: Plan, node: Node, owners: ReadonlyMap<string, Owners>): readonly OwnedHistory[] {
+function toCheckOn(plan: ActionPlan, node: Node, owners: ReadonlyMap<string, Owners>): readonly OwnedHistory[] {
   const found: OwnedHistory[] = [];
   for (const recorded of plan.clusterState.recorded.on(node.name)) {
     const owned = owners.get(recorded.id);
@@ -99,7 +99,7 @@ const namesOf = (subject: Subject): readonly string[] => {
   return historyId === undefined || historyId === subject.id ? [subject.id] : [subject.id, historyId];
 };
 
-function ownersByName(plan: Plan): ReadonlyMap<string, Owners> {
+function ownersByName(plan: ActionPlan): ReadonlyMap<string, Owners> {
   const owners = new Map<string, Owners>();
   for (const subject of plan.subjects) {
     if (!isPrimitive(subject)) continue;
@@ -115,7 +115,12 @@ function ownersByName(plan: Plan): ReadonlyMap<string, Owners> {
   return owners;
 }
 
-function checkHistory(plan: Plan, subject: Subject, node: Node, recorded: ResourceHistory): readonly HistoryEntry[] {
+function checkHistory(
+  plan: ActionPlan,
+  subject: Subject,
+  node: Node,
+  recorded: ResourceHistory,
+): readonly HistoryEntry[] {
   const instance = primitive(subject);
   if (instance.isRemoved) {
     const top = topOf(instance, false);
@@ -146,7 +151,9 @@ function checkHistory(plan: Plan, subject: Subject, node: Node, recorded: Resour
  */
 function firstOfRun({ entries, startIndex, stopIndex }: ResourceHistoryOnNode): number {
   if ((entries[startIndex]?.intervalMs ?? 0) === 0) return Math.max(startIndex, 0);
-  const probe = entries.findLastIndex((entry, index) => index > stopIndex && index < startIndex && tellsOfStart(entry));
+  const probe = entries.findLastIndex(
+    (entry, index) => index > stopIndex && index < startIndex && recordsStartParameters(entry),
+  );
   return probe === -1 ? startIndex : probe;
 }
 
@@ -158,14 +165,14 @@ function firstOfRun({ entries, startIndex, stopIndex }: ResourceHistoryOnNode): 
 function isOutdated(entries: readonly HistoryEntry[], index: number): boolean {
   const entry = entries[index];
   if (entry === undefined || (entry.intervalMs === 0 && hasSucceeded(entry))) return false;
-  return entries.slice(index + 1).some((later) => {
-    const isSuccessor = entry.intervalMs > 0 ? later.key === entry.key : tellsOfStart(later);
-    return isSuccessor && hasSucceeded(later);
+  return entries.slice(index + 1).some((enqueue) => {
+    const isSuccessor = entry.intervalMs > 0 ? enqueue.key === entry.key : recordsStartParameters(enqueue);
+    return isSuccessor && hasSucceeded(enqueue);
   });
 }
 
 /** Checks one history entry. Returns false if the check must be postponed. */
-function checkEntry(plan: Plan, subject: Subject, node: Node, entry: HistoryEntry): boolean {
+function checkEntry(plan: ActionPlan, subject: Subject, node: Node, entry: HistoryEntry): boolean {
   const isRecurring = entry.intervalMs > 0;
   if (isRecurring && (subject.of.isMaintenance || node.isMaintenance)) {
     cancel(plan, subject, node, entry, 'maintenance mode');
@@ -180,7 +187,7 @@ function checkEntry(plan: Plan, subject: Subject, node: Node, entry: HistoryEntr
 }
 
 /** Drafts the actions that a changed definition requires. Returns true if the definition has changed. */
-function followChange(plan: Plan, subject: Subject, node: Node, entry: HistoryEntry, hostName?: string): boolean {
+function followChange(plan: ActionPlan, subject: Subject, node: Node, entry: HistoryEntry, hostName?: string): boolean {
   const instance = primitive(subject);
   const { operation, intervalMs, record } = entry;
   if (intervalMs > 0 && findOperation(instance.operations, operation, intervalMs, false) === undefined) {
@@ -200,8 +207,8 @@ function followChange(plan: Plan, subject: Subject, node: Node, entry: HistoryEn
     default:
       if (intervalMs > 0) {
         requireUnfencing(plan, subject, node, 'Device parameters changed (reschedule)');
-        const again = plan.action(subject, operation, { node, isOptional: true, intervalMs });
-        set(again, Flag.reschedule);
+        const revisit = plan.action(subject, operation, { node, isOptional: true, intervalMs });
+        set(revisit, Flag.reschedule);
       } else if (record.restartDigest !== undefined) {
         requireUnfencing(plan, subject, node, 'Device parameters changed (reload)');
         reload(plan, subject, node);
@@ -212,23 +219,23 @@ function followChange(plan: Plan, subject: Subject, node: Node, entry: HistoryEn
   }
 }
 
-function cancel(plan: Plan, subject: Subject, node: Node, entry: HistoryEntry, reason: string): void {
+function cancel(plan: ActionPlan, subject: Subject, node: Node, entry: HistoryEntry, reason: string): void {
   const draft = draftCancel(plan, subject, entry.operation, entry.intervalMs, node);
   note(draft, 'call_id', String(entry.callId));
   giveReason(draft, reason);
-  plan.order({ subject, key: 'stop_0' }, { draft }, Means.ordered);
+  plan.order({ subject, key: 'stop_0' }, { draft }, OrderFlag.ordered);
 }
 
 /** The operation whose configured parameters the entry is compared with: `start` for all start-like operations. */
-const comparedAs = (entry: HistoryEntry): string => (tellsOfStart(entry) ? 'start' : entry.operation);
+const comparedAs = (entry: HistoryEntry): string => (recordsStartParameters(entry) ? 'start' : entry.operation);
 
-function restart(plan: Plan, subject: Subject, node: Node, entry: HistoryEntry): void {
+function restart(plan: ActionPlan, subject: Subject, node: Node, entry: HistoryEntry): void {
   const required = plan.action(subject, comparedAs(entry), { isOptional: false, intervalMs: entry.intervalMs });
   required.reason = 'resource definition change';
   requireUnfencing(plan, subject, node, 'Device parameters changed');
 }
 
-function reload(plan: Plan, subject: Subject, node: Node): void {
+function reload(plan: ActionPlan, subject: Subject, node: Node): void {
   if (!subject.isManaged || subject.isFailed) return;
   if (subject.hasPendingStart) {
     plan.action(subject, 'stop', { node, isOptional: false });
@@ -239,27 +246,28 @@ function reload(plan: Plan, subject: Subject, node: Node): void {
   giveReason(draft, 'resource definition change');
   if (plan.clusterState.options.isLive && subject.of.allowsMigration) {
     // Reload before migrating. Otherwise the resource would arrive with its old parameters but be recorded as reloaded.
-    for (const key of ['migrate_to_0', 'stop_0', 'demote_0']) plan.order({ draft }, { subject, key }, Means.ordered);
+    for (const key of ['migrate_to_0', 'stop_0', 'demote_0'])
+      plan.order({ draft }, { subject, key }, OrderFlag.ordered);
     return;
   }
   // A resource that is stopped or demoted anyway needs no reload.
   for (const key of ['stop_0', 'demote_0']) {
-    plan.order({ draft }, { subject, key }, Means.ordered | Means.thenCancelsFirst);
+    plan.order({ draft }, { subject, key }, OrderFlag.ordered | OrderFlag.thenCancelsFirst);
   }
 }
 
 /** Clears the fail count, because failures under the previous definition no longer apply. */
-function clearFailures(plan: Plan, subject: Subject, node: Node): void {
+function clearFailures(plan: ActionPlan, subject: Subject, node: Node): void {
   const { count } = failCount(plan.clusterState, primitive(subject), node, { isEffective: true });
   if (count !== 0) draftClearFailCount(plan, subject, node, 'action definition changed');
 }
 
 export function draftClearFailCount(
-  plan: Plan,
+  plan: ActionPlan,
   subject: Subject,
   node: Node,
   reason: string,
-): ReturnType<Plan['action']> {
+): ReturnType<ActionPlan['action']> {
   const draft = plan.action(subject, 'clear_failcount', { node, isOptional: false });
   note(draft, 'op_no_wait', 'true');
   giveReason(draft, reason);
@@ -267,7 +275,7 @@ export function draftClearFailCount(
 }
 
 /** Runs the checks that were postponed until bundle containers had been assigned to nodes. */
-export function checkPostponed(plan: Plan, postponed: readonly PostponedEntry[]): void {
+export function checkPostponed(plan: ActionPlan, postponed: readonly PostponedEntry[]): void {
   for (const { instance, node, entry } of plan.clusterState.postponedChecks) {
     const subject = plan.subjectOf(instance);
     const comparison = compareDigests(plan.clusterState, instance, node, entry.record, hostNameFor(plan, subject));
@@ -284,14 +292,14 @@ export function checkPostponed(plan: Plan, postponed: readonly PostponedEntry[])
  * For a connection that uses its host's name as its address: the node that the bundle's container is assigned to or
  * active on.
  */
-export function hostNameFor(plan: Plan, subject: Subject): string | undefined {
+export function hostNameFor(plan: ActionPlan, subject: Subject): string | undefined {
   if (!needsHost(plan, subject)) return undefined;
   const container = subject.bundle?.replicas.find((replica) => replica.remote === subject)?.container;
   return container?.assigned?.name ?? container?.of.activeNodes[0]?.name;
 }
 
 /** Clears the fail counts of removed resources before they stop, so that no stale attributes are left behind. */
-export function clearRemovedFailures(plan: Plan): void {
+export function clearRemovedFailures(plan: ActionPlan): void {
   if (!plan.clusterState.options.stopsRemoved) return;
   for (const root of plan.roots) {
     if (!root.of.isRemoved || !isPrimitive(root)) continue;
@@ -302,7 +310,7 @@ export function clearRemovedFailures(plan: Plan): void {
       // On a remote node this ordering could deadlock: clearing may wait for a new connection, which waits for the
       // stop.
       if (node.kind !== 'member' && plan.clusterState.options.isLive) continue;
-      plan.order({ draft }, { subject: root, key: 'stop_0' }, Means.ordered);
+      plan.order({ draft }, { subject: root, key: 'stop_0' }, OrderFlag.ordered);
     }
   }
 }

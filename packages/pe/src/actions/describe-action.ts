@@ -3,8 +3,8 @@ import { findOperation, isProbe } from '../config/operations.ts';
 import { durationOf } from '../config/values.ts';
 import { Flag } from '../graph/draft.ts';
 import { keysOf } from '../graph/action-keys.ts';
-import { has } from '../graph/link-meaning.ts';
-import type { Plan } from '../graph/plan.ts';
+import { has } from '../graph/order-flags.ts';
+import type { ActionPlan } from '../graph/action-plan.ts';
 import { isPrimitive, primitive } from '../graph/subject.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import type { ActionKind, TransitionAction } from '../graph/transition.ts';
@@ -12,14 +12,14 @@ import { actionMeta } from './action-meta.ts';
 import { actionParameters } from './action-parameters.ts';
 import { reasonFor } from './reason.ts';
 import { viaFor } from './relaying-member.ts';
-import type { Draft, Subject } from '../graph/plan-elements.ts';
+import type { ActionDraft, Subject } from '../graph/plan-elements.ts';
 
-type Growing = { -readonly [Key in keyof TransitionAction]: TransitionAction[Key] };
+type Writable = { -readonly [Key in keyof TransitionAction]: TransitionAction[Key] };
 
 /**
  * Returns a function that converts the drafts of one plan. Data common to several actions is computed once and shared.
  */
-export function describer(plan: Plan): (draft: Draft) => TransitionAction {
+export function describer(plan: ActionPlan): (draft: ActionDraft) => TransitionAction {
   const metaOf = actionMeta(plan);
   const parametersOf = actionParameters(plan);
   return (draft) => {
@@ -28,7 +28,7 @@ export function describer(plan: Plan): (draft: Draft) => TransitionAction {
     const isFencing = operation === 'stonith';
     const { meta, special } = metaOf(draft);
     const keys = keysOf(draft);
-    const action: Growing = {
+    const action: Writable = {
       kind: isFencing ? 'fence' : kind,
       operation: isFencing ? (draft.fencing ?? 'reboot') : operation,
       key: keys.key,
@@ -62,14 +62,14 @@ export function describer(plan: Plan): (draft: Draft) => TransitionAction {
  * The timeout configured on the stop operation itself. Defaults are ignored because they still apply after the resource
  * is removed.
  */
-function stopTimeoutOf({ subject, operation, intervalMs }: Draft): number | undefined {
+function stopTimeoutOf({ subject, operation, intervalMs }: ActionDraft): number | undefined {
   const isStart = operation === 'start' || operation === 'migrate_from' || isProbe(operation, intervalMs);
   if (!isStart || subject === undefined || !isPrimitive(subject)) return undefined;
   const timeoutMs = durationOf(findOperation(primitive(subject).operations, 'stop', 0)?.source.timeout);
   return timeoutMs > 0 ? timeoutMs : undefined;
 }
 
-function placeAction(plan: Plan, draft: Draft, node: Node, action: Growing): void {
+function placeAction(plan: ActionPlan, draft: ActionDraft, node: Node, action: Writable): void {
   action.node = node.name;
   action.nodeId = node.id;
   const via = viaFor(plan, draft);
@@ -80,14 +80,14 @@ function placeAction(plan: Plan, draft: Draft, node: Node, action: Growing): voi
   if (lock !== undefined) action.shutdownLock = lock;
 }
 
-function kindOf(draft: Draft): ActionKind {
+function kindOf(draft: ActionDraft): ActionKind {
   if (draft.operation === 'stonith') return has(draft.flags, Flag.pseudo) ? 'pseudo' : 'fence';
   if (['do_shutdown', 'clear_failcount', 'lrm_delete'].includes(draft.operation)) return 'cluster';
   return has(draft.flags, Flag.pseudo) ? 'pseudo' : 'rsc';
 }
 
 /** Sets the action's agent, its configured resource id and, for a clone instance, the instance id. */
-function identify(subject: Subject, action: Growing): void {
+function identify(subject: Subject, action: Writable): void {
   if (!isPrimitive(subject)) return;
   const { of: instance } = subject;
   const { agent } = primitive(subject);
@@ -105,7 +105,7 @@ function identify(subject: Subject, action: Growing): void {
 }
 
 /** Ids of the nodes that are expected to be down once the action has succeeded. */
-function downedBy(plan: Plan, draft: Draft): readonly string[] | undefined {
+function downedBy(plan: ActionPlan, draft: ActionDraft): readonly string[] | undefined {
   const { node, subject, operation } = draft;
   if (node === undefined) return undefined;
   if (operation === 'do_shutdown') return [node.id];
@@ -124,7 +124,7 @@ function downedBy(plan: Plan, draft: Draft): readonly string[] | undefined {
 }
 
 /** The new maintenance state of each remote node whose state differs from the one last sent to it. */
-export function maintenanceChanges(plan: Plan): Readonly<Record<string, boolean>> {
+export function maintenanceChanges(plan: ActionPlan): Readonly<Record<string, boolean>> {
   return Object.fromEntries(
     plan.clusterState.nodes
       .filter((node) => node.kind !== 'member' && node.isMaintenance !== node.wasMaintenance)
@@ -136,7 +136,7 @@ export function maintenanceChanges(plan: Plan): Readonly<Record<string, boolean>
  * The time since which the resource has been locked to the action's node. On a node that is shutting down, only stops
  * set a lock.
  */
-function lockOf(plan: Plan, draft: Draft): number | undefined {
+function lockOf(plan: ActionPlan, draft: ActionDraft): number | undefined {
   const { subject, node } = draft;
   if (subject === undefined || node === undefined || has(draft.flags, Flag.pseudo)) return undefined;
   const lock = plan.placement.places[subject.of.index]?.lock;

@@ -11,18 +11,23 @@ import { keyOf } from '../graph/action-keys.ts';
 import type { Constraints, OrderEnd, OrderRelation } from '../constraints/constraint.ts';
 import { note } from '../graph/draft.ts';
 import { applyOrders } from '../graph/apply-orders.ts';
-import { Means } from '../graph/link-meaning.ts';
+import { OrderFlag } from '../graph/order-flags.ts';
 import type { Side } from '../graph/order-request.ts';
-import { Plan } from '../graph/plan.ts';
+import { ActionPlan } from '../graph/action-plan.ts';
 import { isPrimitive, primitive } from '../graph/subject.ts';
 import { withdraw } from '../graph/withdraw.ts';
 import type { ClusterState } from '../cluster-state/cluster-state.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import { orderBundle } from './bundle.ts';
 import { draftFencingAndShutdowns } from './fencing.ts';
-import { draftGroupPoints, orderGroup } from './group.ts';
+import { draftGroupPseudoActions, orderGroup } from './group.ts';
 import { checkHistories, checkPostponed, clearRemovedFailures, draftClearFailCount } from './configuration-changes.ts';
-import { draftBundleRolePoints, draftInstancePoints, draftRolePoints, orderClone } from './clone.ts';
+import {
+  draftBundleRolePseudoActions,
+  draftInstancePseudoActions,
+  draftRolePseudoActions,
+  orderClone,
+} from './clone.ts';
 import type { Notifications } from './notification-points.ts';
 import { draftPrimitive, orderLaunched, orderPrimitive } from './primitive.ts';
 import { orderProbes } from './probe-orders.ts';
@@ -36,7 +41,7 @@ import { orderByUtilization } from './utilization.ts';
 import type { Subject } from '../graph/plan-elements.ts';
 
 export interface Drafted {
-  readonly plan: Plan;
+  readonly plan: ActionPlan;
   /** For each clone, the pseudo-actions between which its instances are notified. */
   readonly notifications: ReadonlyMap<Subject, Notifications>;
 }
@@ -47,7 +52,7 @@ export function draftActions(
   placement: Placement,
   options: PlanOptions,
 ): Drafted {
-  const plan = new Plan(planInput(clusterState, constraints, placement, options));
+  const plan = new ActionPlan(planInput(clusterState, constraints, placement, options));
   draftDemands(plan);
   for (const relation of constraints.orders) orderAsConfigured(plan, relation);
   for (const root of plan.roots) orderImplied(plan, root);
@@ -69,7 +74,7 @@ export function draftActions(
 }
 
 /** Drafts the actions demanded by the status section, and the recurring operations that are already active. */
-function draftDemands(plan: Plan): void {
+function draftDemands(plan: ActionPlan): void {
   const { clusterState, placement } = plan;
   for (const { instance, node, operation, intervalMs } of clusterState.activeRecurring) {
     plan.action(plan.subjectOf(instance), operation, { node, isOptional: true, intervalMs });
@@ -92,7 +97,7 @@ function draftDemands(plan: Plan): void {
       case 'clearFailCount': {
         const draft = draftClearFailCount(plan, plan.subjectOf(demand.instance), demand.node, demand.reason);
         if (demand.afterFencing !== undefined) {
-          plan.link(plan.fencing(demand.afterFencing, { isOptional: true }), draft, Means.firstImpliesThen);
+          plan.link(plan.fencing(demand.afterFencing, { isOptional: true }), draft, OrderFlag.firstImpliesThen);
         }
         break;
       }
@@ -112,7 +117,7 @@ function draftDemands(plan: Plan): void {
  * The `priority-fencing-delay` for a target, in whole seconds. In an even split, the side that fences the
  * higher-priority node waits this long in addition to any device delay. Undefined if the option is not set.
  */
-function priorityDelay(plan: Plan, node: Node): number | undefined {
+function priorityDelay(plan: ActionPlan, node: Node): number | undefined {
   const delayMs = plan.clusterState.options.priorityFencingDelayMs;
   if (delayMs === 0) return undefined;
   if (node.kind !== 'member' || plan.isOnline(node)) return 0;
@@ -124,19 +129,19 @@ function priorityDelay(plan: Plan, node: Node): number | undefined {
   return Math.round(delayMs / 1000);
 }
 
-const meanings = {
-  ordered: Means.ordered,
-  asymmetric: Means.asymmetric,
-  serialized: Means.serialize,
-  firstImpliesThen: Means.firstImpliesThen,
-  thenImpliesFirst: Means.thenImpliesFirst,
-  unrunnableFirstBlocks: Means.unrunnableFirstBlocks,
-  minRunnable: Means.minRunnable,
-  firstImpliesThenGraphed: Means.firstImpliesThenGraphed,
-  ifRequiredOnSameNode: Means.ifRequiredOnSameNode,
+const flagOfEffect = {
+  ordered: OrderFlag.ordered,
+  asymmetric: OrderFlag.asymmetric,
+  serialized: OrderFlag.serialize,
+  firstImpliesThen: OrderFlag.firstImpliesThen,
+  thenImpliesFirst: OrderFlag.thenImpliesFirst,
+  unrunnableFirstBlocks: OrderFlag.unrunnableFirstBlocks,
+  minRunnable: OrderFlag.minRunnable,
+  firstImpliesThenGraphed: OrderFlag.firstImpliesThenGraphed,
+  ifRequiredOnSameNode: OrderFlag.ifRequiredOnSameNode,
 } as const;
 
-function orderAsConfigured(plan: Plan, { first, then, effects }: OrderRelation): void {
+function orderAsConfigured(plan: ActionPlan, { first, then, effects }: OrderRelation): void {
   const side = (end: OrderEnd): Side => {
     if (end.type === 'action') return { subject: plan.subjectOf(end.resource), key: keyOf(end.action) };
     const draft = plan.point(end.gate.name);
@@ -146,12 +151,12 @@ function orderAsConfigured(plan: Plan, { first, then, effects }: OrderRelation):
   plan.order(
     side(first),
     side(then),
-    effects.reduce((bits, effect) => bits | meanings[effect], 0),
+    effects.reduce((bits, effect) => bits | flagOfEffect[effect], 0),
   );
 }
 
 /** Requests the implicit orderings of a resource, which depend on its kind. */
-function orderImplied(plan: Plan, subject: Subject): void {
+function orderImplied(plan: ActionPlan, subject: Subject): void {
   switch (subject.kind) {
     case 'primitive': {
       if (!subject.isManaged) return;
@@ -176,31 +181,31 @@ function orderImplied(plan: Plan, subject: Subject): void {
   }
 }
 
-const candidatesOf = (plan: Plan, subject: Subject): readonly Node[] =>
+const candidatesOf = (plan: ActionPlan, subject: Subject): readonly Node[] =>
   plan.placement.places[subject.of.index]?.candidates ?? [];
 
 /** The clone of the resource that runs inside a bundle's containers. */
 const innerClone = (bundle: Subject): Subject | undefined => bundle.children.find((child) => child.kind === 'clone');
 
-function draftFor(plan: Plan, subject: Subject, notifications: Map<Subject, Notifications>): void {
+function draftFor(plan: ActionPlan, subject: Subject, notifications: Map<Subject, Notifications>): void {
   switch (subject.kind) {
     case 'primitive':
       draftPrimitive(plan, subject);
       return;
     case 'group':
       for (const member of subject.children) draftPrimitive(plan, member);
-      draftGroupPoints(plan, subject);
+      draftGroupPseudoActions(plan, subject);
       return;
     case 'clone': {
       for (const instance of subject.children) draftFor(plan, instance, notifications);
-      const points = draftInstancePoints(plan, subject, subject.children);
+      const points = draftInstancePseudoActions(plan, subject, subject.children);
       if (!subject.of.isPromotable) {
         notifications.set(subject, points);
         return;
       }
       // Second pass over the instances: a start that became required in the first pass also requires a stop.
       for (const instance of subject.children) draftFor(plan, instance, notifications);
-      notifications.set(subject, draftRolePoints(plan, subject, points));
+      notifications.set(subject, draftRolePseudoActions(plan, subject, points));
       return;
     }
     default:
@@ -208,15 +213,15 @@ function draftFor(plan: Plan, subject: Subject, notifications: Map<Subject, Noti
   }
 }
 
-function draftBundle(plan: Plan, bundle: Subject, notifications: Map<Subject, Notifications>): void {
+function draftBundle(plan: ActionPlan, bundle: Subject, notifications: Map<Subject, Notifications>): void {
   for (const { ip, container, remote } of bundle.replicas) {
     for (const part of [ip, container, remote]) if (part !== undefined) draftPrimitive(plan, part);
   }
   const containers = bundle.replicas.map((replica) => replica.container);
   for (const container of containers) draftPrimitive(plan, container);
-  draftInstancePoints(plan, bundle, containers);
+  draftInstancePseudoActions(plan, bundle, containers);
   const inner = innerClone(bundle);
   if (inner === undefined) return;
   draftFor(plan, inner, notifications);
-  if (inner.of.isPromotable) draftBundleRolePoints(plan, bundle);
+  if (inner.of.isPromotable) draftBundleRolePseudoActions(plan, bundle);
 }

@@ -5,17 +5,17 @@
  */
 import { INFINITY } from '@systole/cib';
 import { clear, Flag, isOptional, isRunnable, note, set } from '../graph/draft.ts';
-import { Means } from '../graph/link-meaning.ts';
-import type { Plan } from '../graph/plan.ts';
-import type { Draft, Subject } from '../graph/plan-elements.ts';
+import { OrderFlag } from '../graph/order-flags.ts';
+import type { ActionPlan } from '../graph/action-plan.ts';
+import type { ActionDraft, Subject } from '../graph/plan-elements.ts';
 
 export interface NotificationPoints {
   /** The operation being notified: `start`, `stop`, `promote` or `demote`. */
   readonly about: string;
-  readonly pre?: Draft;
-  readonly preDone?: Draft;
-  readonly post?: Draft;
-  readonly postDone?: Draft;
+  readonly pre?: ActionDraft;
+  readonly preDone?: ActionDraft;
+  readonly post?: ActionDraft;
+  readonly postDone?: ActionDraft;
 }
 
 export interface Notifications {
@@ -30,18 +30,18 @@ export interface Notifications {
  * disabled for the resource.
  */
 export function draftNotificationPoints(
-  plan: Plan,
+  plan: ActionPlan,
   subject: Subject,
   about: string,
-  action: Draft | undefined,
-  completion: Draft | undefined,
+  action: ActionDraft | undefined,
+  completion: ActionDraft | undefined,
 ): NotificationPoints | undefined {
   if (!subject.of.hasNotify) return undefined;
   const pre = action === undefined ? undefined : point(plan, subject, about, action, 'notify', 'pre');
   const preDone = action === undefined ? undefined : point(plan, subject, about, action, 'notified', 'confirmed-pre');
   for (const one of [pre, preDone]) if (one !== undefined) set(one, Flag.runnable);
-  plan.link(pre, preDone, Means.ordered);
-  plan.link(preDone, action, Means.ordered);
+  plan.link(pre, preDone, OrderFlag.ordered);
+  plan.link(preDone, action, OrderFlag.ordered);
 
   const post = completion === undefined ? undefined : point(plan, subject, about, completion, 'notify', 'post');
   const postDone =
@@ -52,9 +52,9 @@ export function draftNotificationPoints(
     if (isRunnable(completion)) set(one, Flag.runnable);
     else clear(one, Flag.runnable);
   }
-  plan.link(completion, post, Means.firstImpliesThen);
-  plan.link(post, postDone, Means.firstImpliesThen);
-  plan.link(preDone, post, Means.ordered);
+  plan.link(completion, post, OrderFlag.firstImpliesThen);
+  plan.link(post, postDone, OrderFlag.firstImpliesThen);
+  plan.link(preDone, post, OrderFlag.ordered);
   return {
     about,
     ...(pre === undefined ? {} : { pre }),
@@ -65,13 +65,13 @@ export function draftNotificationPoints(
 }
 
 function point(
-  plan: Plan,
+  plan: ActionPlan,
   subject: Subject,
   about: string,
-  action: Draft,
+  action: ActionDraft,
   operation: 'notify' | 'notified',
   type: string,
-): Draft {
+): ActionDraft {
   const draft = plan.action(subject, operation, {
     isOptional: isOptional(action),
     key: `${type}_notify_${action.operation}_0`,

@@ -7,20 +7,20 @@ import { byCodeUnit } from '@systole/kernel';
 import { INFINITY, metaAttribute } from '@systole/cib';
 import { clear, Flag, isOptional, isPseudo, isRunnable, note } from '../graph/draft.ts';
 import { keyOf } from '../graph/action-keys.ts';
-import { Means } from '../graph/link-meaning.ts';
-import type { Plan } from '../graph/plan.ts';
+import { OrderFlag } from '../graph/order-flags.ts';
+import type { ActionPlan } from '../graph/action-plan.ts';
 import { Role } from '../graph/subject.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import { draftNotificationPoints, type NotificationPoints, type Notifications } from './notification-points.ts';
-import type { Draft, Subject } from '../graph/plan-elements.ts';
+import type { ActionDraft, Subject } from '../graph/plan-elements.ts';
 
 interface Entry {
   readonly subject: Subject;
   readonly node: Node | undefined;
 }
 
-type Doing = 'start' | 'stop' | 'promote' | 'demote';
-const doings: readonly Doing[] = ['stop', 'start', 'demote', 'promote'];
+type NotifiedOperation = 'start' | 'stop' | 'promote' | 'demote';
+const notifiedOperations: readonly NotifiedOperation[] = ['stop', 'start', 'demote', 'promote'];
 
 /** The instances of a clone, by current role and by their actions in this transition. */
 interface Facts {
@@ -28,18 +28,18 @@ interface Facts {
   readonly inactive: Entry[];
   readonly unpromoted: Entry[];
   readonly promoted: Entry[];
-  readonly doing: Record<Doing, Entry[]>;
+  readonly doing: Record<NotifiedOperation, Entry[]>;
 }
 
 /** Drafts all notifications of a clone between its notification pseudo-actions. */
-export function draftNotifications(plan: Plan, clone: Subject, notifications: Notifications): void {
+export function draftNotifications(plan: ActionPlan, clone: Subject, notifications: Notifications): void {
   const { start, stop, promote, demote } = notifications;
   const all = [start, stop, promote, demote].filter((points) => points !== undefined);
   if (all.length === 0) return;
   const facts = collect(plan, clone, true);
   const meta = describe(plan, clone, facts);
   for (const points of all) {
-    if (facts.doing[points.about as Doing].length > 0) {
+    if (facts.doing[points.about as NotifiedOperation].length > 0) {
       for (const one of [points.pre, points.preDone, points.post, points.postDone]) {
         if (one !== undefined) clear(one, Flag.optional);
       }
@@ -49,7 +49,7 @@ export function draftNotifications(plan: Plan, clone: Subject, notifications: No
 }
 
 /** Notifies the surviving instances of a stop implied by fencing. */
-export function notifyAfterFencing(plan: Plan, subject: Subject, stop: Draft, fencing: Draft): void {
+export function notifyAfterFencing(plan: ActionPlan, subject: Subject, stop: ActionDraft, fencing: ActionDraft): void {
   const points = draftNotificationPoints(plan, subject, 'stop', undefined, fencing);
   if (points === undefined || stop.node === undefined) return;
   const facts = collect(plan, subject, false);
@@ -60,7 +60,7 @@ export function notifyAfterFencing(plan: Plan, subject: Subject, stop: Draft, fe
   notifyAll(plan, subject.top, points, facts, meta);
 }
 
-function collect(plan: Plan, subject: Subject, withActions: boolean): Facts {
+function collect(plan: ActionPlan, subject: Subject, withActions: boolean): Facts {
   const facts: Facts = {
     active: [],
     inactive: [],
@@ -72,7 +72,7 @@ function collect(plan: Plan, subject: Subject, withActions: boolean): Facts {
   return facts;
 }
 
-function add(plan: Plan, subject: Subject, withActions: boolean, facts: Facts): void {
+function add(plan: ActionPlan, subject: Subject, withActions: boolean, facts: Facts): void {
   if (subject.kind !== 'primitive') {
     for (const child of subject.children) add(plan, child, withActions, facts);
     return;
@@ -83,7 +83,7 @@ function add(plan: Plan, subject: Subject, withActions: boolean, facts: Facts): 
   if (subject.role === Role.unpromoted) facts.unpromoted.push(entry);
   if (subject.role === Role.promoted) facts.promoted.push(entry);
   if (!withActions) return;
-  for (const doing of doings) {
+  for (const doing of notifiedOperations) {
     for (const draft of subject.drafts.get(keyOf(doing)) ?? []) {
       if (isOptional(draft) || draft.node === undefined) continue;
       const isLost = doing === 'stop' && plan.isUnclean(draft.node);
@@ -96,7 +96,7 @@ function add(plan: Plan, subject: Subject, withActions: boolean, facts: Facts): 
  * Formats the notification variables for agents: sorted, space-separated names, or a single space for an empty list.
  * Resource and node lists correspond by position.
  */
-function describe(plan: Plan, clone: Subject, facts: Facts): ReadonlyMap<string, string> {
+function describe(plan: ActionPlan, clone: Subject, facts: Facts): ReadonlyMap<string, string> {
   const meta = new Map<string, string>();
   const put = (name: string, entries: readonly Entry[], withNodes = true): void => {
     const listed = sorted(entries).filter(({ node }) => !withNodes || node !== undefined);
@@ -104,7 +104,7 @@ function describe(plan: Plan, clone: Subject, facts: Facts): ReadonlyMap<string,
     meta.set(`notify_${name}_resource`, words(once.map(({ subject }) => subject.id)));
     if (withNodes) meta.set(`notify_${name}_uname`, words(once.map(({ node }) => (node as Node).name)));
   };
-  for (const doing of doings) put(doing, facts.doing[doing]);
+  for (const doing of notifiedOperations) put(doing, facts.doing[doing]);
   put('active', facts.active);
   for (const name of ['unpromoted', 'slave']) put(name, facts.unpromoted);
   for (const name of ['promoted', 'master']) put(name, facts.promoted);
@@ -120,7 +120,7 @@ function describe(plan: Plan, clone: Subject, facts: Facts): ReadonlyMap<string,
 }
 
 /** Whether placement allowed the clone on the node, and exclusive resource discovery does not exclude the node. */
-function mayRunOn(plan: Plan, clone: Subject, node: Node): boolean {
+function mayRunOn(plan: ActionPlan, clone: Subject, node: Node): boolean {
   const place = plan.placement.places[clone.of.index];
   const allowed = place?.allowedOn(node);
   if (allowed === undefined) return false;
@@ -128,7 +128,7 @@ function mayRunOn(plan: Plan, clone: Subject, node: Node): boolean {
   return !(place?.hasExclusiveProbes === true && wasProbed && allowed.discovery !== 'exclusive');
 }
 
-function hostOf(plan: Plan, node: Node): Node {
+function hostOf(plan: ActionPlan, node: Node): Node {
   const launcher = node.kind === 'guest' ? plan.launcherOf(node) : undefined;
   return launcher?.of.activeNodes[0] ?? node;
 }
@@ -139,7 +139,7 @@ const sorted = (entries: readonly Entry[]): readonly Entry[] =>
   entries.toSorted((a, b) => byCodeUnit(a.subject.id, b.subject.id) || byCodeUnit(a.node?.id ?? '', b.node?.id ?? ''));
 
 function notifyAll(
-  plan: Plan,
+  plan: ActionPlan,
   subject: Subject,
   points: NotificationPoints,
   facts: Facts,
@@ -149,13 +149,13 @@ function notifyAll(
     for (const child of subject.children) notifyAll(plan, child, points, facts, meta);
     return;
   }
-  for (const doing of doings) {
+  for (const doing of notifiedOperations) {
     for (const draft of subject.drafts.get(keyOf(doing)) ?? []) {
       if (isOptional(draft) || draft.node === undefined) continue;
       for (const [name, value] of meta) note(draft, name, value);
     }
   }
-  const about = points.about as Doing;
+  const about = points.about as NotifiedOperation;
   if (about !== 'stop' && facts.doing[about].length === 0) return;
   if (about === 'stop' || about === 'demote') {
     if (subject.role !== Role.stopped) notifyWhereActive(plan, subject, points, meta);
@@ -166,7 +166,7 @@ function notifyAll(
 
 /** Notifies all active instances before a stop or demotion, and those that remain active after it. */
 function notifyWhereActive(
-  plan: Plan,
+  plan: ActionPlan,
   subject: Subject,
   points: NotificationPoints,
   meta: ReadonlyMap<string, string>,
@@ -187,7 +187,7 @@ function notifyWhereActive(
  * instances that will be active.
  */
 function notifyWherePlaced(
-  plan: Plan,
+  plan: ActionPlan,
   subject: Subject,
   points: NotificationPoints,
   meta: ReadonlyMap<string, string>,
@@ -205,7 +205,7 @@ function notifyWherePlaced(
 }
 
 function notifyAfter(
-  plan: Plan,
+  plan: ActionPlan,
   subject: Subject,
   node: Node,
   points: NotificationPoints,
@@ -216,19 +216,20 @@ function notifyAfter(
   // Recurring monitors wait until all post-notifications are complete.
   for (const drafts of points.postDone === undefined ? [] : subject.drafts.values()) {
     for (const monitor of drafts) {
-      if (monitor.intervalMs > 0 && monitor.operation !== 'cancel') plan.link(points.postDone, monitor, Means.ordered);
+      if (monitor.intervalMs > 0 && monitor.operation !== 'cancel')
+        plan.link(points.postDone, monitor, OrderFlag.ordered);
     }
   }
 }
 
 function notify(
-  plan: Plan,
+  plan: ActionPlan,
   subject: Subject,
   node: Node,
-  point: Draft | undefined,
-  pointDone: Draft | undefined,
+  point: ActionDraft | undefined,
+  pointDone: ActionDraft | undefined,
   meta: ReadonlyMap<string, string>,
-): Draft | undefined {
+): ActionDraft | undefined {
   if (point === undefined || pointDone === undefined || !plan.isOnline(node) || !isRunnable(point)) return undefined;
   const type = point.extra.get('notify_type') as string;
   const about = point.extra.get('notify_operation') as string;
@@ -236,7 +237,7 @@ function notify(
   const draft = plan.action(subject, point.operation, { node, isOptional: isOptional(point), key });
   for (const [name, value] of point.extra) if (!draft.extra.has(name)) note(draft, name, value);
   for (const [name, value] of meta) note(draft, name, value);
-  plan.link(point, draft, Means.ordered);
-  plan.link(draft, pointDone, Means.ordered);
+  plan.link(point, draft, OrderFlag.ordered);
+  plan.link(draft, pointDone, OrderFlag.ordered);
   return draft;
 }

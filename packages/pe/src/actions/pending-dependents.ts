@@ -9,9 +9,9 @@ import { metaOf } from '../cluster-state/operation-meta.ts';
 import { findOperation } from '../config/operations.ts';
 import type { Constraints } from '../constraints/constraint.ts';
 import { isPseudo } from '../graph/draft.ts';
-import { Means } from '../graph/link-meaning.ts';
-import type { Draft, Subject } from '../graph/plan-elements.ts';
-import type { Plan } from '../graph/plan.ts';
+import { OrderFlag } from '../graph/order-flags.ts';
+import type { ActionDraft, Subject } from '../graph/plan-elements.ts';
+import type { ActionPlan } from '../graph/action-plan.ts';
 import { isPrimitive, primitive, Role } from '../graph/subject.ts';
 import type { PendingDependents } from '../graph/transition.ts';
 
@@ -28,9 +28,9 @@ interface Pending {
  * order. Returns undefined if no operation is pending.
  */
 export function pendingDependents(
-  plan: Plan,
+  plan: ActionPlan,
   constraints: Constraints,
-  drafts: readonly Draft[],
+  drafts: readonly ActionDraft[],
 ): readonly PendingDependents[] | undefined {
   const pending = pendingOperations(plan);
   if (pending.length === 0) return undefined;
@@ -53,7 +53,7 @@ export function pendingDependents(
   });
 }
 
-const pendingOperations = (plan: Plan): readonly Pending[] =>
+const pendingOperations = (plan: ActionPlan): readonly Pending[] =>
   plan.subjects.filter(isPrimitive).flatMap((subject) =>
     primitive(subject).histories.flatMap(({ node, source, parsed }) => {
       const record = parsed?.entries.find(({ status, intervalMs }) => status === -1 && intervalMs === 0)?.record;
@@ -61,7 +61,7 @@ const pendingOperations = (plan: Plan): readonly Pending[] =>
     }),
   );
 
-function timeoutOf({ subject, node, record: { operation } }: Pending, { clusterState }: Plan): number {
+function timeoutOf({ subject, node, record: { operation } }: Pending, { clusterState }: ActionPlan): number {
   const instance = primitive(subject);
   const configured = findOperation(instance.operations, operation, 0);
   return Number(metaOf(clusterState, instance, node, operation, 0, configured).get('timeout'));
@@ -70,8 +70,8 @@ function timeoutOf({ subject, node, record: { operation } }: Pending, { clusterS
 /**
  * The pending resource's actions, required or optional, that represent the state which the operation leaves uncertain.
  */
-function uncertainDrafts({ subject, record: { operation } }: Pending): readonly Draft[] {
-  const draftsOf = (...keys: readonly string[]): readonly Draft[] =>
+function uncertainDrafts({ subject, record: { operation } }: Pending): readonly ActionDraft[] {
+  const draftsOf = (...keys: readonly string[]): readonly ActionDraft[] =>
     keys.flatMap((key) => subject.drafts.get(key) ?? []);
   switch (operation) {
     case 'promote':
@@ -90,12 +90,12 @@ function uncertainDrafts({ subject, record: { operation } }: Pending): readonly 
  * transition. The walk passes through synchronization points such as "the group is running". It ends at an action of the
  * transition, whose successors the transition already orders, and at an operation that is not needed.
  */
-function orderedAfter(pending: Pending, indexOf: ReadonlyMap<Draft, number>): readonly Draft[] {
-  const found: Draft[] = [];
+function orderedAfter(pending: Pending, indexOf: ReadonlyMap<ActionDraft, number>): readonly ActionDraft[] {
+  const found: ActionDraft[] = [];
   const seen = new Set(uncertainDrafts(pending));
   for (const draft of seen) {
     for (const { then, active } of draft.after) {
-      if (active === Means.nothing || then.operation === 'stonith') continue;
+      if (active === OrderFlag.nothing || then.operation === 'stonith') continue;
       if (indexOf.has(then)) found.push(then);
       else if (isPseudo(then) && !then.key.includes('pre_notify')) seen.add(then);
     }
@@ -103,10 +103,10 @@ function orderedAfter(pending: Pending, indexOf: ReadonlyMap<Draft, number>): re
   return found;
 }
 
-type DraftsByNode = ReadonlyMap<Node | undefined, readonly Draft[]>;
+type DraftsByNode = ReadonlyMap<Node | undefined, readonly ActionDraft[]>;
 
 /** Actions on the remote or guest node for which `subject` is the connection or the virtual machine. */
-function hostedBy(subject: Subject, onNode: DraftsByNode, plan: Plan): readonly Draft[] {
+function hostedBy(subject: Subject, onNode: DraftsByNode, plan: ActionPlan): readonly ActionDraft[] {
   return [subject, ...subject.launched]
     .filter((one) => primitive(one).isConnection)
     .flatMap(({ id }) => {
@@ -119,7 +119,7 @@ function hostedBy(subject: Subject, onNode: DraftsByNode, plan: Plan): readonly 
 const disruptive = ['stop_0', 'migrate_to_0', 'migrate_from_0'] as const;
 
 /** Actions that would interrupt the connection or the virtual machine of a healthy remote or guest node. */
-function hosting(node: Node, plan: Plan): readonly Draft[] {
+function hosting(node: Node, plan: ActionPlan): readonly ActionDraft[] {
   if (node.kind === 'member' || plan.isUnclean(node) || plan.needsReset(node)) return [];
   const hosts = [plan.connectionOf(node), plan.launcherOf(node)].filter((host) => host !== undefined);
   if (hosts.some(({ isFailed }) => isFailed)) return [];
@@ -135,9 +135,9 @@ function hosting(node: Node, plan: Plan): readonly Draft[] {
 function competingAtTarget(
   { subject, record }: Pending,
   onNode: DraftsByNode,
-  { clusterState }: Plan,
+  { clusterState }: ActionPlan,
   { colocations }: Constraints,
-): readonly Draft[] {
+): readonly ActionDraft[] {
   const target = clusterState.nodeByName.get(record.migrateTarget ?? '');
   if (record.operation !== 'migrate_to' || target === undefined || subject.assigned === target) return [];
   const usesCapacity = (one: Subject): boolean =>
@@ -162,7 +162,7 @@ function competingAtTarget(
  * start has no position in the start order yet, so other removed resources on its node may be its prerequisites.
  * Without a digest from a node where it is active, any resource that starts may be the same service under a new name.
  */
-function relatedToRemoved({ subject, node, record }: Pending, drafts: readonly Draft[]): readonly Draft[] {
+function relatedToRemoved({ subject, node, record }: Pending, drafts: readonly ActionDraft[]): readonly ActionDraft[] {
   if (!subject.of.isRemoved || subject.parent !== undefined) return [];
   const isIdentified = primitive(subject).histories.some(
     ({ node: where, source }) =>

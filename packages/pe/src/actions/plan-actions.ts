@@ -12,7 +12,7 @@ import type { Constraints } from '../constraints/constraint.ts';
 import { buildTransition, type BuiltTransition } from '../graph/build-transition.ts';
 import { flagsOf } from '../graph/collective.ts';
 import { Flag, set } from '../graph/draft.ts';
-import { type Plan } from '../graph/plan.ts';
+import { type ActionPlan } from '../graph/action-plan.ts';
 import { dropInvalid } from '../graph/prune.ts';
 import { settle } from '../graph/settle.ts';
 import { earlier, type ClusterState } from '../cluster-state/cluster-state.ts';
@@ -24,7 +24,7 @@ import type { PlanOptions } from './subjects.ts';
 
 export interface Planned extends BuiltTransition {
   /** Every action that was considered, with its final flags. Used for summaries and explanations. */
-  readonly plan: Plan;
+  readonly plan: ActionPlan;
 }
 
 export function planActions(

@@ -8,17 +8,17 @@
  */
 import { clear, Flag, isOptional, isRunnable, set } from '../graph/draft.ts';
 import { keyOf } from '../graph/action-keys.ts';
-import { Means } from '../graph/link-meaning.ts';
-import type { Plan } from '../graph/plan.ts';
+import { OrderFlag } from '../graph/order-flags.ts';
+import type { ActionPlan } from '../graph/action-plan.ts';
 import { primitive, Role } from '../graph/subject.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import { abortDanglingMigrations, canMigrate, draftMigration } from './migration.ts';
 import { draftRecurring } from './recurring.ts';
 import { orderAfterUnfencing } from './unfencing.ts';
-import type { Draft, Subject } from '../graph/plan-elements.ts';
+import type { ActionDraft, Subject } from '../graph/plan-elements.ts';
 
 /** Drafts all actions of one primitive. */
-export function draftPrimitive(plan: Plan, subject: Subject): void {
+export function draftPrimitive(plan: ActionPlan, subject: Subject): void {
   if (subject.nextRole === Role.unknown) {
     subject.nextRole = subject.assigned === undefined ? Role.stopped : Role.started;
   }
@@ -34,8 +34,8 @@ export function draftPrimitive(plan: Plan, subject: Subject): void {
 
   const partial = subject.migration;
   if (partial !== undefined) {
-    const goesOn = migrates && active.count === 2 && current === partial.source && target === partial.target;
-    if (!goesOn) {
+    const continues = migrates && active.count === 2 && current === partial.source && target === partial.target;
+    if (!continues) {
       needsStop = true;
       subject.migration = undefined;
       migrates = false;
@@ -85,7 +85,7 @@ interface Activity {
  * Counts the nodes where the resource is active and picks the current one: the source of a partial migration; otherwise
  * the first clean node, if the resource can be recovered without fencing; otherwise the first node.
  */
-function activity(plan: Plan, subject: Subject): Activity {
+function activity(plan: ActionPlan, subject: Subject): Activity {
   const nodes = subject.of.activeNodes;
   const isClean = (node: Node): boolean => plan.isOnline(node) && !plan.isUnclean(node);
   const source = subject.migration?.source;
@@ -99,12 +99,12 @@ function activity(plan: Plan, subject: Subject): Activity {
 }
 
 /** The node that is treated as the resource's current location. */
-export const currentNode = (plan: Plan, subject: Subject): Node | undefined => activity(plan, subject).current;
+export const currentNode = (plan: ActionPlan, subject: Subject): Node | undefined => activity(plan, subject).current;
 
 // -------------------------------------------------------------- role changes
 
 /** Drafts a restart: down to stopped, then back up to the current role. */
-function draftRestart(plan: Plan, subject: Subject, needsStop: boolean, needsPromote: boolean): void {
+function draftRestart(plan: ActionPlan, subject: Subject, needsStop: boolean, needsPromote: boolean): void {
   subject.isRestarting = true;
   let { role } = subject;
   while (role !== Role.stopped) {
@@ -122,7 +122,7 @@ function draftRestart(plan: Plan, subject: Subject, needsStop: boolean, needsPro
 }
 
 /** Drafts the steps from the current role to the next role. */
-function draftRoleChange(plan: Plan, subject: Subject): void {
+function draftRoleChange(plan: ActionPlan, subject: Subject): void {
   let { role } = subject;
   while (role !== subject.nextRole) {
     const next = towards(role, subject.nextRole);
@@ -152,7 +152,7 @@ function towards(role: number, target: number): number {
 }
 
 /** Drafts the action for one role change. Returns false if the change needs no action. */
-function step(plan: Plan, subject: Subject, from: number, to: number, isOptionalStep: boolean): boolean {
+function step(plan: ActionPlan, subject: Subject, from: number, to: number, isOptionalStep: boolean): boolean {
   const node = subject.assigned;
   if (from === to) return false;
   if (to === Role.stopped) draftStops(plan, subject, isOptionalStep);
@@ -171,7 +171,7 @@ function step(plan: Plan, subject: Subject, from: number, to: number, isOptional
 const staysHere = (subject: Subject, node: Node): boolean =>
   subject.stopsUnexpected && subject.isRestarting && subject.nextRole > Role.stopped && subject.assigned === node;
 
-function draftStops(plan: Plan, subject: Subject, isOptionalStep: boolean): void {
+function draftStops(plan: ActionPlan, subject: Subject, isOptionalStep: boolean): void {
   let isOptionalHere = isOptionalStep;
   for (const node of subject.of.activeNodes) {
     if (staysHere(subject, node)) continue;
@@ -185,19 +185,19 @@ function draftStops(plan: Plan, subject: Subject, isOptionalStep: boolean): void
     else if (subject.isRestarting && subject.stopsUnexpected) stop.reason = 'being multiply active';
     if (!subject.isManaged) clear(stop, Flag.runnable);
     if (subject.of.needsUnfencing) {
-      plan.link(stop, plan.fencing(node, { operation: 'on', isOptional: true }), Means.thenImpliesFirst);
+      plan.link(stop, plan.fencing(node, { operation: 'on', isOptional: true }), OrderFlag.thenImpliesFirst);
     }
   }
 }
 
-function draftStart(plan: Plan, subject: Subject, node: Node, isOptionalStep: boolean): void {
+function draftStart(plan: ActionPlan, subject: Subject, node: Node, isOptionalStep: boolean): void {
   const start = plan.action(subject, 'start', { node, isOptional: true });
-  orderAfterUnfencing(plan, subject, node, start, Means.firstImpliesThen);
+  orderAfterUnfencing(plan, subject, node, start, OrderFlag.firstImpliesThen);
   if (isRunnable(start) && !isOptionalStep && subject.isManaged) clear(start, Flag.optional);
   if (staysHere(subject, node)) set(start, Flag.pseudo);
 }
 
-function draftPromotion(plan: Plan, subject: Subject, node: Node, isOptionalStep: boolean): void {
+function draftPromotion(plan: ActionPlan, subject: Subject, node: Node, isOptionalStep: boolean): void {
   const canStart = plan.findOn(subject, 'start_0', node).every(isRunnable);
   if (!canStart) {
     for (const promote of plan.findOn(subject, 'promote_0', node)) clear(promote, Flag.runnable);
@@ -207,7 +207,7 @@ function draftPromotion(plan: Plan, subject: Subject, node: Node, isOptionalStep
   if (staysHere(subject, node)) set(promote, Flag.pseudo);
 }
 
-function draftDemotions(plan: Plan, subject: Subject, isOptionalStep: boolean): void {
+function draftDemotions(plan: ActionPlan, subject: Subject, isOptionalStep: boolean): void {
   for (const node of subject.of.activeNodes) {
     if (!staysHere(subject, node)) plan.action(subject, 'demote', { node, isOptional: isOptionalStep });
   }
@@ -216,47 +216,52 @@ function draftDemotions(plan: Plan, subject: Subject, isOptionalStep: boolean): 
 // -------------------------------------------------------------- implicit orderings of primitives
 
 /** Orders stop before start, demote before stop, and start before promote. */
-export function orderPrimitive(plan: Plan, subject: Subject): void {
+export function orderPrimitive(plan: ActionPlan, subject: Subject): void {
   if (!subject.isManaged) return;
   const on = (operation: string): { subject: Subject; key: string } => ({ subject, key: keyOf(operation) });
-  plan.order(on('stop'), on('start'), Means.ordered | Means.firstImpliesThen | Means.restart);
+  plan.order(on('stop'), on('start'), OrderFlag.ordered | OrderFlag.firstImpliesThen | OrderFlag.restart);
   if (subject.top.of.isPromotable || subject.role > Role.unpromoted) {
-    plan.order(on('demote'), on('stop'), Means.promotedThenImpliesFirst);
-    plan.order(on('start'), on('promote'), Means.unrunnableFirstBlocks);
+    plan.order(on('demote'), on('stop'), OrderFlag.promotedThenImpliesFirst);
+    plan.order(on('start'), on('promote'), OrderFlag.unrunnableFirstBlocks);
   }
   if (plan.newest(subject, 'lrm_delete_0') !== undefined) orderProbeInsteadOf(plan, subject, 'lrm_delete');
 }
 
 /** Cancels the deletion of a history that a probe on the same node is about to rewrite. */
-function orderProbeInsteadOf(plan: Plan, subject: Subject, deletion: 'delete' | 'lrm_delete'): void {
-  const meaning = Means.ifOnSameNode | Means.thenCancelsFirst;
-  plan.order({ subject, key: keyOf(deletion) }, { subject, key: 'monitor_0' }, meaning);
+function orderProbeInsteadOf(plan: ActionPlan, subject: Subject, deletion: 'delete' | 'lrm_delete'): void {
+  const orderFlags = OrderFlag.ifOnSameNode | OrderFlag.thenCancelsFirst;
+  plan.order({ subject, key: keyOf(deletion) }, { subject, key: 'monitor_0' }, orderFlags);
 }
 
 /**
  * A launched resource starts after its launcher and stops before it. A guest connection stops after its launcher has
  * been probed.
  */
-export function orderLaunched(plan: Plan, subject: Subject): void {
+export function orderLaunched(plan: ActionPlan, subject: Subject): void {
   const { launcher } = subject;
   if (launcher === undefined || !subject.isManaged) return;
   const isConnection = primitive(subject).isConnection;
   if (isConnection) {
-    plan.orderActions(launcher, 'monitor', subject, 'stop', Means.ordered);
+    plan.orderActions(launcher, 'monitor', subject, 'stop', OrderFlag.ordered);
   } else if (primitive(launcher).isConnection || launcher.launched.some((one) => primitive(one).isConnection)) {
     return; // the resource runs on the remote node, whose orderings apply
   }
-  plan.orderActions(launcher, 'start', subject, 'start', Means.firstImpliesThen | Means.unrunnableFirstBlocks);
-  plan.orderActions(subject, 'stop', launcher, 'stop', Means.thenImpliesFirst);
+  plan.orderActions(launcher, 'start', subject, 'start', OrderFlag.firstImpliesThen | OrderFlag.unrunnableFirstBlocks);
+  plan.orderActions(subject, 'stop', launcher, 'stop', OrderFlag.thenImpliesFirst);
 }
 
 /** Deletes a resource's history on a node, after its stop and before its start. */
-export function draftCleanUp(plan: Plan, subject: Subject, node: Node, isOptionalStep: boolean): Draft | undefined {
+export function draftCleanUp(
+  plan: ActionPlan,
+  subject: Subject,
+  node: Node,
+  isOptionalStep: boolean,
+): ActionDraft | undefined {
   if (subject.isFailed || plan.isUnclean(node) || !plan.isOnline(node)) return undefined;
-  const meaning = isOptionalStep ? Means.firstImpliesThen : Means.ordered;
+  const orderFlags = isOptionalStep ? OrderFlag.firstImpliesThen : OrderFlag.ordered;
   const draft = plan.action(subject, 'delete', { node, isOptional: isOptionalStep });
   if (subject.isManaged) orderProbeInsteadOf(plan, subject, 'delete');
-  plan.orderActions(subject, 'stop', subject, 'delete', meaning);
-  plan.orderActions(subject, 'delete', subject, 'start', meaning);
+  plan.orderActions(subject, 'stop', subject, 'delete', orderFlags);
+  plan.orderActions(subject, 'delete', subject, 'start', orderFlags);
   return draft;
 }

@@ -5,16 +5,16 @@
 import { metaAttribute } from '@systole/cib';
 import { compatibleInstance } from '../graph/collective.ts';
 import { isPseudo, isRunnable } from '../graph/draft.ts';
-import { has, Means } from '../graph/link-meaning.ts';
+import { has, OrderFlag } from '../graph/order-flags.ts';
 import type { OrderRequest } from '../graph/order-request.ts';
-import type { Plan } from '../graph/plan.ts';
+import type { ActionPlan } from '../graph/action-plan.ts';
 import { isCollective } from '../graph/subject.ts';
-import type { Draft, Link, Subject } from '../graph/plan-elements.ts';
+import type { ActionDraft, Link, Subject } from '../graph/plan-elements.ts';
 
 const probeKey = 'monitor_0';
 
 /** Adds the probe orderings as links. Call it after `applyOrders`. */
-export function orderProbes(plan: Plan): void {
+export function orderProbes(plan: ActionPlan): void {
   if (!plan.subjects.some(({ drafts }) => drafts.has(probeKey))) return;
   const leading = leadingToRestarts(plan);
   for (const root of plan.roots) beforeRestarts(plan, root, leading);
@@ -26,22 +26,22 @@ export function orderProbes(plan: Plan): void {
  * Probes migratable resources before a node shuts down. Such a resource may have arrived without the node's executor
  * knowing, and would be left running.
  */
-function beforeShutdowns(plan: Plan): void {
+function beforeShutdowns(plan: ActionPlan): void {
   for (const node of plan.clusterState.nodes) {
     const shutdown = plan.single(`do_shutdown-${node.name}`);
     if (shutdown === undefined) continue;
     for (const subject of plan.subjects) {
       if (!subject.of.allowsMigration) continue;
-      for (const probe of plan.findOn(subject, probeKey, node)) plan.link(probe, shutdown, Means.ordered);
+      for (const probe of plan.findOn(subject, probeKey, node)) plan.link(probe, shutdown, OrderFlag.ordered);
     }
   }
 }
 
 /** All actions from which a chain of orderings can reach a start or promotion that needs a stop or demotion first. */
-function leadingToRestarts(plan: Plan): ReadonlySet<Draft> {
-  const leading = new Set<Draft>();
-  const waiting: Draft[] = [];
-  const add = (draft: Draft): void => {
+function leadingToRestarts(plan: ActionPlan): ReadonlySet<ActionDraft> {
+  const leading = new Set<ActionDraft>();
+  const waiting: ActionDraft[] = [];
+  const add = (draft: ActionDraft): void => {
     if (leading.has(draft)) return;
     leading.add(draft);
     waiting.push(draft);
@@ -51,22 +51,22 @@ function leadingToRestarts(plan: Plan): ReadonlySet<Draft> {
     if (undo !== undefined && draft.subject !== undefined && plan.find(draft.subject, undo).length > 0) add(draft);
   }
   for (let draft = waiting.pop(); draft !== undefined; draft = waiting.pop()) {
-    for (const { first, meaning } of draft.before) {
+    for (const { first, orderFlags } of draft.before) {
       const isOfWhole = first.subject !== undefined && first.subject.kind !== 'primitive';
-      if (has(meaning, Means.firstImpliesThen) || isOfWhole) add(first);
+      if (has(orderFlags, OrderFlag.firstImpliesThen) || isOfWhole) add(first);
     }
   }
   return leading;
 }
 
 /** The key of the action that must precede a repeated start or promotion: the stop or the demotion. */
-function undoOf(draft: Draft): string | undefined {
+function undoOf(draft: ActionDraft): string | undefined {
   if (draft.subject?.kind !== 'primitive') return undefined;
   if (draft.operation === 'start') return 'stop_0';
   return draft.operation === 'promote' ? 'demote_0' : undefined;
 }
 
-function beforeRestarts(plan: Plan, subject: Subject, leading: ReadonlySet<Draft>): void {
+function beforeRestarts(plan: ActionPlan, subject: Subject, leading: ReadonlySet<ActionDraft>): void {
   if (subject.kind !== 'primitive') {
     for (const child of subject.children) beforeRestarts(plan, child, leading);
     return;
@@ -82,14 +82,14 @@ function beforeRestarts(plan: Plan, subject: Subject, leading: ReadonlySet<Draft
 }
 
 /** Blocks instance starts if a probe is unrunnable, because the unprobed node could already be running an instance. */
-function beforeInstanceStarts(plan: Plan, probe: Draft, link: Link): void {
+function beforeInstanceStarts(plan: ActionPlan, probe: ActionDraft, link: Link): void {
   const { then } = link;
   const collective = then.subject;
   if (
     collective === undefined ||
     !isCollective(collective) ||
     isRunnable(probe) ||
-    has(link.meaning, Means.unrunnableFirstBlocks) ||
+    has(link.orderFlags, OrderFlag.unrunnableFirstBlocks) ||
     probe.subject?.top !== collective ||
     then.operation !== 'start'
   ) {
@@ -98,7 +98,7 @@ function beforeInstanceStarts(plan: Plan, probe: Draft, link: Link): void {
   for (const { then: start } of then.after) {
     if (start.operation !== 'start' || start.subject === undefined) continue;
     if (start.subject.of.activeNodes.length > 0 || start.subject.top !== collective) continue;
-    plan.link(probe, start, Means.ordered | Means.unrunnableFirstBlocks);
+    plan.link(probe, start, OrderFlag.ordered | OrderFlag.unrunnableFirstBlocks);
   }
 }
 
@@ -106,8 +106,13 @@ function beforeInstanceStarts(plan: Plan, probe: Draft, link: Link): void {
  * If a start that waits for the probe would force other resources to restart, orders their stops after the probe too.
  * Follows the chain of implied actions, visiting each action once per probe.
  */
-function beforeDependentRestarts(plan: Plan, probe: Draft, start: Draft, leading: ReadonlySet<Draft>): void {
-  const visited = new Set<Draft>();
+function beforeDependentRestarts(
+  plan: ActionPlan,
+  probe: ActionDraft,
+  start: ActionDraft,
+  leading: ReadonlySet<ActionDraft>,
+): void {
+  const visited = new Set<ActionDraft>();
   const waiting = [start];
   for (let after = waiting.pop(); after !== undefined; after = waiting.pop()) {
     if (visited.has(after)) continue;
@@ -115,7 +120,7 @@ function beforeDependentRestarts(plan: Plan, probe: Draft, start: Draft, leading
     const { subject } = after;
     const undo = undoOf(after);
     if (undo !== undefined && subject !== undefined && subject !== probe.subject) {
-      for (const down of plan.find(subject, undo)) if (!isPseudo(down)) plan.link(probe, down, Means.ordered);
+      for (const down of plan.find(subject, undo)) if (!isPseudo(down)) plan.link(probe, down, OrderFlag.ordered);
     }
     const interleaved =
       subject !== undefined && isCollective(subject) && metaAttribute(subject.of.meta, 'interleave')
@@ -128,12 +133,12 @@ function beforeDependentRestarts(plan: Plan, probe: Draft, start: Draft, leading
 }
 
 function leadsOn(
-  probe: Draft,
-  after: Draft,
+  probe: ActionDraft,
+  after: ActionDraft,
   link: Link,
   interleaved: { with: Subject | undefined } | undefined,
 ): boolean {
-  if (has(link.meaning, Means.firstImpliesThen)) return true;
+  if (has(link.orderFlags, OrderFlag.firstImpliesThen)) return true;
   const { subject } = after;
   const chained = link.then.subject;
   if (subject === undefined || subject.kind === 'primitive' || chained === undefined) return false;
@@ -145,23 +150,25 @@ function leadsOn(
  * Actions ordered after a resource's stop also wait for its probes, which may show that the resource must be stopped
  * first.
  */
-function beforeStops(plan: Plan, request: OrderRequest): void {
-  const { first, firstKey, firstDraft, then, thenKey, thenDraft, meaning } = request;
-  if (meaning === Means.nothing || first === undefined || first === then) return;
+function beforeStops(plan: ActionPlan, request: OrderRequest): void {
+  const { first, firstKey, firstDraft, then, thenKey, thenDraft, orderFlags } = request;
+  if (orderFlags === OrderFlag.nothing || first === undefined || first === then) return;
   if (firstDraft === undefined ? firstKey !== 'stop_0' : firstDraft.operation !== 'stop') return;
   const probes = plan.find(first, probeKey);
   if (probes.length === 0) return;
   const isThenStop = thenDraft === undefined ? thenKey === 'stop_0' : thenDraft.operation === 'stop';
   if (then !== undefined && first.launcher === then && isThenStop) return;
-  let means: number = Means.ordered | (meaning & (Means.ifFirstUnmigratable | Means.ifOnSameNode));
-  if (meaning === Means.ifRequiredOnSameNode || meaning === Means.ifOnSameNodeOrTarget) means = meaning;
+  let effectiveFlags: number =
+    OrderFlag.ordered | (orderFlags & (OrderFlag.ifFirstUnmigratable | OrderFlag.ifOnSameNode));
+  if (orderFlags === OrderFlag.ifRequiredOnSameNode || orderFlags === OrderFlag.ifOnSameNodeOrTarget)
+    effectiveFlags = orderFlags;
   const thens = thenDraft !== undefined ? [thenDraft] : then === undefined ? [] : plan.find(then, thenKey);
   for (const probe of probes) {
-    for (const draft of thens) if (mustWaitForProbe(probe, draft)) plan.link(probe, draft, means);
+    for (const draft of thens) if (mustWaitForProbe(probe, draft)) plan.link(probe, draft, effectiveFlags);
   }
 }
 
-function mustWaitForProbe(probe: Draft, then: Draft): boolean {
+function mustWaitForProbe(probe: ActionDraft, then: ActionDraft): boolean {
   // A node is probed after it is unfenced. A probe delays the shutdown of its own node only.
   if (then.operation === 'stonith' && then.fencing === 'on' && then.node === probe.node) return false;
   return !(then.operation === 'do_shutdown' && then.node !== probe.node);

@@ -1,17 +1,17 @@
 /** Probes. Before a resource starts anywhere, it is probed on every node where its state is unknown. */
 import { clear, Flag, isRunnable } from '../graph/draft.ts';
 import { assignedNode, isCollective, isGroupOrMore, primitive, Role } from '../graph/subject.ts';
-import { Means } from '../graph/link-meaning.ts';
-import type { Plan } from '../graph/plan.ts';
+import { OrderFlag } from '../graph/order-flags.ts';
+import type { ActionPlan } from '../graph/action-plan.ts';
 import type { BundleInstance, Node } from '../cluster-state/nodes-and-instances.ts';
 import { whyUnsupported } from '../read-configuration/unsupported-connections.ts';
 import { NOT_RUNNING, RUNNING_PROMOTED } from './exit-codes.ts';
 import { remoteState } from './remote-state.ts';
 import { orderAfterUnfencing } from './unfencing.ts';
-import type { Draft, Subject } from '../graph/plan-elements.ts';
+import type { ActionDraft, Subject } from '../graph/plan-elements.ts';
 
 /** Drafts all probes. A remote node whose connection is unrecoverable cannot be probed and is fenced instead. */
-export function draftProbes(plan: Plan): void {
+export function draftProbes(plan: ActionPlan): void {
   if (!plan.clusterState.options.probes) return;
   for (const node of plan.clusterState.nodes) {
     if (!plan.isOnline(node)) {
@@ -30,16 +30,16 @@ export function draftProbes(plan: Plan): void {
   }
 }
 
-function isKnownToBeOff(plan: Plan, guest: Node): boolean {
+function isKnownToBeOff(plan: ActionPlan, guest: Node): boolean {
   const machine = plan.launcherOf(guest)?.of;
   if (machine === undefined) return true;
-  const isAsked = (node: Node): boolean =>
+  const isProbed = (node: Node): boolean =>
     node.kind === 'guest' || !plan.isOnline(node) || machine.probedNodes.has(node);
-  return machine.activeNodes.length === 0 && plan.clusterState.nodes.every(isAsked);
+  return machine.activeNodes.length === 0 && plan.clusterState.nodes.every(isProbed);
 }
 
 /** Drafts the probes of a resource on a node. Returns true if any probe was drafted. */
-function probe(plan: Plan, subject: Subject, node: Node): boolean {
+function probe(plan: ActionPlan, subject: Subject, node: Node): boolean {
   switch (subject.kind) {
     case 'clone':
       return probeClone(plan, subject, node);
@@ -50,13 +50,13 @@ function probe(plan: Plan, subject: Subject, node: Node): boolean {
   }
 }
 
-const probeAll = (plan: Plan, subjects: readonly Subject[], node: Node): boolean => {
+const probeAll = (plan: ActionPlan, subjects: readonly Subject[], node: Node): boolean => {
   let isAny = false;
   for (const subject of subjects) isAny = probe(plan, subject, node) || isAny;
   return isAny;
 };
 
-function probeClone(plan: Plan, clone: Subject, node: Node): boolean {
+function probeClone(plan: ActionPlan, clone: Subject, node: Node): boolean {
   if (hasExclusiveProbes(plan, clone) && discoveryOn(plan, clone, node) !== 'exclusive') return false;
   if (clone.of.isUnique) return probeAll(plan, clone.children, node);
   // Anonymous instances are interchangeable, so probe only one: preferably the one known on, or assigned to, the node.
@@ -72,7 +72,7 @@ const isKnownOn = (subject: Subject, node: Node): boolean =>
     ? subject.children.some((child) => isKnownOn(child, node))
     : subject.of.probedNodes.has(node);
 
-function probeBundle(plan: Plan, bundle: Subject, node: Node): boolean {
+function probeBundle(plan: ActionPlan, bundle: Subject, node: Node): boolean {
   const { perHost } = bundle.of as BundleInstance;
   let isAny = false;
   for (const replica of bundle.replicas) {
@@ -84,28 +84,28 @@ function probeBundle(plan: Plan, bundle: Subject, node: Node): boolean {
       // With one replica per host, no container starts on a node until the other containers have been probed there.
       for (const other of perHost === 1 ? bundle.replicas : []) {
         if (other === replica) continue;
-        const meaning = Means.ordered | Means.ifOnSameNode;
-        plan.orderActions(container, 'monitor', other.container, 'start', meaning);
+        const orderFlags = OrderFlag.ordered | OrderFlag.ifOnSameNode;
+        plan.orderActions(container, 'monitor', other.container, 'start', orderFlags);
       }
     }
     if (remote !== undefined && probe(plan, remote, node)) {
       const draft = plan.newest(remote, 'monitor_0', node);
       if (draft !== undefined) {
         isAny = true;
-        plan.order({ subject: container, key: 'start_0' }, { draft }, Means.nestedRemoteProbe);
+        plan.order({ subject: container, key: 'start_0' }, { draft }, OrderFlag.nestedRemoteProbe);
       }
     }
   }
   return isAny;
 }
 
-const hasExclusiveProbes = (plan: Plan, subject: Subject): boolean =>
+const hasExclusiveProbes = (plan: ActionPlan, subject: Subject): boolean =>
   plan.placement.places[subject.of.index]?.hasExclusiveProbes ?? subject.of.hasExclusiveProbes;
 
-const discoveryOn = (plan: Plan, subject: Subject, node: Node): string | undefined =>
+const discoveryOn = (plan: ActionPlan, subject: Subject, node: Node): string | undefined =>
   plan.placement.places[subject.of.index]?.allowedOn(node)?.discovery;
 
-function probeOnNode(plan: Plan, subject: Subject, node: Node): boolean {
+function probeOnNode(plan: ActionPlan, subject: Subject, node: Node): boolean {
   if (node.kind !== 'member' && !canBeOnRemote(subject, node)) return false;
   if (subject.children.length > 0) return probeAll(plan, subject.children, node);
   if (subject.kind !== 'primitive') return false; // an empty group
@@ -132,7 +132,7 @@ function canBeOnRemote(subject: Subject, node: Node): boolean {
  * Whether a guest node stays up and must be probed. A guest that is down or will be stopped first runs nothing and
  * needs no probes.
  */
-function isGuestStaying(plan: Plan, subject: Subject, node: Node): boolean {
+function isGuestStaying(plan: ActionPlan, subject: Subject, node: Node): boolean {
   const guest = plan.launcherOf(node);
   if (guest === undefined) return true;
   const { top } = subject;
@@ -140,7 +140,7 @@ function isGuestStaying(plan: Plan, subject: Subject, node: Node): boolean {
   if (guest.role === Role.stopped) {
     // The guest may be running on a node where it has not been probed yet.
     if (isOutOfReach || (guest.assigned !== undefined && !guest.of.probedNodes.has(guest.assigned))) {
-      plan.orderActions(guest, 'monitor', top, 'start', Means.ordered);
+      plan.orderActions(guest, 'monitor', top, 'start', OrderFlag.ordered);
     }
     return false;
   }
@@ -152,23 +152,29 @@ function isGuestStaying(plan: Plan, subject: Subject, node: Node): boolean {
     ? isStopping && guest.isManaged
     : isStopping || plan.needsReset(node) || plan.isUnclean(node);
   if (!willStop) return true;
-  plan.orderActions(guest, 'stop', top, 'start', Means.ordered | (isOutOfReach ? Means.unrunnableFirstBlocks : 0));
+  plan.orderActions(
+    guest,
+    'stop',
+    top,
+    'start',
+    OrderFlag.ordered | (isOutOfReach ? OrderFlag.unrunnableFirstBlocks : 0),
+  );
   return false;
 }
 
-function draftProbe(plan: Plan, subject: Subject, node: Node): void {
+function draftProbe(plan: ActionPlan, subject: Subject, node: Node): void {
   const draft = plan.action(subject, 'monitor', { node, isOptional: false });
   clear(draft, Flag.optional); // unmanaged resources are probed too
   if (!plan.isOnline(node)) clear(draft, Flag.runnable);
-  orderAfterUnfencing(plan, subject, node, draft, Means.ordered);
+  orderAfterUnfencing(plan, subject, node, draft, OrderFlag.ordered);
   expect(draft, subject, node);
   // For a clone instance, the whole clone waits for the probe.
   const top = isCollective(subject.top) ? subject.top : subject;
   const isActive = isGroupOrMore(top) ? anyActive(top) : top.of.activeNodes.length > 0;
-  const holdsBack = !isRunnable(draft) && !isActive ? Means.unrunnableFirstBlocks : 0;
-  plan.order({ draft }, { subject: top, key: 'start_0' }, Means.ordered | holdsBack);
-  if (mayBePromotedOn(top, node)) plan.order({ draft }, { subject: top, key: 'promote_0' }, Means.ordered);
-  for (const reload of plan.find(top, 'reload-agent_0')) plan.order({ draft }, { draft: reload }, Means.ordered);
+  const holdsBack = !isRunnable(draft) && !isActive ? OrderFlag.unrunnableFirstBlocks : 0;
+  plan.order({ draft }, { subject: top, key: 'start_0' }, OrderFlag.ordered | holdsBack);
+  if (mayBePromotedOn(top, node)) plan.order({ draft }, { subject: top, key: 'promote_0' }, OrderFlag.ordered);
+  for (const reload of plan.find(top, 'reload-agent_0')) plan.order({ draft }, { draft: reload }, OrderFlag.ordered);
 }
 
 /**
@@ -181,7 +187,7 @@ const mayBePromotedOn = (top: Subject, node: Node): boolean =>
 const anyActive = (subject: Subject): boolean => subject.of.activeNodes.length > 0 || subject.children.some(anyActive);
 
 /** Sets the probe's expected exit code from the known state: not running, or promoted. */
-function expect(draft: Draft, subject: Subject, node: Node): void {
+function expect(draft: ActionDraft, subject: Subject, node: Node): void {
   if (!subject.of.activeNodes.includes(node)) draft.expectedExitCode = NOT_RUNNING;
   else if (subject.role === Role.promoted) draft.expectedExitCode = RUNNING_PROMOTED;
 }

@@ -3,15 +3,15 @@
  * (`required db stop`) or, without a note, from the action's effect on its resource.
  */
 import { Flag, isOptional } from '../graph/draft.ts';
-import { has } from '../graph/link-meaning.ts';
-import type { Plan } from '../graph/plan.ts';
+import { has } from '../graph/order-flags.ts';
+import type { ActionPlan } from '../graph/action-plan.ts';
 import { Role } from '../graph/subject.ts';
 import { currentNode } from './primitive.ts';
-import type { Draft, Subject } from '../graph/plan-elements.ts';
+import type { ActionDraft, Subject } from '../graph/plan-elements.ts';
 
 /** Returns undefined for pseudo-actions that exist only to order other actions. */
-export function reasonFor(plan: Plan, draft: Draft): string | undefined {
-  if (draft.reason !== undefined) return noteInWords(draft.reason);
+export function reasonFor(plan: ActionPlan, draft: ActionDraft): string | undefined {
+  if (draft.reason !== undefined) return describeNote(draft.reason);
   const { subject, operation } = draft;
   if (operation === 'do_shutdown') return 'the node requested shutdown';
   if (subject === undefined) return undefined;
@@ -43,21 +43,21 @@ export function reasonFor(plan: Plan, draft: Draft): string | undefined {
   }
 }
 
-function monitorReason(draft: Draft, subject: Subject): string {
+function monitorReason(draft: ActionDraft, subject: Subject): string {
   if (draft.intervalMs === 0) return 'its state on that node is unknown';
   if (has(draft.flags, Flag.reschedule)) return 'its definition has changed';
   if (draft.expectedExitCode === 7) return 'it must not run there';
   return subject.nextRole === Role.promoted ? 'it will be promoted there' : 'it will run there';
 }
 
-function startReason(plan: Plan, draft: Draft, subject: Subject): string {
+function startReason(plan: ActionPlan, draft: ActionDraft, subject: Subject): string {
   const from = currentNode(plan, subject);
   if (from === undefined) return 'it was placed there';
   if (from !== draft.node) return `it moves there from ${from.name}`;
   return subject.isFailed ? 'it failed there' : 'it restarts there';
 }
 
-function stopReason(plan: Plan, draft: Draft, subject: Subject): string {
+function stopReason(plan: ActionPlan, draft: ActionDraft, subject: Subject): string {
   const to = subject.assigned;
   if (to === undefined || subject.nextRole === Role.stopped) return 'it is not allowed to run';
   if (to !== draft.node) return subject.isFailed ? `it failed there and moves to ${to.name}` : `it moves to ${to.name}`;
@@ -97,9 +97,9 @@ const known: Readonly<Record<string, string>> = {
  * Converts a scheduler note into operator text: `required db stop` → `db stop is required, which implies this action`.
  * Other notes are returned unchanged.
  */
-export function noteInWords(note: string): string;
-export function noteInWords(note: string | undefined): string | undefined;
-export function noteInWords(note: string | undefined): string | undefined {
+export function describeNote(note: string): string;
+export function describeNote(note: string | undefined): string | undefined;
+export function describeNote(note: string | undefined): string | undefined {
   if (note === undefined) return undefined;
   const words = known[note];
   if (words !== undefined) return words;

@@ -5,12 +5,12 @@
 import type { OperationConfig } from '../config/operations.ts';
 import { keyOf } from '../graph/action-keys.ts';
 import { clear, Flag, isOptional, isRunnable, note, set } from '../graph/draft.ts';
-import { Means } from '../graph/link-meaning.ts';
-import type { Plan } from '../graph/plan.ts';
+import { OrderFlag } from '../graph/order-flags.ts';
+import type { ActionPlan } from '../graph/action-plan.ts';
 import { primitive, Role } from '../graph/subject.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import { NOT_RUNNING, RUNNING_PROMOTED } from './exit-codes.ts';
-import type { Draft, Subject } from '../graph/plan-elements.ts';
+import type { ActionDraft, Subject } from '../graph/plan-elements.ts';
 
 /** Operations that change a resource's state and therefore cannot be recurring. */
 const oneShot: ReadonlySet<string> = new Set([
@@ -39,11 +39,11 @@ function recurringOperations(subject: Subject): readonly OperationConfig[] {
   );
 }
 
-export function draftRecurring(plan: Plan, subject: Subject): void {
+export function draftRecurring(plan: ActionPlan, subject: Subject): void {
   if (subject.isBlocked || subject.of.isMaintenance) return;
   const node = subject.assigned;
   const operations = recurringOperations(subject);
-  let start: Draft | undefined;
+  let start: ActionDraft | undefined;
   if (node !== undefined && !node.isMaintenance && (subject.nextRole !== Role.stopped || !subject.isManaged)) {
     start = plan.action(subject, 'start', { node, isOptional: true });
   }
@@ -68,7 +68,13 @@ const roleOfOperation = (operation: OperationConfig): number => {
   }
 };
 
-function draftForActive(plan: Plan, subject: Subject, start: Draft, node: Node, operation: OperationConfig): void {
+function draftForActive(
+  plan: ActionPlan,
+  subject: Subject,
+  start: ActionDraft,
+  node: Node,
+  operation: OperationConfig,
+): void {
   const role = roleOfOperation(operation);
   if (role === Role.stopped) return;
   const key = keyOf(operation.name, operation.intervalMs);
@@ -86,26 +92,26 @@ function draftForActive(plan: Plan, subject: Subject, start: Draft, node: Node, 
   if (!isRunnable(start) || !plan.isOnline(node) || plan.isUnclean(node)) clear(monitor, Flag.runnable);
   if (subject.nextRole === Role.promoted) monitor.expectedExitCode = RUNNING_PROMOTED;
   if (!subject.isManaged) return;
-  const after = (what: string, meaning: number): void =>
-    plan.order({ subject, key: keyOf(what) }, { draft: monitor }, meaning);
-  after('start', Means.firstImpliesThen | Means.unrunnableFirstBlocks);
-  if (subject.isReloading) after('reload-agent', Means.firstImpliesThen | Means.unrunnableFirstBlocks);
+  const after = (what: string, orderFlags: number): void =>
+    plan.order({ subject, key: keyOf(what) }, { draft: monitor }, orderFlags);
+  after('start', OrderFlag.firstImpliesThen | OrderFlag.unrunnableFirstBlocks);
+  if (subject.isReloading) after('reload-agent', OrderFlag.firstImpliesThen | OrderFlag.unrunnableFirstBlocks);
   // The executor cancels all monitors before a role change, including one for the next role, so the monitor must be
   // scheduled again.
-  const renews = plan.clusterState.options.isLive ? Means.firstImpliesThen : 0;
-  const afterRole = Means.ordered | Means.unrunnableFirstBlocks | renews;
+  const renews = plan.clusterState.options.isLive ? OrderFlag.firstImpliesThen : 0;
+  const afterRole = OrderFlag.ordered | OrderFlag.unrunnableFirstBlocks | renews;
   if (subject.nextRole === Role.promoted) after('promote', afterRole);
   else if (subject.role === Role.promoted) after('demote', afterRole);
 }
 
 /** Whether the operation is already active on the node, and neither it nor its resource is about to be restarted. */
-function isRunningUnchanged(plan: Plan, subject: Subject, key: string, node: Node, start: Draft): boolean {
+function isRunningUnchanged(plan: ActionPlan, subject: Subject, key: string, node: Node, start: ActionDraft): boolean {
   if (!isOptional(start)) return false;
   const running = plan.findOn(subject, key, node);
   return running.length > 0 && running.every((draft) => (draft.flags & Flag.reschedule) === 0);
 }
 
-function cancelForRoleChange(plan: Plan, subject: Subject, operation: OperationConfig, node: Node): void {
+function cancelForRoleChange(plan: ActionPlan, subject: Subject, operation: OperationConfig, node: Node): void {
   const cancel = draftCancel(plan, subject, operation.name, operation.intervalMs, node);
   let before: string | undefined;
   if (subject.role === Role.promoted) before = 'demote';
@@ -113,11 +119,12 @@ function cancelForRoleChange(plan: Plan, subject: Subject, operation: OperationC
     if (subject.nextRole === Role.promoted) before = 'promote';
     else if (subject.nextRole === Role.stopped) before = 'stop';
   }
-  if (before !== undefined) plan.order({ draft: cancel }, { subject, key: keyOf(before) }, Means.unrunnableFirstBlocks);
+  if (before !== undefined)
+    plan.order({ draft: cancel }, { subject, key: keyOf(before) }, OrderFlag.unrunnableFirstBlocks);
 }
 
 /** A monitor with `role=Stopped` verifies on every other node that the resource is not running there. */
-function draftForStopped(plan: Plan, subject: Subject, home: Node | undefined, operation: OperationConfig): void {
+function draftForStopped(plan: ActionPlan, subject: Subject, home: Node | undefined, operation: OperationConfig): void {
   if (roleOfOperation(operation) !== Role.stopped || !subject.of.isUnique) return;
   const { name, intervalMs } = operation;
   const key = keyOf(name, intervalMs);
@@ -126,7 +133,7 @@ function draftForStopped(plan: Plan, subject: Subject, home: Node | undefined, o
       if (plan.findOn(subject, key, node).length === 0) continue;
       const cancel = draftCancel(plan, subject, name, intervalMs, node);
       if (subject.nextRole === Role.started || subject.nextRole === Role.unpromoted) {
-        plan.order({ draft: cancel }, { subject, key: 'start_0' }, Means.unrunnableFirstBlocks);
+        plan.order({ draft: cancel }, { subject, key: 'start_0' }, OrderFlag.unrunnableFirstBlocks);
       }
       continue;
     }
@@ -134,13 +141,14 @@ function draftForStopped(plan: Plan, subject: Subject, home: Node | undefined, o
     const monitor = plan.action(subject, name, { node, isOptional: isRunning, intervalMs });
     monitor.expectedExitCode = NOT_RUNNING;
     if (subject.isManaged) {
-      for (const probe of plan.find(subject, 'monitor_0', node)) plan.link(probe, monitor, Means.unrunnableFirstBlocks);
+      for (const probe of plan.find(subject, 'monitor_0', node))
+        plan.link(probe, monitor, OrderFlag.unrunnableFirstBlocks);
     }
     for (const stop of plan.findOn(subject, 'stop_0', node)) {
       if (!isOptional(stop) && !isOptional(monitor) && !subject.isManaged) set(monitor, Flag.optional);
       if (!isRunnable(stop)) clear(monitor, Flag.runnable);
       if (subject.isManaged) {
-        plan.order({ draft: stop }, { draft: monitor }, Means.firstImpliesThen | Means.unrunnableFirstBlocks);
+        plan.order({ draft: stop }, { draft: monitor }, OrderFlag.firstImpliesThen | OrderFlag.unrunnableFirstBlocks);
       }
     }
     if (!plan.isOnline(node) || plan.isUnclean(node)) clear(monitor, Flag.runnable);
@@ -148,7 +156,13 @@ function draftForStopped(plan: Plan, subject: Subject, home: Node | undefined, o
 }
 
 /** Cancels a recurring operation by turning the draft with its key into a cancellation. */
-export function draftCancel(plan: Plan, subject: Subject, operation: string, intervalMs: number, node: Node): Draft {
+export function draftCancel(
+  plan: ActionPlan,
+  subject: Subject,
+  operation: string,
+  intervalMs: number,
+  node: Node,
+): ActionDraft {
   const cancel = plan.action(subject, 'cancel', {
     node,
     isOptional: false,

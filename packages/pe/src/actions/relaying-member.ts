@@ -4,13 +4,13 @@
  */
 import { currentNode } from './primitive.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
-import type { Draft } from '../graph/plan-elements.ts';
-import type { Plan } from '../graph/plan.ts';
+import type { ActionDraft } from '../graph/plan-elements.ts';
+import type { ActionPlan } from '../graph/action-plan.ts';
 
 /** Operations that run before the connection moves. */
 const beforeMove: ReadonlySet<string> = new Set(['cancel', 'stop', 'demote', 'migrate_from', 'migrate_to']);
 
-export function viaFor(plan: Plan, draft: Draft): Node | undefined {
+export function viaFor(plan: ActionPlan, draft: ActionDraft): Node | undefined {
   const { node } = draft;
   if (draft.operation === 'stonith' || node === undefined || node.kind === 'member') return undefined;
   const connection = plan.connectionOf(node);

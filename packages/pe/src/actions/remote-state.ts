@@ -1,5 +1,5 @@
 /** The expected state of a remote node's connection during this transition. */
-import type { Plan } from '../graph/plan.ts';
+import type { ActionPlan } from '../graph/action-plan.ts';
 import { Role } from '../graph/subject.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import { currentNode } from './primitive.ts';
@@ -17,7 +17,7 @@ export type RemoteState =
   | 'stopped';
 
 /** The connection state of a remote or guest node. */
-export function remoteState(plan: Plan, node: Node): RemoteState {
+export function remoteState(plan: ActionPlan, node: Node): RemoteState {
   const connection = plan.connectionOf(node);
   if (connection === undefined) return 'unknown';
   const host = currentNode(plan, connection);

@@ -3,25 +3,25 @@
  * connection is unrecoverable is fenced.
  */
 import { isOptional, isPseudo } from '../graph/draft.ts';
-import { Means } from '../graph/link-meaning.ts';
-import type { Plan } from '../graph/plan.ts';
+import { OrderFlag } from '../graph/order-flags.ts';
+import type { ActionPlan } from '../graph/action-plan.ts';
 import { isPrimitive, primitive, Role } from '../graph/subject.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import { currentNode } from './primitive.ts';
 import { remoteState } from './remote-state.ts';
-import type { Draft, Subject } from '../graph/plan-elements.ts';
+import type { ActionDraft, Subject } from '../graph/plan-elements.ts';
 
 type Kind = 'up' | 'stop' | 'demote' | 'monitor' | 'recurring' | 'other';
 
 /** Adds these orderings for every action drafted so far. */
-export function orderRemoteActions(plan: Plan): void {
+export function orderRemoteActions(plan: ActionPlan): void {
   if (plan.clusterState.nodes.every((node) => node.kind === 'member')) return;
   // Newest first, as in all passes over the drafts.
   for (const draft of plan.drafts.toReversed()) {
     const { subject, node } = draft;
     if (subject === undefined) continue;
     if (isPrimitive(subject) && primitive(subject).isConnection && draft.operation === 'clear_failcount') {
-      plan.order({ draft }, { subject, key: 'start_0' }, Means.ordered);
+      plan.order({ draft }, { subject, key: 'start_0' }, OrderFlag.ordered);
       continue;
     }
     if (node === undefined || node.kind === 'member' || isPseudo(draft)) continue;
@@ -30,7 +30,7 @@ export function orderRemoteActions(plan: Plan): void {
     // A resource that moves to a remote node keeps running on its current node until the connection is up.
     if (draft.operation === 'start') {
       for (const stop of subject.drafts.get('stop_0') ?? []) {
-        if (stop.node !== node) plan.order({ subject: connection, key: 'start_0' }, { draft: stop }, Means.ordered);
+        if (stop.node !== node) plan.order({ subject: connection, key: 'start_0' }, { draft: stop }, OrderFlag.ordered);
       }
     }
     if (connection.launcher === undefined) orderBehindConnection(plan, draft, connection);
@@ -38,7 +38,7 @@ export function orderRemoteActions(plan: Plan): void {
   }
 }
 
-function kindOf(draft: Draft): Kind {
+function kindOf(draft: ActionDraft): Kind {
   switch (draft.operation) {
     case 'start':
     case 'promote':
@@ -55,27 +55,31 @@ function kindOf(draft: Draft): Kind {
   }
 }
 
-const startThen = (plan: Plan, first: Subject, draft: Draft, more: number): void =>
-  plan.order({ subject: first, key: 'start_0' }, { draft }, Means.guestAllowed | Means.unrunnableFirstBlocks | more);
+const startThen = (plan: ActionPlan, first: Subject, draft: ActionDraft, more: number): void =>
+  plan.order(
+    { subject: first, key: 'start_0' },
+    { draft },
+    OrderFlag.guestAllowed | OrderFlag.unrunnableFirstBlocks | more,
+  );
 
-const thenStop = (plan: Plan, draft: Draft, connection: Subject, more: number): void =>
-  plan.order({ draft }, { subject: connection, key: 'stop_0' }, Means.guestAllowed | more);
+const thenStop = (plan: ActionPlan, draft: ActionDraft, connection: Subject, more: number): void =>
+  plan.order({ draft }, { subject: connection, key: 'stop_0' }, OrderFlag.guestAllowed | more);
 
 /** Orders an action on a remote node. The connection can be lost while the node and its resources keep running. */
-function orderBehindConnection(plan: Plan, draft: Draft, connection: Subject): void {
+function orderBehindConnection(plan: ActionPlan, draft: ActionDraft, connection: Subject): void {
   const node = draft.node;
   if (node === undefined) return;
   const state = remoteState(plan, node);
   switch (kindOf(draft)) {
     case 'up':
       // A resource that starts behind a failed connection is recovered together with the connection.
-      startThen(plan, connection, draft, state === 'failed' ? Means.firstImpliesThen : 0);
+      startThen(plan, connection, draft, state === 'failed' ? OrderFlag.firstImpliesThen : 0);
       return;
     case 'stop':
       if (state === 'failed') {
         plan.mustFence(node, 'resources are active but connection is unrecoverable');
       } else if (state === 'alive' || connection.nextRole === Role.stopped) {
-        thenStop(plan, draft, connection, Means.thenImpliesFirst);
+        thenStop(plan, draft, connection, OrderFlag.thenImpliesFirst);
       } else {
         startThen(plan, connection, draft, 0);
       }
@@ -84,7 +88,7 @@ function orderBehindConnection(plan: Plan, draft: Draft, connection: Subject): v
       if (state === 'resting' || state === 'unknown') startThen(plan, connection, draft, 0);
       return;
     case 'recurring':
-      startThen(plan, connection, draft, Means.firstImpliesThen);
+      startThen(plan, connection, draft, OrderFlag.firstImpliesThen);
       return;
     default:
       if (draft.operation === 'monitor' && state === 'failed') {
@@ -92,10 +96,10 @@ function orderBehindConnection(plan: Plan, draft: Draft, connection: Subject): v
       }
       if (state === 'stopped' && currentNode(plan, connection) !== undefined) {
         // The connection is being stopped and will not restart, so run probes before it stops.
-        thenStop(plan, draft, connection, Means.unrunnableFirstBlocks);
+        thenStop(plan, draft, connection, OrderFlag.unrunnableFirstBlocks);
       } else if (draft.operation === 'monitor' && state === 'alive' && isRestarted(plan, connection)) {
         // Stops on the node precede the connection's restart and may wait for this probe.
-        thenStop(plan, draft, connection, Means.ordered);
+        thenStop(plan, draft, connection, OrderFlag.ordered);
       } else {
         startThen(plan, connection, draft, 0);
       }
@@ -103,7 +107,7 @@ function orderBehindConnection(plan: Plan, draft: Draft, connection: Subject): v
 }
 
 /** Whether a healthy connection is being restarted. Always false outside a live cluster. */
-function isRestarted(plan: Plan, connection: Subject): boolean {
+function isRestarted(plan: ActionPlan, connection: Subject): boolean {
   const isStarted = plan.find(connection, 'start_0').some((start) => !isOptional(start));
   return plan.clusterState.options.isLive && !connection.isFailed && isStarted;
 }
@@ -113,7 +117,13 @@ function isRestarted(plan: Plan, connection: Subject): boolean {
  * or container is about to stop, there will be no next connection, so the guest is fenced instead. A migrating virtual
  * machine is an exception, because its stop does not affect the resources inside it.
  */
-function orderWhileCutOff(plan: Plan, draft: Draft, node: Node, connection: Subject, launcher: Subject): void {
+function orderWhileCutOff(
+  plan: ActionPlan,
+  draft: ActionDraft,
+  node: Node,
+  connection: Subject,
+  launcher: Subject,
+): void {
   const mayMigrate = launcher.of.allowsMigration && launcher.assigned !== undefined && !launcher.isFailed;
   if (!mayMigrate && plan.find(launcher, 'stop_0').some((stop) => !isOptional(stop))) {
     plan.mustFence(node, 'it must stop but is not connected');
@@ -122,15 +132,15 @@ function orderWhileCutOff(plan: Plan, draft: Draft, node: Node, connection: Subj
   startThen(plan, connection, draft, 0);
   // If the guest cannot be reconnected, its instance stays promoted, so no other instance may be promoted.
   if (draft.operation === 'demote' && draft.subject !== undefined && !isOptional(draft))
-    plan.order({ draft }, { subject: draft.subject.top, key: 'promote_0' }, Means.unrunnableFirstBlocks);
+    plan.order({ draft }, { subject: draft.subject.top, key: 'promote_0' }, OrderFlag.unrunnableFirstBlocks);
 }
 
 /** Orders an action on a guest node, which starts and stops with its launcher (the virtual machine or container). */
-function orderInGuest(plan: Plan, draft: Draft, connection: Subject, launcher: Subject): void {
+function orderInGuest(plan: ActionPlan, draft: ActionDraft, connection: Subject, launcher: Subject): void {
   if (launcher.isFailed && draft.node !== undefined) plan.mustFence(draft.node, 'container failed');
   switch (kindOf(draft)) {
     case 'up':
-      startThen(plan, launcher, draft, Means.firstImpliesThen);
+      startThen(plan, launcher, draft, OrderFlag.firstImpliesThen);
       startThen(plan, connection, draft, 0);
       return;
     case 'stop':
@@ -140,7 +150,7 @@ function orderInGuest(plan: Plan, draft: Draft, connection: Subject, launcher: S
       if (!launcher.isFailed) thenStop(plan, draft, connection, 0); // otherwise the guest's stop implies this action
       return;
     case 'recurring':
-      if (draft.operation === 'monitor') startThen(plan, connection, draft, Means.firstImpliesThen);
+      if (draft.operation === 'monitor') startThen(plan, connection, draft, OrderFlag.firstImpliesThen);
       return;
     default:
       startThen(plan, connection, draft, 0);

@@ -4,16 +4,16 @@
  * start had completed stops first.
  */
 import { startCallsName } from '@systole/cib';
-import { Means } from '../graph/link-meaning.ts';
+import { OrderFlag } from '../graph/order-flags.ts';
 import type { Side } from '../graph/order-request.ts';
-import type { Plan } from '../graph/plan.ts';
+import type { ActionPlan } from '../graph/action-plan.ts';
 import { primitive } from '../graph/subject.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import { isLeaving } from './successors.ts';
 import type { Subject } from '../graph/plan-elements.ts';
 import { historyOn } from '../read-status/resource-history.ts';
 
-export function orderRemovedStops(plan: Plan): void {
+export function orderRemovedStops(plan: ActionPlan): void {
   const onNode = new Map<Node, StartedOn[]>();
   for (const subject of plan.roots.filter(isLeaving)) {
     for (const node of subject.of.activeNodes) {
@@ -25,13 +25,13 @@ export function orderRemovedStops(plan: Plan): void {
     }
   }
   for (const here of onNode.values()) {
-    for (const later of here) {
-      const before = here.filter(({ ended }) => ended < later.began);
+    for (const enqueue of here) {
+      const before = here.filter(({ ended }) => ended < enqueue.began);
       // Skip orderings that are already implied through a resource that started in between.
       const latest = Math.max(...before.map(({ began }) => began));
       for (const earlier of before) {
         if (earlier.ended < latest) continue;
-        plan.order(stopOf(later), stopOf(earlier), Means.ordered | Means.ifOnSameNode);
+        plan.order(stopOf(enqueue), stopOf(earlier), OrderFlag.ordered | OrderFlag.ifOnSameNode);
       }
     }
   }

@@ -4,7 +4,7 @@ import { INFINITY } from '@systole/cib';
 import type { Placement } from '../placement/placement.ts';
 import type { ColocationRule, Constraints } from '../constraints/constraint.ts';
 import { type Instance, rank, topOf, type Node } from '../cluster-state/nodes-and-instances.ts';
-import type { Dependent, PlanInput } from '../graph/plan.ts';
+import type { Dependent, PlanInput } from '../graph/action-plan.ts';
 import type { ClusterState } from '../cluster-state/cluster-state.ts';
 import type { ReplicaSubject, Subject } from '../graph/plan-elements.ts';
 
@@ -14,7 +14,7 @@ export interface PlanOptions {
 }
 
 /** A writable subject, for the references that can be set only after all subjects exist. */
-type Growing = { -readonly [Key in keyof Subject]: Subject[Key] };
+type Writable = { -readonly [Key in keyof Subject]: Subject[Key] };
 
 export function planInput(
   clusterState: ClusterState,
@@ -37,9 +37,9 @@ export function planInput(
 }
 
 function subjectsOf(clusterState: ClusterState, placement: Placement): readonly Subject[] {
-  const subjects: Growing[] = clusterState.instances.map((instance) => {
+  const subjects: Writable[] = clusterState.instances.map((instance) => {
     const place = placement.places[instance.index];
-    const subject: Omit<Growing, 'top'> & { top: Growing | undefined } = {
+    const subject: Omit<Writable, 'top'> & { top: Writable | undefined } = {
       of: instance,
       id: instance.id,
       kind: instance.kind,
@@ -67,9 +67,9 @@ function subjectsOf(clusterState: ClusterState, placement: Placement): readonly 
       assigned: place?.node,
       roleReason: undefined,
     };
-    return subject as Growing; // `top` is set below
+    return subject as Writable; // `top` is set below
   });
-  const of = (instance: Instance): Growing => subjects[instance.index] as Growing;
+  const of = (instance: Instance): Writable => subjects[instance.index] as Writable;
   for (const subject of subjects) {
     const instance = subject.of;
     if (instance.kind !== 'primitive') subject.children = instance.children.map(of);

@@ -4,10 +4,9 @@
  * removed resource has stopped everywhere, and is probed on a node only after the stop there. Otherwise an agent that
  * identifies its service by an IP address or mount point would mistake the old service for the new one.
  */
-import { digestOf } from '@systole/cib';
-import { withoutNumber } from '../config/values.ts';
-import { Means } from '../graph/link-meaning.ts';
-import type { Plan } from '../graph/plan.ts';
+import { digestOf, resourceIdOf } from '@systole/cib';
+import { OrderFlag } from '../graph/order-flags.ts';
+import type { ActionPlan } from '../graph/action-plan.ts';
 import { isPrimitive, primitive } from '../graph/subject.ts';
 import { currentDigests } from '../cluster-state/digests.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
@@ -15,19 +14,19 @@ import { isSameAgent } from './changed-definition.ts';
 import type { Subject } from '../graph/plan-elements.ts';
 import { historyOn } from '../read-status/resource-history.ts';
 
-export function orderSuccessors(plan: Plan): void {
+export function orderSuccessors(plan: ActionPlan): void {
   const removed = plan.roots.filter(isLeaving);
   if (removed.length === 0) return;
-  const successors = plan.subjects.filter((subject) => isPrimitive(subject) && isStartedAnew(subject));
+  const successors = plan.subjects.filter((subject) => isPrimitive(subject) && isConfiguredAndInactive(subject));
   const digestOn = configuredDigests(plan);
   for (const before of removed) {
     const isSame = sameService(before, digestOn);
     for (const after of successors) {
       if (!isSame(after)) continue;
       const stop = { subject: before, key: 'stop_0' };
-      const waits = Means.ordered | Means.unrunnableFirstBlocks;
+      const waits = OrderFlag.ordered | OrderFlag.unrunnableFirstBlocks;
       plan.order(stop, { subject: after, key: 'start_0' }, waits);
-      plan.order(stop, { subject: after, key: 'monitor_0' }, waits | Means.ifOnSameNode);
+      plan.order(stop, { subject: after, key: 'monitor_0' }, waits | OrderFlag.ifOnSameNode);
     }
   }
 }
@@ -36,7 +35,7 @@ export function orderSuccessors(plan: Plan): void {
 export const isLeaving = (root: Subject): boolean =>
   isPrimitive(root) && root.of.isRemoved && root.of.activeNodes.length > 0 && !primitive(root).isFenceDevice;
 
-const isStartedAnew = ({ of }: Subject): boolean => !of.isRemoved && of.activeNodes.length === 0;
+const isConfiguredAndInactive = ({ of }: Subject): boolean => !of.isRemoved && of.activeNodes.length === 0;
 
 /**
  * Returns a test for whether another resource is the same service, judging by its name or by the parameters that the
@@ -46,7 +45,7 @@ function sameService(
   removed: Subject,
   digestOn: (subject: Subject, node: Node) => string,
 ): (other: Subject) => boolean {
-  const name = withoutNumber(removed.of.configId);
+  const name = resourceIdOf(removed.of.configId);
   const { agent } = primitive(removed);
   // A node that the resource may have reached by migration can have no recorded digest.
   const node = removed.of.activeNodes.find((one) => startDigest(removed, one) !== undefined);
@@ -61,7 +60,7 @@ function sameService(
 }
 
 /** Returns a cached lookup of the digest that each resource would be started with. */
-function configuredDigests(plan: Plan): (subject: Subject, node: Node) => string {
+function configuredDigests(plan: ActionPlan): (subject: Subject, node: Node) => string {
   const digests = new Map<Subject, string>();
   return (subject, node) => {
     let digest = digests.get(subject);

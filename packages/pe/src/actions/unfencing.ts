@@ -1,9 +1,9 @@
 /** Unfencing restores a node's access to a shared disk or network before resources that require it start there. */
 import { fenceParameters, optionValue, readHostList, readHostMap } from '@systole/cib';
 import { parametersOn } from '../cluster-state/parameters.ts';
-import type { Draft, Subject } from '../graph/plan-elements.ts';
-import { Means } from '../graph/link-meaning.ts';
-import type { Plan } from '../graph/plan.ts';
+import type { ActionDraft, Subject } from '../graph/plan-elements.ts';
+import { OrderFlag } from '../graph/order-flags.ts';
+import type { ActionPlan } from '../graph/action-plan.ts';
 import { primitive } from '../graph/subject.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
 
@@ -14,7 +14,7 @@ const wasUnfenced = (node: Node): boolean => (node.attributes.get('#node-unfence
  * Whether any unfencing device can fence the node. If every such device has a static host list that omits the node,
  * there is no access to restore and no device to restore it, so unfencing would fail in every transition.
  */
-function isEverKeptOut({ clusterState, unfencingDevices }: Plan, node: Node): boolean {
+function canBeFencedOff({ clusterState, unfencingDevices }: ActionPlan, node: Node): boolean {
   return unfencingDevices.some((device) => {
     const parameters = parametersOn(clusterState, device.of, node);
     const [list, map] = [parameters.get('pcmk_host_list'), parameters.get('pcmk_host_map')];
@@ -30,10 +30,16 @@ function isEverKeptOut({ clusterState, unfencingDevices }: Plan, node: Node): bo
  * that adding a resource does not unfence nodes and restart their resources. It is required if the node has never been
  * unfenced.
  */
-export function orderAfterUnfencing(plan: Plan, subject: Subject, node: Node, action: Draft, meaning: number): void {
+export function orderAfterUnfencing(
+  plan: ActionPlan,
+  subject: Subject,
+  node: Node,
+  action: ActionDraft,
+  orderFlags: number,
+): void {
   const isDevice = primitive(subject).isFenceDevice && plan.clusterState.options.hasUnfencing;
-  if ((!isDevice && !subject.of.needsUnfencing) || !isEverKeptOut(plan, node)) return;
-  plan.link(plan.fencing(node, { operation: 'on', isOptional: true }), action, meaning);
+  if ((!isDevice && !subject.of.needsUnfencing) || !canBeFencedOff(plan, node)) return;
+  plan.link(plan.fencing(node, { operation: 'on', isOptional: true }), action, orderFlags);
   if (!wasUnfenced(node)) requireUnfencing(plan, undefined, node, `required by ${subject.id} ${action.operation}`);
 }
 
@@ -42,28 +48,32 @@ export function orderAfterUnfencing(plan: Plan, subject: Subject, node: Node, ac
  * if the cluster does not use unfencing.
  */
 export function requireUnfencing(
-  plan: Plan,
+  plan: ActionPlan,
   device: Subject | undefined,
   node: Node | undefined,
   reason: string,
 ): void {
   if (!plan.clusterState.options.hasUnfencing) return;
   if (device !== undefined && !primitive(device).isFenceDevice) return;
-  const isThere = (one: Node): boolean => plan.isOnline(one) && !plan.isUnclean(one) && !plan.isLeaving(one);
+  const isPresent = (one: Node): boolean => plan.isOnline(one) && !plan.isUnclean(one) && !plan.isLeaving(one);
   const nodes =
-    node !== undefined && isThere(node)
+    node !== undefined && isPresent(node)
       ? [node]
       : device === undefined
         ? []
-        : plan.clusterState.nodes.filter((one) => device.of.allowed.has(one) && isThere(one));
+        : plan.clusterState.nodes.filter((one) => device.of.allowed.has(one) && isPresent(one));
   for (const one of nodes) plan.fencing(one, { operation: 'on', isOptional: false, reason });
 }
 
 /** Orders stop → unfence → start, so that a resource that requires unfencing restarts when its node is unfenced. */
-export function orderRestartsAroundUnfencing(plan: Plan, subject: Subject, nodes: readonly Node[]): void {
+export function orderRestartsAroundUnfencing(plan: ActionPlan, subject: Subject, nodes: readonly Node[]): void {
   for (const node of nodes) {
     const unfencing = plan.fencing(node, { operation: 'on', isOptional: true });
-    plan.order({ subject, key: 'stop_0' }, { draft: unfencing }, Means.ordered | Means.ifOnSameNode);
-    plan.order({ draft: unfencing }, { subject, key: 'start_0' }, Means.firstImpliesSameNodeThen | Means.ifOnSameNode);
+    plan.order({ subject, key: 'stop_0' }, { draft: unfencing }, OrderFlag.ordered | OrderFlag.ifOnSameNode);
+    plan.order(
+      { draft: unfencing },
+      { subject, key: 'start_0' },
+      OrderFlag.firstImpliesSameNodeThen | OrderFlag.ifOnSameNode,
+    );
   }
 }

@@ -117,7 +117,7 @@ export function compareDigests(
   const { comparisons } = instance.memo;
   const known = isUsual ? comparisons.find((one) => isSameRun(one.record, record)) : undefined;
   if (known !== undefined) return known.comparison;
-  const comparison = compareAnew(source, instance, node, record, hostName, restartDigestOfRecord);
+  const comparison = compareUncached(source, instance, node, record, hostName, restartDigestOfRecord);
   if (isUsual && isSameForAllInstances(instance)) comparisons.push({ record, comparison });
   return comparison;
 }
@@ -135,7 +135,7 @@ const isSameForAllInstances = ({ number, memo, operations }: PrimitiveInstance):
   memo.parameters !== undefined &&
   operations.every((one) => one.source.parameters.length === 0);
 
-function compareAnew(
+function compareUncached(
   source: ParameterSource,
   instance: PrimitiveInstance,
   node: Node,

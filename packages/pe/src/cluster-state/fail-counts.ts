@@ -4,8 +4,15 @@
  *
  * Semantics: Pacemaker's lib/pengine/failcounts.c.
  */
-import { addScores, operationAttributes, type OperationRecord, optionValue, parseScore } from '@systole/cib';
-import { secondsOf, wholeNumber, withoutNumber } from '../config/values.ts';
+import {
+  addScores,
+  operationAttributes,
+  type OperationRecord,
+  optionValue,
+  parseScore,
+  resourceIdOf,
+} from '@systole/cib';
+import { secondsOf, wholeNumber } from '../config/values.ts';
 import { isBundled, type PrimitiveInstance, type FailureRecord, type Node } from './nodes-and-instances.ts';
 import type { RecordedHistory } from './recorded-history.ts';
 
@@ -25,7 +32,7 @@ export function indexFailures(attributes: ReadonlyMap<string, string>): Readonly
       string,
       string,
     ];
-    const base = withoutNumber(resource);
+    const base = resourceIdOf(resource);
     const records = found.get(base) ?? new Map<string, FailureRecord>();
     found.set(base, records);
     const suffix = resource.slice(base.length);
@@ -75,7 +82,7 @@ export function failCount(
   options: FailCountOptions,
 ): FailCount {
   const name = instance.historyId ?? instance.id;
-  const base = withoutNumber(name);
+  const base = resourceIdOf(name);
   let count = 0;
   let lastFailure = 0;
   for (const record of node.failures.get(base) ?? []) {
@@ -114,7 +121,7 @@ export function effectiveTimeoutMs(
 }
 
 function blocks(source: FailureSource, instance: PrimitiveInstance, node: Node, record?: OperationRecord): boolean {
-  const name = withoutNumber(instance.id);
+  const name = resourceIdOf(instance.id);
   return instance.operations.some((operation) => {
     if (optionValue(operationAttributes['on-fail'], operation.source.onFail) !== 'block') return false;
     const candidates = record === undefined ? (source.recorded.of(name, node.name)?.operations ?? []) : [record];

@@ -1,5 +1,5 @@
 /** A read-only set of nodes that iterates in insertion order. */
-export interface SomeNodes<Node> extends Iterable<Node> {
+export interface ReadonlyNodeSet<Node> extends Iterable<Node> {
   readonly size: number;
   has(node: Node): boolean;
 }
@@ -11,7 +11,7 @@ const SHORT_MAX = 32;
  * A node set for the access pattern of reading histories: nodes are added one after another, and duplicates are always
  * consecutive. Every instance has one, and a `Set` would rehash each time it doubled in size.
  */
-export class NodeList<Node> implements SomeNodes<Node> {
+export class NodeList<Node> implements ReadonlyNodeSet<Node> {
   readonly #nodes: Node[] = [];
   #last: Node | undefined;
   #table: ReadonlySet<Node> | undefined;

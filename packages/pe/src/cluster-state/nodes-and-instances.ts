@@ -9,7 +9,7 @@
 import { type AgentName, type AttributeSet, metaAttribute, type OperationRecord } from '@systole/cib';
 import type { OperationConfig } from '../config/operations.ts';
 import type { HistoryEntry, ReadHistory } from './history.ts';
-import type { SomeNodes } from './node-list.ts';
+import type { ReadonlyNodeSet } from './node-list.ts';
 
 export type NodeKind =
   /** Runs the full cluster stack and votes. */
@@ -205,7 +205,7 @@ interface InstanceCommon {
    */
   readonly activeNodes: readonly Node[];
   /** Nodes where the resource's state is known, so that no probe is needed. */
-  readonly probedNodes: SomeNodes<Node>;
+  readonly probedNodes: ReadonlyNodeSet<Node>;
   /**
    * Nodes where the resource may run, before constraints are applied. The map is shared between instances and must not
    * be modified.

@@ -86,7 +86,7 @@ function mostFrequentMonitor(operations: readonly OperationConfig[]): OperationC
   return best;
 }
 
-const onFailWord = (text: string | undefined): string | undefined => optionValue(operationAttributes['on-fail'], text);
+const parseOnFail = (text: string | undefined): string | undefined => optionValue(operationAttributes['on-fail'], text);
 
 const notForStop: ReadonlySet<string> = new Set(['standby', 'demote', 'stop']);
 
@@ -100,13 +100,13 @@ function checkOnFail(
   config: OperationConfig | undefined,
   meta: Map<string, string>,
 ): void {
-  const value = onFailWord(meta.get('on-fail'));
+  const value = parseOnFail(meta.get('on-fail'));
   if (name === 'stop' && value !== undefined && notForStop.has(value)) {
     meta.delete('on-fail');
   } else if (name === 'demote' && value === undefined) {
     for (const one of owner.operations) {
       const onFail = one.source.onFail;
-      if (onFail !== undefined && onFailWord(onFail) !== 'demote' && isPromotedMonitor(one))
+      if (onFail !== undefined && parseOnFail(onFail) !== 'demote' && isPromotedMonitor(one))
         meta.set('on-fail', onFail);
     }
   } else if (name === 'lrm_delete') {

@@ -86,7 +86,7 @@ export function readOptions(cib: Cib, context: RuleContext): Options {
     raw: options.raw,
     isFencingEnabled: options.get('fencing-enabled'),
     hasFencing: options.get('have-watchdog') === true || hasFenceDevice(cib.configuration.resources),
-    hasUnfencing: asksForUnfencing(cib),
+    hasUnfencing: usesUnfencing(cib),
     fencingAction: options.get('fencing-action'),
     fencingTimeout: asWritten('fencing-timeout'),
     fencingTimeoutMs: options.get('fencing-timeout'),
@@ -179,7 +179,7 @@ function hasFenceDevice(resources: readonly Resource[]): boolean {
 }
 
 /** Like Pacemaker, searches for `provides=unfencing` or `requires=unfencing` without evaluating rules. */
-function asksForUnfencing(cib: Cib): boolean {
+function usesUnfencing(cib: Cib): boolean {
   const asks = (set: AttributeSet): boolean =>
     set.pairs.some(
       ({ name, value }) =>

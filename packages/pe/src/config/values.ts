@@ -26,9 +26,3 @@ export const wholeNumber = (text: string | undefined): number | undefined =>
  */
 export const secondsOf = (milliseconds: number): number =>
   milliseconds > 0 ? Math.max(1, Math.round(milliseconds / 1000)) : 0;
-
-/** Strips the instance suffix from a resource name: `web:1` → `web`. */
-export function withoutNumber(name: string): string {
-  const colon = name.lastIndexOf(':');
-  return colon > 0 && /^\d*$/.test(name.slice(colon + 1)) && colon < name.length - 1 ? name.slice(0, colon) : name;
-}

@@ -82,7 +82,9 @@ function matching(
   const isInverted = pattern.startsWith('!');
   const expression = compilePosixRegex(isInverted ? pattern.slice(1) : pattern);
   if (!expression.ok) {
-    references.messages.push(ignored(constraint.id, `"${pattern}" is not a valid regular expression: ${expression.error}`));
+    references.messages.push(
+      ignored(constraint.id, `"${pattern}" is not a valid regular expression: ${expression.error}`),
+    );
     return [];
   }
   const targets: Target[] = [];

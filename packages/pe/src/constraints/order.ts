@@ -194,8 +194,8 @@ function withinSet(
   for (const [index, resource] of resources.entries()) {
     const next = resources[index + 1];
     if (kind === 'Serialize') {
-      for (const later of resources.slice(index + 1)) {
-        orders.push({ id, first: action(resource, name), then: action(later, name), effects });
+      for (const enqueue of resources.slice(index + 1)) {
+        orders.push({ id, first: action(resource, name), then: action(enqueue, name), effects });
       }
     } else if (set.sequential !== false && next !== undefined) {
       orders.push({ id, first: action(resource, name), then: action(next, name), effects });

@@ -1,5 +1,5 @@
 /** Explains why each action of a resource is in the transition, and what it waits for. */
-import { noteInWords } from '../actions/reason.ts';
+import { describeNote } from '../actions/reason.ts';
 import { isProbe } from '../config/operations.ts';
 import type { PrimitiveInstance } from '../cluster-state/nodes-and-instances.ts';
 import type { Decision } from './schedule.ts';
@@ -49,7 +49,7 @@ export function actionsOf(decision: Decision, instance: PrimitiveInstance, waits
       key: action.key,
       operation: action.operation,
       ...(action.node === undefined ? {} : { node: action.node }),
-      sentence: actionSentence(action, instance, noteInWords(planned.drafts[index]?.reason)),
+      sentence: actionSentence(action, instance, describeNote(planned.drafts[index]?.reason)),
       waitsFor: waits(index).map((at) => describe(transition.actions[at])),
     });
   }

@@ -7,7 +7,7 @@ import type { Place } from '../placement/placement.ts';
 import type { Node, PrimitiveInstance } from '../cluster-state/nodes-and-instances.ts';
 import type { Decision } from './schedule.ts';
 
-export function whatBlocks(
+export function blockingConditions(
   decision: Decision,
   instance: PrimitiveInstance,
   place: Place | undefined,

@@ -9,7 +9,7 @@ import type { Instance, PrimitiveInstance } from '../cluster-state/nodes-and-ins
 import type { Decision } from './schedule.ts';
 import { type Change, summarize } from './summarize.ts';
 import { type ActionExplanation, actionsOf, type Waits, waitsFor } from './explain-actions.ts';
-import { whatBlocks } from './explain-blocked.ts';
+import { blockingConditions } from './explain-blocked.ts';
 import { explainNode, type NodeExplanation, whyHere } from './explain-placement.ts';
 
 export interface Explanation {
@@ -72,7 +72,7 @@ function explainInstance(
     after: { ...(place?.node === undefined ? {} : { node: place.node.name }), role },
     ...(change === undefined ? {} : { change }),
     sentence: whyHere(decision, instance, place),
-    held: whatBlocks(decision, instance, place),
+    held: blockingConditions(decision, instance, place),
     nodes,
     actions: actionsOf(decision, instance, waits),
   };

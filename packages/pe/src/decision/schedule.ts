@@ -60,7 +60,7 @@ export function schedule(cib: Cib, options: ScheduleOptions): Decision {
   const placement = assign(clusterState, constraints, { explains });
   const planned = planActions(clusterState, constraints, placement, { mayBeMasked });
   const recheck = earlier(earlier(clusterState.recheck, constraints.recheck), placement.recheck);
-  const circles = planned.circles.map((keys): Message => {
+  const cycles = planned.cycles.map((keys): Message => {
     return {
       level: 'error',
       text: `ordering cycle: these actions wait for each other, so their order is not enforced: ${keys.join(', ')}`,
@@ -72,7 +72,7 @@ export function schedule(cib: Cib, options: ScheduleOptions): Decision {
     constraints,
     placement,
     planned,
-    messages: [...clusterState.messages, ...constraints.messages, ...placement.messages, ...circles],
+    messages: [...clusterState.messages, ...constraints.messages, ...placement.messages, ...cycles],
     ...(recheck === undefined ? {} : { recheck }),
   };
 }

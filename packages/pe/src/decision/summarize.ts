@@ -9,9 +9,9 @@ import { keyOf } from '../graph/action-keys.ts';
 import type { Planned } from '../actions/plan-actions.ts';
 import { Flag, isOptional, isRunnable } from '../graph/draft.ts';
 import { Role } from '../graph/subject.ts';
-import type { Plan } from '../graph/plan.ts';
+import type { ActionPlan } from '../graph/action-plan.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
-import type { Draft, Subject } from '../graph/plan-elements.ts';
+import type { ActionDraft, Subject } from '../graph/plan-elements.ts';
 
 type ChangeKind =
   | 'start'
@@ -50,7 +50,7 @@ export function summarize({ planned }: { readonly planned: Planned }): readonly 
   return [...fences, ...plan.roots.flatMap((root) => changesOf(plan, root))];
 }
 
-function fencing(draft: Draft): readonly Change[] {
+function fencing(draft: ActionDraft): readonly Change[] {
   if (draft.operation !== 'stonith' || draft.subject !== undefined || isOptional(draft)) return [];
   if (draft.reason === undefined || draft.node === undefined) return [];
   const launcher = draft.node.connection?.launcher?.id;
@@ -65,7 +65,7 @@ function fencing(draft: Draft): readonly Change[] {
   ];
 }
 
-function changesOf(plan: Plan, subject: Subject): readonly Change[] {
+function changesOf(plan: ActionPlan, subject: Subject): readonly Change[] {
   if (subject.kind === 'bundle') {
     return subject.replicas.flatMap((replica) =>
       [replica.ip, replica.container, replica.remote, replica.child].flatMap((part) =>
@@ -79,7 +79,7 @@ function changesOf(plan: Plan, subject: Subject): readonly Change[] {
 }
 
 /** The first draft of an operation on the given node, or on any node if `node` is undefined. */
-function draftOf(subject: Subject, operation: string, node: Node | undefined): Draft | undefined {
+function draftOf(subject: Subject, operation: string, node: Node | undefined): ActionDraft | undefined {
   const drafts = subject.drafts.get(keyOf(operation)) ?? [];
   return drafts.find((draft) => node === undefined || draft.node === undefined || draft.node === node);
 }
@@ -89,13 +89,13 @@ interface View {
   readonly role: number;
   readonly current: Node | undefined;
   readonly next: Node | undefined;
-  readonly start: Draft | undefined;
-  readonly stop: Draft | undefined;
-  readonly promote: Draft | undefined;
-  readonly demote: Draft | undefined;
+  readonly start: ActionDraft | undefined;
+  readonly stop: ActionDraft | undefined;
+  readonly promote: ActionDraft | undefined;
+  readonly demote: ActionDraft | undefined;
 }
 
-function changesOfPrimitive(plan: Plan, subject: Subject): readonly Change[] {
+function changesOfPrimitive(plan: ActionPlan, subject: Subject): readonly Change[] {
   const next = subject.assigned;
   const isActive = subject.of.activeNodes.length > 0;
   const current = isActive ? currentNode(plan, subject) : undefined;
@@ -168,8 +168,8 @@ function change(
   kind: ChangeKind,
   from: Node | undefined,
   to: Node | undefined,
-  done: Draft | undefined,
-  why: Draft | undefined = done,
+  done: ActionDraft | undefined,
+  why: ActionDraft | undefined = done,
 ): readonly Change[] {
   const { subject, role } = view;
   const showsRole = role > Role.started || subject.nextRole > Role.unpromoted;

@@ -1,5 +1,5 @@
 /** Action keys in the transition: `RESOURCE_OPERATION_INTERVAL`. */
-import type { Draft } from './plan-elements.ts';
+import type { ActionDraft } from './plan-elements.ts';
 
 const usualOperations = ['start', 'stop', 'promote', 'demote', 'monitor', 'running', 'stopped', 'promoted', 'demoted'];
 
@@ -11,7 +11,7 @@ export const keyOf = (operation: string, intervalMs = 0): string =>
   (intervalMs === 0 ? usualKeys.get(operation) : undefined) ?? `${operation}_${intervalMs}`;
 
 /** An action's key under the resource's history name and, if that differs, under the instance id. */
-export function keysOf(draft: Draft): { key: string; instanceKey?: string } {
+export function keysOf(draft: ActionDraft): { key: string; instanceKey?: string } {
   const { subject } = draft;
   if (subject === undefined) return { key: draft.key };
   const own = `${subject.id}_${draft.key}`;

@@ -6,8 +6,8 @@ import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import { keyOf } from './action-keys.ts';
 import { clear, Flag } from './draft.ts';
 import { assignedNode, presentNode, instancesOf } from './subject.ts';
-import type { Plan } from './plan.ts';
-import type { Draft, ReplicaSubject, Subject } from './plan-elements.ts';
+import type { ActionPlan } from './action-plan.ts';
+import type { ActionDraft, ReplicaSubject, Subject } from './plan-elements.ts';
 
 /**
  * Maps a completion pseudo-action to the children's operation: a clone's `running` refers to its instances' `start`.
@@ -33,14 +33,14 @@ const forPart = (part: Subject, operation: string): string =>
   part.kind === 'primitive' ? (undone[operation] ?? operation) : operation;
 
 /** The operation that an action refers to. For a notification, this is the operation being notified. */
-export function plainOperation(draft: Draft): string {
+export function plainOperation(draft: ActionDraft): string {
   if (draft.operation !== 'notify' && draft.operation !== 'notified') return draft.operation;
   const at = draft.key.indexOf('_notify_');
   return at < 0 ? draft.operation : draft.key.slice(at + '_notify_'.length, draft.key.lastIndexOf('_'));
 }
 
 /** Like `plainOperation`, but mapped to the corresponding operation of the instances. */
-export function instanceOperation(draft: Draft): string {
+export function instanceOperation(draft: ActionDraft): string {
   const part = draft.subject?.children[0];
   return part === undefined ? draft.operation : forPart(part, plainOperation(draft));
 }
@@ -49,24 +49,24 @@ export function instanceOperation(draft: Draft): string {
  * An action's flags as derived from its children. With `node`, instances on other nodes are ignored. Side effect: the
  * action itself becomes required or unrunnable if its children make it so.
  */
-export function flagsOf(plan: Plan, draft: Draft, node?: Node): number {
+export function flagsOf(plan: ActionPlan, draft: ActionDraft, node?: Node): number {
   const { subject } = draft;
   if (subject === undefined || subject.kind === 'primitive') return draft.flags;
   if (draft.memo?.version !== subject.version) draft.memo = { version: subject.version, byNode: new Map() };
   let flags = draft.memo.byNode.get(node);
   if (flags === undefined) {
-    flags = workOut(plan, draft, subject, node);
+    flags = deriveFlags(plan, draft, subject, node);
     draft.memo.byNode.set(node, flags);
   }
   return flags;
 }
 
-function workOut(plan: Plan, draft: Draft, subject: Subject, node: Node | undefined): number {
+function deriveFlags(plan: ActionPlan, draft: ActionDraft, subject: Subject, node: Node | undefined): number {
   if (subject.kind === 'group') return groupFlags(plan, draft, subject, node);
   return instanceFlags(plan, draft, subject.kind === 'bundle' ? partsOfBundle(draft, subject) : subject.children, node);
 }
 
-function groupFlags(plan: Plan, draft: Draft, group: Subject, node: Node | undefined): number {
+function groupFlags(plan: ActionPlan, draft: ActionDraft, group: Subject, node: Node | undefined): number {
   let flags: number = Flag.optional | Flag.runnable | Flag.pseudo;
   for (const member of group.children) {
     const operation = forPart(member, draft.operation);
@@ -87,7 +87,12 @@ function groupFlags(plan: Plan, draft: Draft, group: Subject, node: Node | undef
   return flags;
 }
 
-function instanceFlags(plan: Plan, draft: Draft, instances: readonly Subject[], node: Node | undefined): number {
+function instanceFlags(
+  plan: ActionPlan,
+  draft: ActionDraft,
+  instances: readonly Subject[],
+  node: Node | undefined,
+): number {
   const key = keyOf(instanceOperation(draft));
   let flags: number = Flag.optional | Flag.runnable | Flag.pseudo;
   let isAnyRunnable = false;
@@ -112,7 +117,7 @@ function instanceFlags(plan: Plan, draft: Draft, instances: readonly Subject[], 
  * The children that determine a bundle action: the bundled resource for role changes, the containers for everything
  * else.
  */
-function partsOfBundle(draft: Draft, bundle: Subject): readonly Subject[] {
+function partsOfBundle(draft: ActionDraft, bundle: Subject): readonly Subject[] {
   const inner = bundle.replicas.find((replica) => replica.child !== undefined)?.child?.parent;
   switch (draft.operation) {
     case 'start':
@@ -131,7 +136,7 @@ function partsOfBundle(draft: Draft, bundle: Subject): readonly Subject[] {
  * searched in order of score.
  */
 export function compatibleInstance(
-  plan: Plan,
+  plan: ActionPlan,
   instance: Subject,
   collective: Subject,
   when: 'now' | 'next',

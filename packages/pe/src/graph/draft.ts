@@ -1,5 +1,5 @@
 /** The flags of a draft action, and the functions that read and change them. */
-import type { Draft, Subject } from './plan-elements.ts';
+import type { ActionDraft, Subject } from './plan-elements.ts';
 
 export const Flag = {
   /** Executes nothing. Either a synchronization point for orderings, or an action that is implied by another. */
@@ -20,16 +20,16 @@ export const Flag = {
   onDc: 1 << 7,
 } as const;
 
-export const isOptional = (draft: Draft): boolean => (draft.flags & Flag.optional) !== 0;
-export const isRunnable = (draft: Draft): boolean => (draft.flags & Flag.runnable) !== 0;
-export const isPseudo = (draft: Draft): boolean => (draft.flags & Flag.pseudo) !== 0;
-export function set(draft: Draft, flags: number): void {
+export const isOptional = (draft: ActionDraft): boolean => (draft.flags & Flag.optional) !== 0;
+export const isRunnable = (draft: ActionDraft): boolean => (draft.flags & Flag.runnable) !== 0;
+export const isPseudo = (draft: ActionDraft): boolean => (draft.flags & Flag.pseudo) !== 0;
+export function set(draft: ActionDraft, flags: number): void {
   if ((draft.flags & flags) === flags) return;
   draft.flags |= flags;
   changed(draft.subject);
 }
 
-export function clear(draft: Draft, flags: number): void {
+export function clear(draft: ActionDraft, flags: number): void {
   if ((draft.flags & flags) === 0) return;
   draft.flags &= ~flags;
   changed(draft.subject);
@@ -41,12 +41,12 @@ export function changed(subject: Subject | undefined): void {
 }
 
 /** Records a reason unless one is set. The first reason is kept because it is closest to the cause. */
-export function giveReason(draft: Draft, reason: string): void {
+export function giveReason(draft: ActionDraft, reason: string): void {
   draft.reason ??= reason;
 }
 
 /** Adds a meta attribute to this action only. */
-export function note(draft: Draft, name: string, value: string): void {
+export function note(draft: ActionDraft, name: string, value: string): void {
   // Most actions share one empty map, which must not be modified.
   if (draft.extra.size === 0) draft.extra = new Map([[name, value]]);
   else (draft.extra as Map<string, string>).set(name, value);

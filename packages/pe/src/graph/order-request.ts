@@ -2,16 +2,16 @@
  * Ordering requests, collected while actions are drafted. They become links only after drafting (`apply-orders.ts`),
  * because a request can refer to actions that do not exist yet or never will.
  */
-import type { Draft, Subject } from './plan-elements.ts';
+import type { ActionDraft, Subject } from './plan-elements.ts';
 import { keyOf } from './action-keys.ts';
-import { Means } from './link-meaning.ts';
+import { OrderFlag } from './order-flags.ts';
 import { isWithin } from './subject.ts';
 
 /** One side of an ordering: a resource's actions with a given key, or one specific action. */
 export interface Side {
   readonly subject?: Subject;
   readonly key?: string;
-  readonly draft?: Draft;
+  readonly draft?: ActionDraft;
 }
 
 /** An ordering between actions that may not exist yet. Requests are applied in creation order. */
@@ -19,21 +19,21 @@ export interface OrderRequest {
   readonly first: Subject | undefined;
   readonly firstKey: string;
   /** If set, used instead of looking up `firstKey`. */
-  readonly firstDraft: Draft | undefined;
+  readonly firstDraft: ActionDraft | undefined;
   readonly then: Subject | undefined;
   readonly thenKey: string;
-  readonly thenDraft: Draft | undefined;
-  readonly meaning: number;
+  readonly thenDraft: ActionDraft | undefined;
+  readonly orderFlags: number;
 }
 
-export const requestBetween = (first: Side, then: Side, meaning: number): OrderRequest => ({
+export const requestBetween = (first: Side, then: Side, orderFlags: number): OrderRequest => ({
   first: first.subject ?? first.draft?.subject,
   firstKey: first.key ?? first.draft?.key ?? '',
   firstDraft: first.draft,
   then: then.subject ?? then.draft?.subject,
   thenKey: then.key ?? then.draft?.key ?? '',
   thenDraft: then.draft,
-  meaning,
+  orderFlags,
 });
 
 export const requestByOperation = (
@@ -41,7 +41,7 @@ export const requestByOperation = (
   firstOperation: string,
   then: Subject,
   thenOperation: string,
-  meaning: number,
+  orderFlags: number,
 ): OrderRequest => ({
   first,
   firstKey: keyOf(firstOperation),
@@ -49,7 +49,7 @@ export const requestByOperation = (
   then,
   thenKey: keyOf(thenOperation),
   thenDraft: undefined,
-  meaning,
+  orderFlags,
 });
 
 const none: readonly OrderRequest[] = [];
@@ -68,15 +68,15 @@ export function requestsOfMigration(request: OrderRequest): readonly OrderReques
   if ((!canFirst && !canThen) || isWithin(a, b) || isWithin(b, a)) return none;
   const firstOperation = request.firstDraft?.operation ?? operationOf(request.firstKey);
   const thenOperation = request.thenDraft?.operation ?? operationOf(request.thenKey);
-  const unlessMigrating = Means.ordered | (canFirst ? Means.ifFirstUnmigratable : 0);
+  const unlessMigrating = OrderFlag.ordered | (canFirst ? OrderFlag.ifFirstUnmigratable : 0);
   const isHalfway = b.migration !== undefined;
   const found: OrderRequest[] = [];
-  const add = (first: string, then: string, meaning: number): void => {
-    found.push(requestByOperation(a, first, b, then, meaning));
+  const add = (first: string, then: string, orderFlags: number): void => {
+    found.push(requestByOperation(a, first, b, then, orderFlags));
   };
   switch (`${firstOperation} ${thenOperation}`) {
     case 'start start':
-      if (canFirst && canThen) add('migrate_from', 'migrate_to', Means.ordered);
+      if (canFirst && canThen) add('migrate_from', 'migrate_to', OrderFlag.ordered);
       if (canThen) add('start', 'migrate_to', unlessMigrating);
       break;
     case 'stop stop':
@@ -85,12 +85,12 @@ export function requestsOfMigration(request: OrderRequest): readonly OrderReques
       if (isHalfway) add('stop', 'migrate_from', unlessMigrating);
       break;
     case 'promote start':
-      if (canThen) add('promote', 'migrate_to', Means.ordered);
+      if (canThen) add('promote', 'migrate_to', OrderFlag.ordered);
       break;
     case 'demote stop':
       if (!canThen) break;
-      add('demote', 'migrate_to', Means.ordered);
-      if (isHalfway) add('demote', 'migrate_from', Means.ordered);
+      add('demote', 'migrate_to', OrderFlag.ordered);
+      if (isHalfway) add('demote', 'migrate_from', OrderFlag.ordered);
       break;
     default:
   }

@@ -50,7 +50,7 @@ export interface Subject {
   /** Incremented when a descendant's actions change. Invalidates the flags derived from them. */
   version: number;
   /** The resource's actions by key (`start_0`), in creation order. */
-  readonly drafts: Map<string, Draft[]>;
+  readonly drafts: Map<string, ActionDraft[]>;
   /** The reason for `nextRole`, if placement did not choose it. */
   roleReason: string | undefined;
 }
@@ -64,7 +64,7 @@ export interface ReplicaSubject {
   readonly node?: Node;
 }
 
-export interface Draft {
+export interface ActionDraft {
   /** Position in `ActionPlan.drafts`, which is in creation order. */
   readonly id: number;
   /** Undefined for fencing, shutdowns and pseudo-actions that belong to no resource. */
@@ -74,7 +74,7 @@ export interface Draft {
   /** `start`, `monitor`, `notify`, `stonith`, …, or `cancel` if a recurring operation is cancelled. */
   operation: string;
   /** The operation at creation. A recurring operation that becomes a `cancel` keeps its original configuration. */
-  readonly madeAs: string;
+  readonly originalOperation: string;
   readonly intervalMs: number;
   /** The recurring operation that a `cancel` cancels. */
   cancels: string | undefined;
@@ -103,10 +103,10 @@ export interface Draft {
 
 /** An ordering between two actions, with its `OrderFlag` bits. */
 export interface Link {
-  readonly first: Draft;
-  readonly then: Draft;
+  readonly first: ActionDraft;
+  readonly then: ActionDraft;
   /** The flags that the link was created with. */
-  readonly meaning: number;
+  readonly orderFlags: number;
   /** The flags that still apply. Settling clears those that turn out not to. */
   active: number;
 }

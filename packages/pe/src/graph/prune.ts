@@ -1,11 +1,11 @@
 /** Selects the settled actions and links that go into the transition graph. */
 import { Flag, isOptional, isPseudo, isRunnable } from './draft.ts';
-import { has, Means } from './link-meaning.ts';
-import type { Plan } from './plan.ts';
-import type { Draft, Link } from './plan-elements.ts';
+import { has, OrderFlag } from './order-flags.ts';
+import type { ActionPlan } from './action-plan.ts';
+import type { ActionDraft, Link } from './plan-elements.ts';
 
 /** Whether an action belongs in the transition graph. */
-export function isInGraph(plan: Plan, draft: Draft): boolean {
+export function isInGraph(plan: ActionPlan, draft: ActionDraft): boolean {
   if (!isRunnable(draft)) return false;
   if (isOptional(draft) && !has(draft.flags, Flag.always)) return false;
   const { subject, node } = draft;
@@ -20,36 +20,36 @@ export function isInGraph(plan: Plan, draft: Draft): boolean {
 }
 
 /** Calls `use` once for each predecessor of an action, with the combined active flags of its links. */
-export function forEachBefore(draft: Draft, use: (first: Draft, meaning: number) => void): void {
+export function forEachBefore(draft: ActionDraft, use: (first: ActionDraft, orderFlags: number) => void): void {
   const { before } = draft;
   if (before.length === 1) {
     const [link] = before;
     if (link !== undefined) use(link.first, link.active);
     return;
   }
-  const meanings = new Map<Draft, number>();
-  for (const { first, active } of before) meanings.set(first, (meanings.get(first) ?? 0) | active);
-  for (const [first, meaning] of meanings) use(first, meaning);
+  const byPredecessor = new Map<ActionDraft, number>();
+  for (const { first, active } of before) byPredecessor.set(first, (byPredecessor.get(first) ?? 0) | active);
+  for (const [first, orderFlags] of byPredecessor) use(first, orderFlags);
 }
 
-const onlyOrder = Means.thenImpliesFirstGraphed | Means.firstImpliesThenGraphed | Means.ordered;
+const onlyOrder = OrderFlag.thenImpliesFirstGraphed | OrderFlag.firstImpliesThenGraphed | OrderFlag.ordered;
 
 /** Whether `then` waits for `first`, given the combined flags of their links. Both actions must be in the graph. */
-export function isWaitedFor(first: Draft, then: Draft, meaning: number): boolean {
-  if (meaning === Means.nothing) return false;
+export function isWaitedFor(first: ActionDraft, then: ActionDraft, orderFlags: number): boolean {
+  if (orderFlags === OrderFlag.nothing) return false;
   if (!isRunnable(first)) {
-    if ((meaning & ~onlyOrder) === 0) return false;
-    if (has(meaning, Means.minRunnable | Means.unmigratableThenBlocks)) return false;
+    if ((orderFlags & ~onlyOrder) === 0) return false;
+    if (has(orderFlags, OrderFlag.minRunnable | OrderFlag.unmigratableThenBlocks)) return false;
   }
   const canMigrate = has(first.flags, Flag.migratable);
-  if (has(meaning, Means.ifFirstUnmigratable) && canMigrate) return false;
+  if (has(orderFlags, OrderFlag.ifFirstUnmigratable) && canMigrate) return false;
   const isStop = first.key.endsWith('stop_0') && first.subject !== undefined;
-  if (meaning === Means.ordered && canMigrate && isStop) return false;
-  if (meaning === Means.ifOnSameNodeOrTarget) {
+  if (orderFlags === OrderFlag.ordered && canMigrate && isStop) return false;
+  if (orderFlags === OrderFlag.ifOnSameNodeOrTarget) {
     if (then.subject !== undefined && then.operation === 'migrate_to') return first.node === then.subject.assigned;
     return first.node === then.node && !isOptional(first);
   }
-  if (meaning === Means.ifRequiredOnSameNode) {
+  if (orderFlags === OrderFlag.ifRequiredOnSameNode) {
     const isElsewhere = first.node !== undefined && then.node !== undefined && first.node !== then.node;
     return !isElsewhere && !isOptional(first);
   }
@@ -65,30 +65,30 @@ export function isWaitedFor(first: Draft, then: Draft, meaning: number): boolean
  * Disables invalid links: configured orderings between a guest's launcher and resources on that guest, and cycles
  * between migrations.
  */
-export function dropInvalid(plan: Plan): void {
+export function dropInvalid(plan: ActionPlan): void {
   const hasGuests = plan.clusterState.nodes.some(({ kind }) => kind !== 'member');
   for (const draft of plan.drafts.toReversed()) {
     if (!hasGuests && draft.operation !== 'migrate_to') continue;
     for (let at = draft.before.length - 1; at >= 0; at--) {
       const link = draft.before[at] as Link;
-      if (link.active === Means.nothing) continue;
-      if (isInsideOwnGuest(plan, draft, link)) link.active = Means.nothing;
-      else if (link.active === Means.ifOnSameNodeOrTarget && draft.operation === 'migrate_to') {
+      if (link.active === OrderFlag.nothing) continue;
+      if (isInsideOwnGuest(plan, draft, link)) link.active = OrderFlag.nothing;
+      else if (link.active === OrderFlag.ifOnSameNodeOrTarget && draft.operation === 'migrate_to') {
         // Two resources that swap nodes by migration cannot both wait for the other to leave.
-        if (isWaitedFor(link.first, draft, link.active) && leadsTo(draft, link.first)) link.active = Means.nothing;
+        if (isWaitedFor(link.first, draft, link.active) && leadsTo(draft, link.first)) link.active = OrderFlag.nothing;
       }
     }
   }
 }
 
-function isInsideOwnGuest(plan: Plan, draft: Draft, { first, active }: Link): boolean {
-  if (has(active, Means.guestAllowed) || first.subject === undefined || first.node === undefined) return false;
+function isInsideOwnGuest(plan: ActionPlan, draft: ActionDraft, { first, active }: Link): boolean {
+  if (has(active, OrderFlag.guestAllowed) || first.subject === undefined || first.node === undefined) return false;
   return first.node.kind !== 'member' && draft.subject !== undefined && plan.launcherOf(first.node) === draft.subject;
 }
 
 /** Whether `from` precedes `to` through active links. */
-function leadsTo(from: Draft, to: Draft): boolean {
-  const visited = new Set<Draft>();
+function leadsTo(from: ActionDraft, to: ActionDraft): boolean {
+  const visited = new Set<ActionDraft>();
   const waiting = [to];
   for (let draft = waiting.pop(); draft !== undefined; draft = waiting.pop()) {
     if (draft === from) return true;

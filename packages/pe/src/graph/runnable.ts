@@ -7,7 +7,7 @@ import type { ClusterState } from '../cluster-state/cluster-state.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import { clear, Flag, isPseudo, set } from './draft.ts';
 import { Role } from './subject.ts';
-import type { Draft, Subject } from './plan-elements.ts';
+import type { ActionDraft, Subject } from './plan-elements.ts';
 
 /** The node queries that this module needs from the action plan. */
 interface PlanNodes {
@@ -23,7 +23,7 @@ interface PlanNodes {
  * Sets or clears an action's runnable flag. An offline node on which a managed resource must stop is marked for
  * fencing.
  */
-export function judge(plan: PlanNodes, draft: Draft, subject: Subject): void {
+export function updateRunnable(plan: PlanNodes, draft: ActionDraft, subject: Subject): void {
   if (isPseudo(draft)) return;
   const { node } = draft;
   const onDc = (draft.flags & Flag.onDc) !== 0;
@@ -40,11 +40,11 @@ export function judge(plan: PlanNodes, draft: Draft, subject: Subject): void {
     if (node.kind === 'guest' && !plan.canFence(node)) clear(draft, Flag.runnable);
     else set(draft, Flag.runnable);
   } else {
-    judgeByQuorum(plan, draft, subject);
+    applyQuorumPolicy(plan, draft, subject);
   }
 }
 
-function judgeByQuorum(plan: PlanNodes, draft: Draft, subject: Subject): void {
+function applyQuorumPolicy(plan: PlanNodes, draft: ActionDraft, subject: Subject): void {
   switch (quorumPolicy(plan, subject)) {
     case 'stop':
       clear(draft, Flag.runnable);
@@ -67,9 +67,9 @@ function judgeByQuorum(plan: PlanNodes, draft: Draft, subject: Subject): void {
  */
 function mayHaveLeft({ clusterState }: PlanNodes, { of: instance }: Subject): boolean {
   if (!clusterState.options.isLive || instance.kind !== 'primitive') return false;
-  const isUnheard = ({ operation, migrateTarget = '', isClosed }: OperationRecord): boolean =>
+  const isUnreported = ({ operation, migrateTarget = '', isClosed }: OperationRecord): boolean =>
     operation === 'migrate_to' && isClosed !== true && clusterState.nodeByName.get(migrateTarget)?.isOnline === false;
-  return instance.histories.some(({ source }) => source.operations.some(isUnheard));
+  return instance.histories.some(({ source }) => source.operations.some(isUnreported));
 }
 
 function quorumPolicy(plan: PlanNodes, subject: Subject): string {

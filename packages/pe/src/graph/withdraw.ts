@@ -1,12 +1,12 @@
 /** Unassigns a resource during settling, so that it stops where it is active and starts nowhere. */
 import { clear, Flag } from './draft.ts';
 import { Role } from './subject.ts';
-import type { Draft, Subject } from './plan-elements.ts';
+import type { ActionDraft, Subject } from './plan-elements.ts';
 
 export interface Withdrawn {
   readonly wasPlaced: boolean;
   /** The actions whose flags changed. */
-  readonly drafts: readonly Draft[];
+  readonly drafts: readonly ActionDraft[];
 }
 
 export function withdraw(subject: Subject): Withdrawn {
@@ -21,7 +21,7 @@ export function withdraw(subject: Subject): Withdrawn {
   }
   subject.nextRole = Role.stopped;
   subject.roleReason = 'unable to assign';
-  const changed: Draft[] = [];
+  const changed: ActionDraft[] = [];
   for (const drafts of subject.drafts.values()) {
     for (const draft of drafts) {
       const before = draft.flags;

@@ -16,11 +16,11 @@ import {
   UNKNOWN,
   UNPROMOTED,
   type PlacementState,
-  type Link,
+  type ColocationLink,
   type Slot,
 } from './placement-state.ts';
 import { containerIn, innerOf } from './bundle-parts.ts';
-import { giveUp } from './choose-node.ts';
+import { leaveUnassigned } from './choose-node.ts';
 import { effectOf } from './colocation-effect.ts';
 import { sortedNodeSlots } from './compare-nodes.ts';
 import { explainChange } from './colocation-scores.ts';
@@ -31,7 +31,7 @@ export function applyLink(
   state: PlacementState,
   dependent: Slot,
   primary: Slot,
-  link: Link,
+  link: ColocationLink,
   forDependent: boolean,
 ): number {
   if (forDependent && dependent.kind === 'group') return applyToGroup(state, dependent, primary, link);
@@ -47,7 +47,7 @@ export function applyLink(
   }
 }
 
-function applyToPrimitive(state: PlacementState, dependent: Slot, primary: Slot, link: Link): number {
+function applyToPrimitive(state: PlacementState, dependent: Slot, primary: Slot, link: ColocationLink): number {
   switch (effectOf(dependent, primary, link, false)) {
     case 'role':
       return applyToPriority(state, dependent, primary, link);
@@ -60,7 +60,7 @@ function applyToPrimitive(state: PlacementState, dependent: Slot, primary: Slot,
 }
 
 /** Applies a colocation whose dependent is a group. It affects the first member, which the other members follow. */
-function applyToGroup(state: PlacementState, group: Slot, primary: Slot, link: Link): number {
+function applyToGroup(state: PlacementState, group: Slot, primary: Slot, link: ColocationLink): number {
   const { instance } = group;
   let delta = 0;
   if (instance.kind === 'group' && instance.isColocated) {
@@ -80,7 +80,7 @@ function applyToGroup(state: PlacementState, group: Slot, primary: Slot, link: L
  * Applies a colocation whose primary is a group. A mandatory colocation uses the last member, which runs only if all
  * members do; an optional one uses the first.
  */
-function applyWithGroup(state: PlacementState, dependent: Slot, group: Slot, link: Link): number {
+function applyWithGroup(state: PlacementState, dependent: Slot, group: Slot, link: ColocationLink): number {
   if (group.isProvisional) return 0;
   const { instance } = group;
   if (instance.kind === 'group' && instance.isColocated) {
@@ -93,7 +93,7 @@ function applyWithGroup(state: PlacementState, dependent: Slot, group: Slot, lin
   return delta;
 }
 
-function applyWithClone(state: PlacementState, dependent: Slot, clone: Slot, link: Link): number {
+function applyWithClone(state: PlacementState, dependent: Slot, clone: Slot, link: ColocationLink): number {
   if (clone.isProvisional) return 0;
   if (clone.instance.isPromotable && link.primaryRole !== UNKNOWN) {
     if (dependent.isProvisional) {
@@ -105,7 +105,7 @@ function applyWithClone(state: PlacementState, dependent: Slot, clone: Slot, lin
   if (canInterleave(link)) {
     const instance = compatibleInstance(state, dependent, clone, UNKNOWN, undefined);
     if (instance !== undefined) return applyLink(state, dependent, instance, link, true);
-    if (link.score >= INFINITY) giveUp(state, dependent);
+    if (link.score >= INFINITY) leaveUnassigned(state, dependent);
     return 0;
   }
   if (link.score >= INFINITY) {
@@ -124,12 +124,12 @@ function applyWithClone(state: PlacementState, dependent: Slot, clone: Slot, lin
   return delta;
 }
 
-function applyWithBundle(state: PlacementState, dependent: Slot, bundle: Slot, link: Link): number {
+function applyWithBundle(state: PlacementState, dependent: Slot, bundle: Slot, link: ColocationLink): number {
   if (bundle.isProvisional) return 0;
   if (link.dependent.kind === 'clone' || link.dependent.kind === 'bundle') {
     const container = compatibleContainer(state, dependent, bundle);
     if (container !== undefined) return applyLink(state, dependent, container, link, true);
-    if (link.score >= INFINITY) giveUp(state, dependent);
+    if (link.score >= INFINITY) leaveUnassigned(state, dependent);
     return 0;
   }
   const { instance } = bundle;
@@ -160,7 +160,7 @@ function onlyOn(scores: Int32Array, hosts: ReadonlySet<number>): Int32Array {
 }
 
 /** Adds the colocation's score on the primary's node. A mandatory colocation bans all other nodes instead. */
-function applyToScores(state: PlacementState, dependent: Slot, primary: Slot, link: Link): void {
+function applyToScores(state: PlacementState, dependent: Slot, primary: Slot, link: ColocationLink): void {
   const { score, nodeAttribute } = link;
   const nodeSlot = primary.place === NOWHERE ? undefined : state.nodeSlots[primary.place];
   if (nodeSlot === undefined && score < 0) return;
@@ -186,7 +186,7 @@ function applyToScores(state: PlacementState, dependent: Slot, primary: Slot, li
 }
 
 /** Adjusts the promotion priority of an assigned dependent according to the primary's node and role. */
-function applyToPriority(state: PlacementState, dependent: Slot, primary: Slot, link: Link): number {
+function applyToPriority(state: PlacementState, dependent: Slot, primary: Slot, link: ColocationLink): number {
   const here = state.nodeSlots[dependent.place];
   if (here === undefined) return 0;
   const nodeSlot = state.nodeSlots[primary.place];
@@ -212,7 +212,7 @@ function applyToPriority(state: PlacementState, dependent: Slot, primary: Slot, 
  * Applies a colocation with the promoted or unpromoted instances of a clone, using their nodes and their scores on
  * those nodes.
  */
-function applyWithRole(state: PlacementState, dependent: Slot, clone: Slot, link: Link): void {
+function applyWithRole(state: PlacementState, dependent: Slot, clone: Slot, link: ColocationLink): void {
   const before = dependent.scores;
   let scores = before;
   const places = new Map<number, number>();
@@ -240,7 +240,7 @@ function addedAt(
   dependent: Slot,
   primary: Slot,
   place: number,
-  link: Link,
+  link: ColocationLink,
 ): Int32Array {
   const nodeSlot = state.nodeSlots[place];
   const value = nodeSlot === undefined ? undefined : placeValue(state, nodeSlot, link.nodeAttribute, primary);
@@ -252,7 +252,7 @@ function addedAt(
 }
 
 /** Applies a colocation of a promoted instance with another clone's promoted or unpromoted instance. */
-function applyPromotedWithRole(state: PlacementState, dependent: Slot, clone: Slot, link: Link): number {
+function applyPromotedWithRole(state: PlacementState, dependent: Slot, clone: Slot, link: ColocationLink): number {
   if (compatibleInstance(state, dependent, clone, link.primaryRole, link.nodeAttribute) !== undefined) {
     dependent.priority = sum(dependent.priority, link.score);
     return link.score;
@@ -266,7 +266,7 @@ function applyPromotedWithRole(state: PlacementState, dependent: Slot, clone: Sl
  * Whether the colocation applies instance by instance: the dependent has `interleave=true`, and both clones allow the
  * same number of instances per node.
  */
-function canInterleave(link: Link): boolean {
+function canInterleave(link: ColocationLink): boolean {
   const { instance } = link.dependent;
   if (instance.kind !== 'clone' && instance.kind !== 'bundle') return false;
   if (instance.kind === 'bundle' || !instance.isInterleaved) return false;

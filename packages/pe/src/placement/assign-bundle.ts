@@ -6,16 +6,16 @@ import { INFINITY } from '@systole/cib';
 import type { Replica } from '../cluster-state/nodes-and-instances.ts';
 import { ABSENT, NOWHERE, touch, type PlacementState, type Slot, slotOf } from './placement-state.ts';
 import { containerIn } from './bundle-parts.ts';
-import { failuresTooMany } from './migration-threshold.ts';
+import { failCountAtThreshold } from './migration-threshold.ts';
 import { assignInstances, sortInstances } from './assign-instances.ts';
-import { showScores } from './score-rows.ts';
+import { snapshotScores } from './score-rows.ts';
 import { addLink } from './initial-state.ts';
 
 export function assignBundle(state: PlacementState, slot: Slot, prefer: number, isFinal: boolean): number {
   const { instance } = slot;
   if (instance.kind !== 'bundle') return NOWHERE;
   slot.isAssigning = true;
-  showScores(state, slot, 'bundle');
+  snapshotScores(state, slot, 'bundle');
   const containers = sortInstances(
     state,
     instance.replicas.map((replica) => containerIn(state, replica)),
@@ -59,7 +59,7 @@ function assignReplica(state: PlacementState, replica: Replica, prefer: number, 
   if (replica.child === undefined || replica.node === undefined) return;
   const child = slotOf(state, replica.child);
   const own = replica.node;
-  const hasFailed = failuresTooMany(state.clusterState, replica.child, own) > 0;
+  const hasFailed = failCountAtThreshold(state.clusterState, replica.child, own) > 0;
   child.scores = child.scores.map((score, at) => {
     if (score === ABSENT) return score;
     if (at !== own.index) return -INFINITY;

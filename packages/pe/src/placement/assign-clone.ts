@@ -5,7 +5,7 @@ import { assignInstances, sortInstances } from './assign-instances.ts';
 import { linksAsDependent, linksAsPrimary } from './colocation-links.ts';
 import { addDependentScores } from './colocation-scores.ts';
 import { addPromotionScores, chooseRoles } from './promotion.ts';
-import { showScores } from './score-rows.ts';
+import { snapshotScores } from './score-rows.ts';
 
 export function assignClone(state: PlacementState, slot: Slot, prefer: number, isFinal: boolean): number {
   const { instance } = slot;
@@ -14,7 +14,7 @@ export function assignClone(state: PlacementState, slot: Slot, prefer: number, i
   if (instance.isPromotable) addPromotionScores(state, slot);
   for (const link of linksAsDependent(slot)) state.methods.assign(state, link.primary, prefer, isFinal);
   for (const link of linksAsPrimary(state, slot)) addDependentScores(state, slot, link);
-  showScores(state, slot, 'clone');
+  snapshotScores(state, slot, 'clone');
   slot.children = sortInstances(state, slot.children);
   assignInstances(state, slot, slot.children, instance.max, instance.nodeMax);
   stayInPlace(slot);

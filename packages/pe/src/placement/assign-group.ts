@@ -1,6 +1,6 @@
 /** Places a group's members in order. An implicit colocation keeps each member with the previous one. */
 import { NOWHERE, type PlacementState, type Slot } from './placement-state.ts';
-import { showScores } from './score-rows.ts';
+import { snapshotScores } from './score-rows.ts';
 
 export function assignGroup(state: PlacementState, slot: Slot, prefer: number, isFinal: boolean): number {
   // Only primitives have their own node, so a group that is already placed returns `NOWHERE`.
@@ -12,7 +12,7 @@ export function assignGroup(state: PlacementState, slot: Slot, prefer: number, i
   }
   slot.isAssigning = true;
   slot.role = first.role;
-  showScores(state, slot, 'group');
+  snapshotScores(state, slot, 'group');
   let place = NOWHERE;
   for (const member of slot.children) {
     const node = state.methods.assign(state, member, prefer, isFinal);

@@ -9,13 +9,13 @@
 import { INFINITY } from '@systole/cib';
 import { byNumber, inTurn, by, type Compare } from '@systole/kernel';
 import { ABSENT, addScoreDeep, note, NOWHERE, touch, type PlacementState, type Slot } from './placement-state.ts';
-import { takeOff } from './choose-node.ts';
+import { unassign } from './choose-node.ts';
 import { hasInfluence, linksAsDependent, linksAsPrimary } from './colocation-links.ts';
 import { factorOf } from './colocation-factor.ts';
 import { mergeScores } from './colocation-scores.ts';
 
 /** The sort key of an instance, computed once per sort. */
-interface Turn {
+interface SortKey {
   readonly slot: Slot;
   readonly activeCount: number;
   readonly isOnForbiddenNode: boolean;
@@ -32,29 +32,29 @@ interface Turn {
 
 /** Sorts instances into the order in which they are placed. */
 export function sortInstances(state: PlacementState, instances: readonly Slot[]): Slot[] {
-  return sortTurns(state, instances, compareTurns);
+  return sortByKey(state, instances, compareSortKeys);
 }
 
 /** Like `sortInstances`, with `first` as the primary comparison. */
 export function sortInstancesAfter(state: PlacementState, instances: readonly Slot[], first: Compare<Slot>): Slot[] {
-  return sortTurns(
+  return sortByKey(
     state,
     instances,
     inTurn(
-      by((turn: Turn) => turn.slot, first),
-      compareTurns,
+      by((sortKey: SortKey) => sortKey.slot, first),
+      compareSortKeys,
     ),
   );
 }
 
-function sortTurns(state: PlacementState, instances: readonly Slot[], compare: Compare<Turn>): Slot[] {
+function sortByKey(state: PlacementState, instances: readonly Slot[], compare: Compare<SortKey>): Slot[] {
   return instances
-    .map((slot) => turnOf(state, slot))
+    .map((slot) => sortKeyOf(state, slot))
     .toSorted(compare)
-    .map((turn) => turn.slot);
+    .map((sortKey) => sortKey.slot);
 }
 
-function turnOf(state: PlacementState, slot: Slot): Turn {
+function sortKeyOf(state: PlacementState, slot: Slot): SortKey {
   const score = slot.current === NOWHERE ? 0 : (slot.scores[slot.current] ?? ABSENT);
   const isOnForbiddenNode = score < 0;
   const current = isOnForbiddenNode ? NOWHERE : slot.current;
@@ -80,7 +80,7 @@ function turnOf(state: PlacementState, slot: Slot): Turn {
  * Prefers, in turn: active on fewer nodes, not on a banned node, higher priority, active, on an available node, on an
  * allowed node, fewer instances on that node, not failed, higher colocation score, lower instance number.
  */
-function compareTurns(a: Turn, b: Turn): number {
+function compareSortKeys(a: SortKey, b: SortKey): number {
   if (a.activeCount > 0 && b.activeCount > 0 && a.activeCount !== b.activeCount) return a.activeCount - b.activeCount;
   if (a.isOnForbiddenNode !== b.isOnForbiddenNode) return Number(a.isOnForbiddenNode) - Number(b.isOnForbiddenNode);
   if (a.priority !== b.priority) return b.priority - a.priority;
@@ -222,7 +222,7 @@ function assignEarly(
     }
     // Another node is preferred: reserve an instance for it and try again.
     reserved += 1;
-    takeOff(state, instance);
+    unassign(state, instance);
     place = NOWHERE;
   }
   holder.counts = counts;

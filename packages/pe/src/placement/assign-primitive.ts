@@ -10,13 +10,13 @@ import {
   touch,
   updateAvailability,
   type PlacementState,
-  type Link,
+  type ColocationLink,
   type Slot,
 } from './placement-state.ts';
-import { chooseNode, putOn } from './choose-node.ts';
+import { chooseNode, assignTo } from './choose-node.ts';
 import { linksAsDependent, linksAsPrimary } from './colocation-links.ts';
 import { addDependentScores } from './colocation-scores.ts';
-import { showScores } from './score-rows.ts';
+import { snapshotScores } from './score-rows.ts';
 import { holdWithoutQuorum } from './without-quorum.ts';
 
 export function assignPrimitive(state: PlacementState, slot: Slot, prefer: number, isFinal: boolean): number {
@@ -29,11 +29,11 @@ export function assignPrimitive(state: PlacementState, slot: Slot, prefer: numbe
 
   const asDependent = linksAsDependent(slot);
   const asPrimary = linksAsPrimary(state, slot);
-  const isMust = (link: Link): boolean => Math.abs(link.score) >= INFINITY;
-  for (const link of asDependent) if (isMust(link)) applyAsDependent(state, slot, link);
-  for (const link of asPrimary) if (isMust(link)) addDependentScores(state, slot, link);
-  for (const link of asDependent) if (!isMust(link)) applyAsDependent(state, slot, link);
-  for (const link of asPrimary) if (!isMust(link)) addDependentScores(state, slot, link);
+  const isMandatory = (link: ColocationLink): boolean => Math.abs(link.score) >= INFINITY;
+  for (const link of asDependent) if (isMandatory(link)) applyAsDependent(state, slot, link);
+  for (const link of asPrimary) if (isMandatory(link)) addDependentScores(state, slot, link);
+  for (const link of asDependent) if (!isMandatory(link)) applyAsDependent(state, slot, link);
+  for (const link of asPrimary) if (!isMandatory(link)) addDependentScores(state, slot, link);
 
   const { options, hasQuorum } = state.clusterState;
   if (slot.nextRole === STOPPED) {
@@ -41,14 +41,14 @@ export function assignPrimitive(state: PlacementState, slot: Slot, prefer: numbe
   } else if (slot.nextRole > slot.role && !hasQuorum && options.noQuorumPolicy === 'freeze') {
     slot.nextRole = slot.role;
   }
-  showScores(state, slot, 'primitive');
+  snapshotScores(state, slot, 'primitive');
 
   if (options.isFencingEnabled && !options.hasFencing) slot.isManaged = false;
   if (!slot.isManaged) {
     slot.nextRole = slot.role;
-    putOn(state, slot, slot.current, true, isFinal);
+    assignTo(state, slot, slot.current, true, isFinal);
   } else if (options.stopsAll) {
-    putOn(state, slot, NOWHERE, true, isFinal);
+    assignTo(state, slot, NOWHERE, true, isFinal);
   } else {
     holdWithoutQuorum(state, slot);
     chooseNode(state, slot, prefer, isFinal);
@@ -62,7 +62,7 @@ export function assignPrimitive(state: PlacementState, slot: Slot, prefer: numbe
  * Places the primary, then applies the colocation. A finite anti-colocation, or a colocation of the promoted role, is
  * undone if it leaves no eligible node.
  */
-function applyAsDependent(state: PlacementState, slot: Slot, link: Link): void {
+function applyAsDependent(state: PlacementState, slot: Slot, link: ColocationLink): void {
   const isRevocable = link.dependentRole >= PROMOTED || (link.score < 0 && link.score > -INFINITY);
   const before = slot.scores.slice();
   if (link.primary.isProvisional) state.methods.assign(state, link.primary, NOWHERE, true);

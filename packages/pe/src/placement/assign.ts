@@ -35,7 +35,7 @@ export function assign(clusterState: ClusterState, constraints: Constraints, opt
   const state = setUp(clusterState, constraints, methods, options.explains ?? false);
   applyCriteria(state);
   addImplied(state);
-  const first = state.slots.map((slot) => (asksForCandidates(state, slot) ? slot.scores.slice() : slot.scores));
+  const first = state.slots.map((slot) => (needsCandidates(state, slot) ? slot.scores.slice() : slot.scores));
   const order = placingOrder(state);
   for (const slot of order) {
     if (primitiveOf(slot)?.isConnection === true) {
@@ -52,7 +52,7 @@ export function assign(clusterState: ClusterState, constraints: Constraints, opt
 }
 
 /** Whether the resource's initial candidate nodes must be saved. Only unfencing and utilization orderings use them. */
-const asksForCandidates = (state: PlacementState, slot: Slot): boolean =>
+const needsCandidates = (state: PlacementState, slot: Slot): boolean =>
   state.clusterState.options.hasUnfencing || (state.usesUtilization && (primitiveOf(slot)?.utilization.size ?? 0) > 0);
 
 const methods: Methods = {

@@ -23,7 +23,7 @@ import {
   type Slot,
   slotOf,
 } from './placement-state.ts';
-import { failedOut, failuresTooMany } from './migration-threshold.ts';
+import { resourceToBan, failCountAtThreshold } from './migration-threshold.ts';
 import { locationRole } from './location-scores.ts';
 import { lockResources } from './shutdown-lock.ts';
 import { discoveryNumber } from './initial-state.ts';
@@ -100,7 +100,7 @@ function fenceForTicket(state: PlacementState, node: Node): void {
 }
 
 /** The constraint that prevents promotion of a clone because its ticket is not granted or is in standby. */
-export function lacksPromotionTicket(state: PlacementState, slot: Slot): TicketRule | undefined {
+export function missingPromotionTicket(state: PlacementState, slot: Slot): TicketRule | undefined {
   const rules = state.constraints.ticketsOf.get(slot.instance) ?? [];
   return rules.find((rule) => rule.role === 'Promoted' && (!rule.isGranted || rule.isStandby));
 }
@@ -221,9 +221,9 @@ function applyFailures(state: PlacementState): void {
     for (const slot of state.slots) {
       const { instance } = slot;
       if (instance.kind !== 'primitive' || cleared.has(`${instance.index} ${node.index}`)) continue;
-      const count = failuresTooMany(clusterState, instance, node);
+      const count = failCountAtThreshold(clusterState, instance, node);
       if (count === 0) continue;
-      addScoreDeep(state, slotOf(state, failedOut(instance)), node.index, -INFINITY, {
+      addScoreDeep(state, slotOf(state, resourceToBan(instance)), node.index, -INFINITY, {
         type: 'failures',
         count,
         threshold: instance.migrationThreshold,

@@ -13,8 +13,8 @@ import { banInsufficient, consume, release } from './utilization.ts';
  * `unassign` reverts the attempt.
  */
 export function chooseNode(state: PlacementState, slot: Slot, prefer: number, isFinal: boolean): boolean {
-  const roomiest = banInsufficient(state, slot);
-  const wanted = prefer === NOWHERE ? roomiest : prefer;
+  const mostFree = banInsufficient(state, slot);
+  const wanted = prefer === NOWHERE ? mostFree : prefer;
   if (!slot.isProvisional) return slot.place !== NOWHERE;
   const { scores } = slot;
   let best = NOWHERE;
@@ -38,7 +38,7 @@ export function chooseNode(state: PlacementState, slot: Slot, prefer: number, is
       chosen = current;
     }
   }
-  putOn(state, slot, chosen, false, isFinal);
+  assignTo(state, slot, chosen, false, isFinal);
   return slot.place !== NOWHERE;
 }
 
@@ -55,9 +55,9 @@ function canStay(state: PlacementState, at: number): boolean {
  * Assigns a slot, or all its descendants, to a node or to `NOWHERE`. Unless `isForced`, an ineligible node counts as
  * `NOWHERE`. If there is no node and `isFinal` is set, the resource will be stopped.
  */
-export function putOn(state: PlacementState, slot: Slot, at: number, isForced: boolean, isFinal: boolean): void {
+export function assignTo(state: PlacementState, slot: Slot, at: number, isForced: boolean, isFinal: boolean): void {
   if (slot.children.length > 0) {
-    for (const child of slot.children) putOn(state, child, at, isForced, isFinal);
+    for (const child of slot.children) assignTo(state, child, at, isForced, isFinal);
     return;
   }
   let place = at;
@@ -69,7 +69,7 @@ export function putOn(state: PlacementState, slot: Slot, at: number, isForced: b
       place = NOWHERE;
     }
   }
-  takeOff(state, slot);
+  unassign(state, slot);
   slot.isProvisional = false;
   if (place === NOWHERE) {
     if (isFinal) slot.nextRole = STOPPED;
@@ -85,10 +85,10 @@ export function putOn(state: PlacementState, slot: Slot, at: number, isForced: b
 }
 
 /** Reverts the assignment of a slot and all its descendants. */
-export function takeOff(state: PlacementState, slot: Slot): void {
+export function unassign(state: PlacementState, slot: Slot): void {
   slot.isProvisional = true;
   if (slot.children.length > 0) {
-    for (const child of slot.children) takeOff(state, child);
+    for (const child of slot.children) unassign(state, child);
     return;
   }
   if (slot.place === NOWHERE) return;
@@ -101,4 +101,4 @@ export function takeOff(state: PlacementState, slot: Slot): void {
 }
 
 /** Finally assigns a resource to no node, because a mandatory colocation cannot be satisfied. */
-export const giveUp = (state: PlacementState, slot: Slot): void => putOn(state, slot, NOWHERE, true, true);
+export const leaveUnassigned = (state: PlacementState, slot: Slot): void => assignTo(state, slot, NOWHERE, true, true);

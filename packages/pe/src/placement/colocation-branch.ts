@@ -11,28 +11,28 @@
  * taken, so it has no cached sum.
  */
 import { INFINITY } from '@systole/cib';
-import { ABSENT, type PlacementState, type Link, type Slot } from './placement-state.ts';
+import { ABSENT, type PlacementState, type ColocationLink, type Slot } from './placement-state.ts';
 import { weakerFactor } from './colocation-factor.ts';
 import { hasInfluence, linksAsDependent, linksAsPrimary } from './colocation-links.ts';
 import { offerOf } from './colocation-offer.ts';
-import type { Branch } from './kept-branches.ts';
+import type { Branch } from './branch-cache.ts';
 
 /**
  * Maximum number of cached colocations per family, and of cached factors per colocation (different paths give different
  * factors).
  */
-const KEPT_MAX = 4000;
+const CACHED_MAX = 4000;
 
 const MUST_NOT = 1;
 const MUST = 2;
 
 /** A stack frame of the walk: a resource whose branch is being computed, and the next colocation to follow. */
-interface Step {
+interface BranchFrame {
   readonly source: Slot;
-  readonly link: Link;
+  readonly link: ColocationLink;
   readonly factor: number;
   readonly branch: Branch;
-  readonly next: readonly Link[];
+  readonly next: readonly ColocationLink[];
   position: number;
 }
 
@@ -45,7 +45,7 @@ export function branchOf(
   state: PlacementState,
   source: Slot,
   target: Slot,
-  link: Link,
+  link: ColocationLink,
   factor: number,
   followsPrimaries: boolean,
 ): Branch | undefined {
@@ -93,54 +93,59 @@ export function branchOf(
  * The cached branch, or `unknown` if it must be computed. Undefined if `source` is already being walked or the cache is
  * full.
  */
-function known(state: PlacementState, source: Slot, link: Link, factor: number): Branch | undefined | 'unknown' {
-  const speaker = speakerOf(source);
-  if (source.isMerging || speaker === undefined || speaker.isMerging) return undefined;
-  const kept = state.branches.of(source.family);
-  const byFactor = kept.get(link);
+function known(
+  state: PlacementState,
+  source: Slot,
+  link: ColocationLink,
+  factor: number,
+): Branch | undefined | 'unknown' {
+  const representative = representativeOf(source);
+  if (source.isMerging || representative === undefined || representative.isMerging) return undefined;
+  const cached = state.branches.of(source.family);
+  const byFactor = cached.get(link);
   const branch = byFactor?.get(factor);
-  if (branch !== undefined) return branch === 'circular' ? undefined : branch;
+  if (branch !== undefined) return branch === 'cyclic' ? undefined : branch;
   // An uncached branch could not be invalidated when one of its resources changes, so the caller must walk it instead.
-  return kept.size >= KEPT_MAX || (byFactor?.size ?? 0) >= KEPT_MAX ? undefined : 'unknown';
+  return cached.size >= CACHED_MAX || (byFactor?.size ?? 0) >= CACHED_MAX ? undefined : 'unknown';
 }
 
 /** A group is represented by its first member, which the other members follow. */
-const speakerOf = (source: Slot): Slot | undefined => (source.kind === 'group' ? source.children[0] : source);
+const representativeOf = (source: Slot): Slot | undefined => (source.kind === 'group' ? source.children[0] : source);
 
 function begin(
   state: PlacementState,
   source: Slot,
   target: Slot,
-  link: Link,
+  link: ColocationLink,
   factor: number,
   followsPrimaries: boolean,
-): Step {
-  const speaker = speakerOf(source) ?? source;
+): BranchFrame {
+  const representative = representativeOf(source) ?? source;
   source.isMerging = true;
-  speaker.isMerging = true;
-  const links = followsPrimaries ? linksAsDependent(speaker) : linksAsPrimary(state, speaker);
+  representative.isMerging = true;
+  const links = followsPrimaries ? linksAsDependent(representative) : linksAsPrimary(state, representative);
   return {
     source,
     link,
     factor,
-    branch: startWith(offerOf(state, speaker, target, link, factor)),
+    branch: startWith(offerOf(state, representative, target, link, factor)),
     next: followsPrimaries ? links : links.filter((each) => hasInfluence(each)),
     position: 0,
   };
 }
 
-function end(state: PlacementState, { source, link, factor }: Step, branch: Branch | undefined): void {
+function end(state: PlacementState, { source, link, factor }: BranchFrame, branch: Branch | undefined): void {
   source.isMerging = false;
-  const speaker = speakerOf(source);
-  if (speaker !== undefined) speaker.isMerging = false;
-  const kept = state.branches.of(source.family);
-  const byFactor = kept.get(link);
-  if (byFactor === undefined) kept.set(link, new Map([[factor, branch ?? 'circular']]));
-  else byFactor.set(factor, branch ?? 'circular');
+  const representative = representativeOf(source);
+  if (representative !== undefined) representative.isMerging = false;
+  const cached = state.branches.of(source.family);
+  const byFactor = cached.get(link);
+  if (byFactor === undefined) cached.set(link, new Map([[factor, branch ?? 'cyclic']]));
+  else byFactor.set(factor, branch ?? 'cyclic');
 }
 
 /** Marks all unfinished branches as cyclic, because they contain one that is. */
-function abandon(state: PlacementState, steps: Step[]): void {
+function abandon(state: PlacementState, steps: BranchFrame[]): void {
   for (let step = steps.pop(); step !== undefined; step = steps.pop()) end(state, step, undefined);
 }
 

@@ -7,7 +7,7 @@ import { NOWHERE, topSlot, type PlacementState, type Slot } from './placement-st
 import { linksAsDependent } from './colocation-links.ts';
 
 /** Chains up to this length are placed by ordinary recursion, which takes a few stack frames per resource. */
-const ROW_MAX = 100;
+const CHAIN_MAX = 100;
 
 interface Visit {
   readonly slot: Slot;
@@ -29,7 +29,7 @@ export function placeDeepPrimaries(state: PlacementState, slot: Slot): void {
     } else if (next.isProvisional && !seen.has(next)) {
       seen.add(next);
       visits.push(visitOf(next));
-      if (visits.length > ROW_MAX) isDeep = true;
+      if (visits.length > CHAIN_MAX) isDeep = true;
     }
   }
   if (!isDeep) return;

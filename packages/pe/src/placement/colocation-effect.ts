@@ -1,5 +1,5 @@
 /** Determines what a colocation between two primitives can still affect: the dependent's node, its role, or nothing. */
-import { UNKNOWN, UNPROMOTED, type Link, type Slot } from './placement-state.ts';
+import { UNKNOWN, UNPROMOTED, type ColocationLink, type Slot } from './placement-state.ts';
 import { innerOf } from './bundle-parts.ts';
 
 export type Effect = 'nothing' | 'place' | 'role';
@@ -8,7 +8,7 @@ export type Effect = 'nothing' | 'place' | 'role';
  * The current effect of a colocation; with `isPreview`, ignoring whether the resources have been assigned. Roles are
  * compared with the next roles decided so far.
  */
-export function effectOf(dependent: Slot, primary: Slot, link: Link, isPreview: boolean): Effect {
+export function effectOf(dependent: Slot, primary: Slot, link: ColocationLink, isPreview: boolean): Effect {
   if (!isPreview && primary.isProvisional) return 'nothing';
   const dependentRoleSlot = innerOf(dependent) ?? dependent;
   const primaryRoleSlot = innerOf(primary) ?? primary;

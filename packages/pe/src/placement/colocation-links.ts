@@ -8,7 +8,7 @@
  */
 import { byCodeUnit } from '@systole/kernel';
 import { INFINITY } from '@systole/cib';
-import { isInBundle, topSlot, type PlacementState, type Link, type Slot } from './placement-state.ts';
+import { isInBundle, topSlot, type PlacementState, type ColocationLink, type Slot } from './placement-state.ts';
 
 type Side = 'primary' | 'dependent';
 
@@ -18,7 +18,7 @@ const variants: Readonly<Record<Slot['kind'], number>> = { primitive: 0, group: 
  * Orders colocations by the resource on the other side: by priority; then bundles, clones, groups, primitives; then
  * promotable clones first; then by id.
  */
-function compareLinks(a: Link, b: Link, by: Side): number {
+function compareLinks(a: ColocationLink, b: ColocationLink, by: Side): number {
   const [left, right] = [a[by].instance, b[by].instance];
   if (left === right) return 0;
   const promotable = left.kind === 'clone' ? Number(right.isPromotable) - Number(left.isPromotable) : 0;
@@ -31,10 +31,10 @@ function compareLinks(a: Link, b: Link, by: Side): number {
 }
 
 /** The colocations in which `slot`, or a parent that it represents, is the dependent. */
-export const linksAsDependent = (slot: Slot): readonly Link[] => gather(slot, 'primary');
+export const linksAsDependent = (slot: Slot): readonly ColocationLink[] => gather(slot, 'primary');
 
 /** The colocations in which `slot`, or a parent that it represents, is the primary. */
-export function linksAsPrimary(state: PlacementState, slot: Slot): readonly Link[] {
+export function linksAsPrimary(state: PlacementState, slot: Slot): readonly ColocationLink[] {
   const { knownLinks } = slot;
   if (knownLinks !== undefined && knownLinks.version === state.linksVersion) return knownLinks.links;
   const links = gather(slot, 'dependent');
@@ -44,24 +44,24 @@ export function linksAsPrimary(state: PlacementState, slot: Slot): readonly Link
 }
 
 /** `by` names the other side: a dependent's colocations are sorted by their primaries. */
-function gather(slot: Slot, by: Side): readonly Link[] {
+function gather(slot: Slot, by: Side): readonly ColocationLink[] {
   const { parent } = slot;
   // Fast path: a top-level resource or an instance of a top-level clone usually has only one list.
   if (slot.kind !== 'group' && slot.kind !== 'bundle') {
     if (parent === undefined) return own(slot, by);
     if (parent.kind === 'clone' && parent.parent === undefined && own(slot, by).length === 0) return own(parent, by);
   }
-  const lists: (readonly Link[])[] = [];
+  const lists: (readonly ColocationLink[])[] = [];
   collect(slot, slot, by, lists);
   const filled = lists.filter((list) => list.length > 0);
   if (filled.length < 2) return filled[0] ?? [];
-  const merged: Link[] = [...(filled[0] ?? [])];
+  const merged: ColocationLink[] = [...(filled[0] ?? [])];
   for (const list of filled.slice(1)) for (const link of list) insertLink(merged, link, by);
   return merged;
 }
 
 /** Inserts a colocation into a sorted list, before any that compare equal. */
-export function insertLink(list: Link[], link: Link, by: Side): void {
+export function insertLink(list: ColocationLink[], link: ColocationLink, by: Side): void {
   let low = 0;
   let high = list.length;
   while (low < high) {
@@ -73,10 +73,10 @@ export function insertLink(list: Link[], link: Link, by: Side): void {
   list.splice(low, 0, link);
 }
 
-const own = (slot: Slot, by: Side): readonly Link[] => (by === 'primary' ? slot.thisWith : slot.withThis);
+const own = (slot: Slot, by: Side): readonly ColocationLink[] => (by === 'primary' ? slot.thisWith : slot.withThis);
 
 /** Adds the colocations of `holder` that apply to `slot`. `holder` is `slot` itself, an ancestor or a sibling. */
-function collect(holder: Slot, slot: Slot, by: Side, lists: (readonly Link[])[]): void {
+function collect(holder: Slot, slot: Slot, by: Side, lists: (readonly ColocationLink[])[]): void {
   switch (holder.kind) {
     case 'primitive':
       if (holder === slot) {
@@ -99,10 +99,10 @@ function collect(holder: Slot, slot: Slot, by: Side, lists: (readonly Link[])[])
   }
 }
 
-function collectGroup(group: Slot, slot: Slot, by: Side, lists: (readonly Link[])[]): void {
-  const speaker = by === 'primary' ? group.children[0] : group.children.at(-1);
-  if (speaker === undefined) return;
-  if (slot !== group && slot !== speaker) {
+function collectGroup(group: Slot, slot: Slot, by: Side, lists: (readonly ColocationLink[])[]): void {
+  const representative = by === 'primary' ? group.children[0] : group.children.at(-1);
+  if (representative === undefined) return;
+  if (slot !== group && slot !== representative) {
     if (by === 'primary') collectBehindUnmanaged(group, slot, lists);
     return;
   }
@@ -113,7 +113,7 @@ function collectGroup(group: Slot, slot: Slot, by: Side, lists: (readonly Link[]
 }
 
 /** An unmanaged member breaks the group's chain, so later members get the group's mandatory colocations directly. */
-function collectBehindUnmanaged(group: Slot, slot: Slot, lists: (readonly Link[])[]): void {
+function collectBehindUnmanaged(group: Slot, slot: Slot, lists: (readonly ColocationLink[])[]): void {
   for (const member of group.children) {
     if (member === slot) return;
     if (!member.isManaged) {
@@ -137,7 +137,7 @@ function countsForBundled(bundle: Slot, slot: Slot): boolean {
 }
 
 /** Whether the dependent's preferences affect the primary or, for a clone, the given instance of it. */
-export function hasInfluence(link: Link, primary: Slot = link.primary): boolean {
+export function hasInfluence(link: ColocationLink, primary: Slot = link.primary): boolean {
   const { instance } = link.dependent;
   // Do not move a container to suit its connection, which is cheap to move.
   if (

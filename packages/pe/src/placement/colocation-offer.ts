@@ -3,13 +3,19 @@
  * offer depends on the resource's own scores and the colocation's weight, but not on the scores that it is added to.
  */
 import { INFINITY } from '@systole/cib';
-import { ABSENT, type PlacementState, type Link, type Slot } from './placement-state.ts';
+import { ABSENT, type PlacementState, type ColocationLink, type Slot } from './placement-state.ts';
 import { locatedScores } from './location-scores.ts';
 import { hasInfluence } from './colocation-links.ts';
 import { placeValue } from './same-place.ts';
 
 /** The amount that `source` adds on each node when reached through `link`; 0 where it has no preference. */
-export function offerOf(state: PlacementState, source: Slot, target: Slot, link: Link, factor: number): Int32Array {
+export function offerOf(
+  state: PlacementState,
+  source: Slot,
+  target: Slot,
+  link: ColocationLink,
+  factor: number,
+): Int32Array {
   const offered = offeredScores(source, link, state);
   const best = bestByPlace(state, offered, source, target, link.nodeAttribute);
   const offer = new Int32Array(offered.length);
@@ -34,7 +40,7 @@ function weakened(factor: number, score: number): number {
  * would move whenever the dependent fails somewhere. The exception is a dependent with only one allowed node, if its
  * score outweighs the primary's stickiness.
  */
-function mayCountAvoidance(link: Link, score: number): boolean {
+function mayCountAvoidance(link: ColocationLink, score: number): boolean {
   return link.primary.instance.stickiness < -score && hasInfluence(link) && isAllowedOnOne(link.dependent);
 }
 
@@ -48,7 +54,7 @@ function isAllowedOnOne(slot: Slot): boolean {
  * The source's scores. Only a group's first member holds the group's location scores, so they are added here for a
  * later member that has its own explicit colocation.
  */
-function offeredScores(source: Slot, link: Link, state: PlacementState): Int32Array {
+function offeredScores(source: Slot, link: ColocationLink, state: PlacementState): Int32Array {
   const group = source.parent;
   if (source !== link.dependent || !link.isExplicit || group?.kind !== 'group' || source === group.children[0]) {
     return source.scores;

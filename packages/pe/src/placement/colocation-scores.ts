@@ -19,7 +19,7 @@ import {
   note,
   touch,
   type PlacementState,
-  type Link,
+  type ColocationLink,
   type MergeOptions,
   type Slot,
 } from './placement-state.ts';
@@ -45,7 +45,7 @@ const VISITS_PER_LINK = 4;
 const DEPTH_MAX = 500;
 
 /** Adds the scores of the dependent of `link`, and of its own dependents, to the scores of the primary `slot`. */
-export function addDependentScores(state: PlacementState, slot: Slot, link: Link): void {
+export function addDependentScores(state: PlacementState, slot: Slot, link: ColocationLink): void {
   if (!hasInfluence(link)) return;
   const before = slot.scores;
   slot.scores = mergeScores(state, link.dependent, slot, before, link, factorOf(link.score), {
@@ -63,7 +63,7 @@ export function explainChange(
   state: PlacementState,
   slot: Slot,
   before: Int32Array,
-  link: Link,
+  link: ColocationLink,
   direction: 'dependent' | 'primary',
 ): void {
   if (!state.explains || before === slot.scores) return;
@@ -85,7 +85,7 @@ export function mergeScores(
   source: Slot,
   target: Slot,
   scores: Int32Array,
-  link: Link,
+  link: ColocationLink,
   factor: number,
   options: MergeOptions,
 ): Int32Array {
@@ -99,7 +99,7 @@ function visit(
   source: Slot,
   target: Slot,
   scores: Int32Array,
-  link: Link,
+  link: ColocationLink,
   factor: number,
   options: MergeOptions,
   depth: number,

@@ -12,13 +12,13 @@ import {
   topSlot,
   updateAvailability,
   type PlacementState,
-  type Link,
+  type ColocationLink,
   type Methods,
   type NodeSlot,
   type Slot,
 } from './placement-state.ts';
 import { Capacities } from './capacities.ts';
-import { KeptBranches } from './kept-branches.ts';
+import { BranchCache } from './branch-cache.ts';
 import { insertLink } from './colocation-links.ts';
 
 export function setUp(
@@ -51,10 +51,10 @@ export function setUp(
     roots: clusterState.roots.map((root) => slotAt(slots, root)),
     links: [],
     locationsOf: (slot) => locationsOf(constraints, slot),
-    shown: [],
+    snapshots: [],
     feeds: [],
     tangled: new Set(),
-    branches: new KeptBranches(),
+    branches: new BranchCache(),
     linksVersion: 0,
     visitsLeft: 0,
     explains,
@@ -77,8 +77,8 @@ const slotAt = (slots: readonly Slot[], instance: Instance): Slot => {
 };
 
 /** Creates a link for a colocation and registers it with the slots on both sides. */
-export function addLink(state: PlacementState, rule: ColocationRule): Link {
-  const link: Link = {
+export function addLink(state: PlacementState, rule: ColocationRule): ColocationLink {
+  const link: ColocationLink = {
     rule,
     dependent: slotAt(state.slots, rule.dependent),
     primary: slotAt(state.slots, rule.primary),

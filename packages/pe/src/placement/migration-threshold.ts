@@ -7,11 +7,11 @@ import type { ClusterState } from '../cluster-state/cluster-state.ts';
 import { failCount } from '../cluster-state/fail-counts.ts';
 
 /** The fail count, including launched resources, if it has reached `migration-threshold`; otherwise 0. */
-export function failuresTooMany(clusterState: ClusterState, instance: PrimitiveInstance, node: Node): number {
+export function failCountAtThreshold(clusterState: ClusterState, instance: PrimitiveInstance, node: Node): number {
   if (node.failures.size === 0 || instance.migrationThreshold === 0 || instance.hasIgnoredFailure) return 0;
   const { count } = failCount(clusterState, instance, node, { isEffective: true, withLaunched: true });
   return count > 0 && count >= instance.migrationThreshold ? count : 0;
 }
 
 /** The resource to ban: the whole clone for an anonymous instance, otherwise only the failed resource. */
-export const failedOut = (instance: Instance): Instance => (instance.isUnique ? instance : topOf(instance, false));
+export const resourceToBan = (instance: Instance): Instance => (instance.isUnique ? instance : topOf(instance, false));

@@ -12,7 +12,7 @@ import type { ColocationRule, Constraints, LocationRule } from '../constraints/c
 import { isBundled, type Instance, type PrimitiveInstance, type Node } from '../cluster-state/nodes-and-instances.ts';
 import type { Recheck, ClusterState } from '../cluster-state/cluster-state.ts';
 import type { Capacities } from './capacities.ts';
-import type { KeptBranches } from './kept-branches.ts';
+import type { BranchCache } from './branch-cache.ts';
 import type { Contribution, ContributionSource, Stage } from './placement.ts';
 
 /** Marks a node that is not allowed. Lower than any value that adding scores can produce. */
@@ -53,7 +53,7 @@ export interface NodeSlot {
 }
 
 /** A colocation with both sides resolved to slots. */
-export interface Link {
+export interface ColocationLink {
   readonly rule: ColocationRule;
   readonly dependent: Slot;
   readonly primary: Slot;
@@ -110,15 +110,15 @@ export interface Slot {
    * The slot's own colocations as dependent (`thisWith`) and as primary (`withThis`), in the order in which they are
    * applied.
    */
-  readonly thisWith: Link[];
-  readonly withThis: Link[];
+  readonly thisWith: ColocationLink[];
+  readonly withThis: ColocationLink[];
   lock: { readonly node: Node; readonly since: number } | undefined;
   /** Cached result of `linksAsPrimary`, valid until a link is added. */
-  knownLinks: { readonly version: number; readonly links: readonly Link[] } | undefined;
+  knownLinks: { readonly version: number; readonly links: readonly ColocationLink[] } | undefined;
 }
 
 /** A snapshot of a slot's scores, or an instance's promotion score. */
-type Shown =
+type ScoreSnapshot =
   | { readonly stage: Exclude<Stage, 'promotion'>; readonly slot: Slot; readonly scores: Int32Array }
   | { readonly stage: 'promotion'; readonly slot: Slot; readonly place: number; readonly score: number };
 
@@ -144,7 +144,7 @@ export interface Methods {
     state: PlacementState,
     dependent: Slot,
     primary: Slot,
-    link: Link,
+    link: ColocationLink,
     forDependent: boolean,
   ) => number;
 }
@@ -156,10 +156,10 @@ export interface PlacementState {
   readonly slots: readonly Slot[];
   readonly roots: readonly Slot[];
   /** All colocation links. More are added when bundles are placed on remote nodes. */
-  readonly links: Link[];
+  readonly links: ColocationLink[];
   readonly locationsOf: (slot: Slot) => readonly LocationRule[];
   /** Score snapshots, taken just before each resource is placed. They become the result's score rows. */
-  readonly shown: Shown[];
+  readonly snapshots: ScoreSnapshot[];
   readonly explains: boolean;
   readonly contributions: Contribution[];
   readonly fencing: { readonly node: Node; readonly reason: string }[];
@@ -174,7 +174,7 @@ export interface PlacementState {
   readonly feeds: Set<number>[];
   /** Families with internal colocations other than a simple chain of each member with the previous one. */
   readonly tangled: Set<number>;
-  readonly branches: KeptBranches<Link>;
+  readonly branches: BranchCache<ColocationLink>;
   /** Incremented whenever a link is added. */
   linksVersion: number;
   /** Remaining visit budget of the current merge. */
@@ -239,18 +239,18 @@ export function touch(state: PlacementState, slot: Slot): void {
   const { family } = slot;
   if (!state.branches.has(family)) return;
   const waiting: number[] = [];
-  const forgetFed = (by: number, but?: number): void => {
+  const invalidatePrimaries = (by: number, but?: number): void => {
     for (const fed of state.feeds[by] ?? []) if (fed !== but && state.branches.has(fed)) waiting.push(fed);
   };
-  if (isInRow(state, slot)) {
-    state.branches.forgetUpTo(family, slot.index);
-    forgetFed(family, family);
+  if (isInChain(state, slot)) {
+    state.branches.invalidateUpTo(family, slot.index);
+    invalidatePrimaries(family, family);
   } else {
     waiting.push(family);
   }
   for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
-    state.branches.forget(next);
-    forgetFed(next);
+    state.branches.invalidate(next);
+    invalidatePrimaries(next);
   }
 }
 
@@ -258,7 +258,7 @@ export function touch(state: PlacementState, slot: Slot): void {
  * Whether the slot is a member of a group that is a simple colocation chain. The later members' branches then do not
  * depend on this member's scores, so a long group need not be walked again for each member.
  */
-const isInRow = (state: PlacementState, slot: Slot): boolean =>
+const isInChain = (state: PlacementState, slot: Slot): boolean =>
   slot.parent?.kind === 'group' && slot.parent.parent === undefined && !state.tangled.has(slot.family);
 
 /** Adds `score` to a resource and all its descendants, on one node or, if `at` is undefined, on all nodes. */

@@ -5,7 +5,7 @@
  * to place the instances, then to choose which to promote. The second step also considers location constraints for the
  * promoted role, role colocations, and the scores of resources colocated with the promoted role.
  */
-import { INFINITY, metaAttribute, parseScore } from '@systole/cib';
+import { INFINITY, metaAttribute, parseScore, resourceIdOf } from '@systole/cib';
 import { byNumber, type Compare } from '@systole/kernel';
 import {
   ABSENT,
@@ -22,18 +22,17 @@ import {
   UNPROMOTED,
   STOPPED,
   type PlacementState,
-  type Link,
+  type ColocationLink,
   type NodeSlot,
   type Slot,
 } from './placement-state.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
-import { lacksPromotionTicket } from './base-scores.ts';
-import { withoutNumber } from '../config/values.ts';
+import { missingPromotionTicket } from './base-scores.ts';
 import { sortInstancesAfter } from './assign-instances.ts';
 import { hasInfluence, linksAsDependent, linksAsPrimary } from './colocation-links.ts';
 import { factorOf } from './colocation-factor.ts';
 import { explainChange, mergeScores } from './colocation-scores.ts';
-import { bePromoted, beUnpromoted, callUnpromoted } from './roles.ts';
+import { setPromoted, setUnpromoted, markUnpromoted } from './roles.ts';
 
 /** Adds promotion scores to the instances' node scores, so that instances are placed where they can be promoted. */
 export function addPromotionScores(state: PlacementState, clone: Slot): void {
@@ -78,7 +77,7 @@ function promotionScore(
   const { instance } = slot;
   let value = promotionAttribute(state, slot, nodeSlot, instance.historyId ?? instance.id);
   if (value === undefined && !instance.isUnique) {
-    value = promotionAttribute(state, slot, nodeSlot, withoutNumber(instance.id));
+    value = promotionAttribute(state, slot, nodeSlot, resourceIdOf(instance.id));
   }
   return value === undefined ? undefined : { score: parseScore(value) ?? 0 };
 }
@@ -136,7 +135,7 @@ export function chooseRoles(state: PlacementState, clone: Slot): void {
   sortForPromotion(state, clone);
   let promoted = 0;
   for (const instance of clone.children) {
-    state.shown.push({
+    state.snapshots.push({
       stage: 'promotion',
       slot: instance,
       place: placeOf(instance),
@@ -148,14 +147,14 @@ export function chooseRoles(state: PlacementState, clone: Slot): void {
 
 /** Sets an instance's promotion priority on its assigned node, before the scores of dependents are added. */
 function setPriority(state: PlacementState, clone: Slot, instance: Slot, known: Known): void {
-  if (roleOf(instance, true) === STARTED) callUnpromoted(instance);
+  if (roleOf(instance, true) === STARTED) markUnpromoted(instance);
   const place = placeOf(instance);
   const nodeSlot = state.nodeSlots[place];
   if (nodeSlot === undefined) return;
   const nextRole = roleOf(instance, false);
   if (nextRole === STARTED || nextRole === UNKNOWN) {
     // Without a promotion score, an instance is promoted only if a constraint for the role raises its priority.
-    const score = isUnseenRival(clone, known, nodeSlot)
+    const score = isUnprobedRival(clone, known, nodeSlot)
       ? undefined
       : promotionScore(state, known, instance, nodeSlot)?.score;
     instance.priority = score ?? -1;
@@ -182,7 +181,7 @@ function setPriority(state: PlacementState, clone: Slot, instance: Slot, known: 
  * Whether the node is unprobed while another instance is promoted. A permanent score on that node may date from before
  * it crashed in the promoted role, and must not take the role from an instance with newer data.
  */
-const isUnseenRival = (clone: Slot, known: Known, { node, launcher }: NodeSlot): boolean =>
+const isUnprobedRival = (clone: Slot, known: Known, { node, launcher }: NodeSlot): boolean =>
   launcher === undefined && // the state inside a stopped container is known without a probe
   clone.children.some((one) => roleOf(one, true) === PROMOTED) &&
   ![...known.values()].some(({ active, probed }) => active.has(node) || probed.has(node));
@@ -202,7 +201,7 @@ function sortForPromotion(state: PlacementState, clone: Slot): void {
   }
   touch(state, clone);
   for (const link of linksAsPrimary(state, clone)) addPromotedDependent(state, clone, link);
-  const ticket = lacksPromotionTicket(state, clone);
+  const ticket = missingPromotionTicket(state, clone);
   if (ticket !== undefined) {
     const source = { type: 'ticket', ticket: ticket.ticket, constraint: ticket.id } as const;
     addScoreDeep(state, clone, undefined, -INFINITY, source);
@@ -220,7 +219,7 @@ function sortForPromotion(state: PlacementState, clone: Slot): void {
 const byPromotion: Compare<Slot> = (a, b) =>
   byNumber(b.promotionPriority, a.promotionPriority) || byNumber(roleOf(b, true), roleOf(a, true));
 
-function addPromotedDependent(state: PlacementState, clone: Slot, link: Link): void {
+function addPromotedDependent(state: PlacementState, clone: Slot, link: ColocationLink): void {
   if (link.primaryRole !== PROMOTED || !hasInfluence(link)) return;
   const before = clone.scores;
   clone.scores = mergeScores(state, link.dependent, clone, before, link, factorOf(link.score), {
@@ -240,11 +239,11 @@ function promote(state: PlacementState, clone: Slot, instance: Slot, promoted: n
   const place = instance.promotionPriority >= 0 && isRoom ? promotionPlace(state, clone, instance) : NOWHERE;
   const isFrozen = instance.role < PROMOTED && !hasQuorum && options.noQuorumPolicy === 'freeze';
   if (place === NOWHERE || isFrozen || clone.counts === undefined) {
-    beUnpromoted(instance);
+    setUnpromoted(instance);
     return false;
   }
   clone.counts[place] = (clone.counts[place] ?? 0) + 1;
-  bePromoted(instance);
+  setPromoted(instance);
   return true;
 }
 

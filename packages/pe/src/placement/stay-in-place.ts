@@ -18,9 +18,9 @@ export function stayInPlace(clone: Slot): void {
   const isDone = new Set<Slot>();
   for (const slot of clone.children) {
     if (isDone.has(slot)) continue;
-    const circle = circleFrom(slot, placedOn);
-    for (const one of circle) isDone.add(one);
-    if (circle.length > 1) stay(circle);
+    const cycle = cycleFrom(slot, placedOn);
+    for (const one of cycle) isDone.add(one);
+    if (cycle.length > 1) stay(cycle);
   }
 }
 
@@ -28,18 +28,18 @@ export function stayInPlace(clone: Slot): void {
  * The cycle of moves that starts at `first`: each instance is followed by the one assigned to its current node. Empty
  * if the moves do not lead back to `first`. An inactive instance closes the cycle if `first` is unassigned.
  */
-function circleFrom(first: Slot, placedOn: ReadonlyMap<number, Slot>): readonly Slot[] {
-  const circle: Slot[] = [];
+function cycleFrom(first: Slot, placedOn: ReadonlyMap<number, Slot>): readonly Slot[] {
+  const cycle: Slot[] = [];
   let slot: Slot | undefined = first;
-  while (slot !== undefined && isFree(slot) && !circle.includes(slot)) {
-    circle.push(slot);
+  while (slot !== undefined && isFree(slot) && !cycle.includes(slot)) {
+    cycle.push(slot);
     slot = placedOn.get(slot.current);
   }
-  if (slot === first) return circle;
+  if (slot === first) return cycle;
   // A failed instance restarts anyway, so it keeps the assignment that Pacemaker would give it.
   const isClosed =
-    slot?.activeCount === 0 && circle.length > 0 && placesOf(first).length === 0 && !first.instance.isFailed;
-  return slot !== undefined && isClosed ? [...circle, slot] : [];
+    slot?.activeCount === 0 && cycle.length > 0 && placesOf(first).length === 0 && !first.instance.isFailed;
+  return slot !== undefined && isClosed ? [...cycle, slot] : [];
 }
 
 /** Whether the instance is active on exactly one node and is not migrating. */
@@ -51,10 +51,10 @@ const isFree = (slot: Slot): boolean =>
   );
 
 /** Gives each instance the assignment of the instance that would have replaced it. */
-function stay(circle: readonly Slot[]): void {
-  const decided = circle.map(decisionsOf);
-  for (const [at, slot] of circle.entries()) {
-    const next = decided[(at + 1) % circle.length] ?? [];
+function stay(cycle: readonly Slot[]): void {
+  const decided = cycle.map(decisionsOf);
+  for (const [at, slot] of cycle.entries()) {
+    const next = decided[(at + 1) % cycle.length] ?? [];
     for (const [position, part] of [slot, ...slot.children].entries()) Object.assign(part, next[position]);
   }
 }

@@ -52,9 +52,9 @@ export function banInsufficient(state: PlacementState, slot: Slot): number {
 
   const usable = usableNodeSlots(state, slot);
   const hasRoomForAll = roomFor(needed);
-  const isAnyRoomy = usable.some(hasRoomForAll);
-  const required = isAnyRoomy ? needed : (primitiveOf(slot)?.utilization ?? new Map<string, number>());
-  const hasRoom = isAnyRoomy ? hasRoomForAll : roomFor(required);
+  const anyFitsAll = usable.some(hasRoomForAll);
+  const required = anyFitsAll ? needed : (primitiveOf(slot)?.utilization ?? new Map<string, number>());
+  const hasRoom = anyFitsAll ? hasRoomForAll : roomFor(required);
   for (const nodeSlot of usable) {
     if (hasRoom(nodeSlot)) continue;
     const lacking = Array.from(required, ([name, amount]) => ({
@@ -64,12 +64,12 @@ export function banInsufficient(state: PlacementState, slot: Slot): number {
     })).filter((one) => one.needed > one.free);
     addScoreDeep(state, slot, nodeSlot.index, -INFINITY, { type: 'utilization', lacking });
   }
-  if (isAnyRoomy) return NOWHERE;
-  let roomiest: NodeSlot | undefined;
+  if (anyFitsAll) return NOWHERE;
+  let mostFree: NodeSlot | undefined;
   for (const nodeSlot of usable) {
-    if (roomiest === undefined || nodeSlot.free.compare(roomiest.free) < 0) roomiest = nodeSlot;
+    if (mostFree === undefined || nodeSlot.free.compare(mostFree.free) < 0) mostFree = nodeSlot;
   }
-  return roomiest?.index ?? NOWHERE;
+  return mostFree?.index ?? NOWHERE;
 }
 
 const usableNodeSlots = (state: PlacementState, slot: Slot): readonly NodeSlot[] =>

@@ -18,7 +18,7 @@ export function defaultAllowed(reader: Reader, isForced: boolean): Map<DraftNode
 }
 
 /** Invalidates the shared table after a node is added, so that later instances include the node. */
-export function forgetCommonAllowed(reader: Reader): void {
+export function invalidateCommonAllowed(reader: Reader): void {
   delete reader.commonAllowed;
 }
 

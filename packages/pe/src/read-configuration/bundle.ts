@@ -215,7 +215,7 @@ function runOptions(
 ): { readonly run: string; readonly mountPoints: string } {
   const { container, network } = layout;
   const net = container['network'];
-  const folders: string[] = [];
+  const directories: string[] = [];
   let run = layout.containerType === 'docker' ? ' --restart=no' : '';
   if (network['ip-range-start'] !== undefined) run += ` -h ${layout.id}-${number}`;
   run += ' -e PCMK_stderr=1';
@@ -223,7 +223,7 @@ function runOptions(
   run += ` -e PCMK_remote_port=${network['control-port'] ?? defaultPort}`;
   for (const mount of layout.mounts) {
     const source = mount.isPerReplica ? `${mount.source}/${layout.id}-${number}` : mount.source;
-    if (mount.isPerReplica) folders.push(source);
+    if (mount.isPerReplica) directories.push(source);
     run += ` -v ${source}:${mount.target}${mount.options === undefined ? '' : `:${mount.options}`}`;
   }
   for (const port of layout.ports) {
@@ -232,7 +232,7 @@ function runOptions(
   }
   if (container['options'] !== undefined) run += ` ${container['options']}`;
   run += ` ${layout.hostOptions}`;
-  return { run, mountPoints: folders.join(',') };
+  return { run, mountPoints: directories.join(',') };
 }
 
 function addReplica(

@@ -239,13 +239,13 @@ export function buildClone(reader: Reader, clone: Clone, parent: DraftInstance |
 /**
  * Far more instances than any real cluster has. A typo in `clone-max` must not cost minutes of CPU time and all memory.
  */
-const mostInstances = 10_000;
+const instancesMax = 10_000;
 
 export function boundedInstances(reader: Reader, id: string, wanted: number): number {
-  if (wanted <= mostInstances) return wanted;
-  const text = `${id}: ${wanted} instances exceed the limit of ${mostInstances}; using the limit instead`;
+  if (wanted <= instancesMax) return wanted;
+  const text = `${id}: ${wanted} instances exceed the limit of ${instancesMax}; using the limit instead`;
   reader.messages.push({ level: 'error', text });
-  return mostInstances;
+  return instancesMax;
 }
 
 const legacyMaster = { pairs: [{ name: 'promotable', value: 'true' }], score: INFINITY };

@@ -5,7 +5,7 @@
 import { type AttributeSet, isRemoteAgent, mergeSets, type RuleContext } from '@systole/cib';
 import { connection } from './implied-resources.ts';
 import { type DraftNode, findNode, type Reader } from './reader.ts';
-import { forgetCommonAllowed } from './allowed-nodes.ts';
+import { invalidateCommonAllowed } from './allowed-nodes.ts';
 import { numbers } from './resource-settings.ts';
 import type { Primitive, Resource } from '@systole/cib';
 import { indexFailures } from '../cluster-state/fail-counts.ts';
@@ -59,7 +59,7 @@ export function createNode(reader: Reader, source: NodeSource): DraftNode {
   reader.nodes.push(node);
   reader.nodeByName.set(source.name.toLowerCase(), node);
   if (!reader.nodeById.has(source.id.toLowerCase())) reader.nodeById.set(source.id.toLowerCase(), node);
-  forgetCommonAllowed(reader);
+  invalidateCommonAllowed(reader);
   return node;
 }
 
@@ -67,7 +67,10 @@ export function createNode(reader: Reader, source: NodeSource): DraftNode {
 export function readConfiguredNodes(reader: Reader): void {
   for (const one of reader.cib.configuration.nodes) {
     if (one.type === 'ping') {
-      reader.messages.push({ level: 'error', text: `node ${one.name} is ignored: nodes of type ping are not supported` });
+      reader.messages.push({
+        level: 'error',
+        text: `node ${one.name} is ignored: nodes of type ping are not supported`,
+      });
       continue;
     }
     const type = one.type ?? 'member';

@@ -24,9 +24,9 @@ import type { RecordedHistory } from '../cluster-state/recorded-history.ts';
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
 /** A mutable copy of `T` without the fields `K`, which are redeclared with draft types. */
-type Changing<T, K extends string> = Mutable<Omit<T, K>>;
+type MutableWithout<T, K extends string> = Mutable<Omit<T, K>>;
 
-export interface DraftNode extends Changing<
+export interface DraftNode extends MutableWithout<
   Node,
   'connection' | 'running' | 'attributes' | 'utilization' | 'failures'
 > {
@@ -57,7 +57,7 @@ interface DraftLinks {
 
 export interface DraftPrimitive
   extends
-    Changing<
+    MutableWithout<
       PrimitiveInstance,
       | Links
       | 'launcher'
@@ -81,17 +81,17 @@ export interface DraftPrimitive
   lastFailures: Map<DraftNode, HistoryEntry>;
 }
 
-export interface DraftGroup extends Changing<GroupInstance, Links>, DraftLinks {
+export interface DraftGroup extends MutableWithout<GroupInstance, Links>, DraftLinks {
   children: DraftPrimitive[];
 }
 
-export interface DraftClone extends Changing<CloneInstance, Links>, DraftLinks {
+export interface DraftClone extends MutableWithout<CloneInstance, Links>, DraftLinks {
   children: (DraftPrimitive | DraftGroup)[];
   /** Number of instances created so far. */
   made: number;
 }
 
-export interface DraftReplica extends Changing<Replica, 'ip' | 'container' | 'remote' | 'child' | 'node'> {
+export interface DraftReplica extends MutableWithout<Replica, 'ip' | 'container' | 'remote' | 'child' | 'node'> {
   ip?: DraftPrimitive;
   container: DraftPrimitive;
   remote?: DraftPrimitive;
@@ -99,7 +99,7 @@ export interface DraftReplica extends Changing<Replica, 'ip' | 'container' | 're
   node?: DraftNode;
 }
 
-export interface DraftBundle extends Changing<BundleInstance, Links | 'replicas' | 'child'>, DraftLinks {
+export interface DraftBundle extends MutableWithout<BundleInstance, Links | 'replicas' | 'child'>, DraftLinks {
   children: DraftInstance[];
   replicas: DraftReplica[];
   child?: DraftClone;

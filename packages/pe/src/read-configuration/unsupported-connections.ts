@@ -55,14 +55,14 @@ const mayRunBundles = ({ cib, options }: Pick<Reader, 'cib' | 'options'>): boole
   options.connections.has('bundle') && runsBundles(cib.configuration);
 
 /** Bans unsupported connections everywhere and skips the histories of their nodes. Call it after `linkConnection`. */
-export function keepOutUnsupported(reader: Reader, root: DraftInstance): void {
+export function banUnsupported(reader: Reader, root: DraftInstance): void {
   if (root.kind === 'bundle') {
     if (root.child === undefined || mayRunBundles(reader)) return;
     addReadScore(reader, root, undefined, -INFINITY, reasons.bundle);
     if (reader.options.connections.has('bundle')) return; // replicas that were connected are stopped gracefully
     for (const { node } of root.replicas) if (node !== undefined) node.isRead = true;
   } else if (root.kind !== 'primitive') {
-    for (const child of root.children) keepOutUnsupported(reader, child);
+    for (const child of root.children) banUnsupported(reader, child);
   } else if (root.isConnection) {
     const why = whyUnsupported(reader.options, root);
     if (why === undefined) return;
@@ -85,7 +85,8 @@ export function reportUnsupported({ cib, options, messages }: Reader): void {
     const verb = wanting.length === 1 ? 'is' : 'are';
     const instead = isSymmetric ? 'placed on members instead' : 'placed on members only where a constraint allows it';
     const rest = wanting.length === 0 ? '' : `; ${wanting.join(', ')} ${verb} ${instead}`;
-    const why = kind === 'remote' ? 'systole-remote-nodes forbids remote nodes' : 'guest nodes require systole-guest-nodes=true';
+    const why =
+      kind === 'remote' ? 'systole-remote-nodes forbids remote nodes' : 'guest nodes require systole-guest-nodes=true';
     messages.push({ level: 'error', text: `${name} is not connected: ${why}${rest}` });
   }
 }

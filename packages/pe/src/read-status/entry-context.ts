@@ -53,7 +53,7 @@ export interface EntryContext {
 }
 
 /** A history entry with its effective result, remapped according to the operation and the expected exit code. */
-export interface Judged {
+export interface EffectiveResult {
   readonly entry: HistoryEntry;
   status: number;
   exitCode: number;

@@ -13,7 +13,7 @@ import { setActive } from './active-nodes.ts';
 import { failureOwner } from './history-owner.ts';
 import type { HistoryEntry } from '../cluster-state/history.ts';
 import { readFailedArrival, readFailedSending } from './migrations.ts';
-import { exit, type Judged, type EntryContext } from './entry-context.ts';
+import { exit, type EffectiveResult, type EntryContext } from './entry-context.ts';
 import { metaOf } from '../cluster-state/operation-meta.ts';
 import { type OnFail, onFailOf, roleAfterFailure, severity } from './on-fail.ts';
 
@@ -44,14 +44,14 @@ export function failureHandling(reader: Reader, { instance, node }: EntryContext
 export function readFailure(
   reader: Reader,
   context: EntryContext,
-  judged: Judged,
+  effective: EffectiveResult,
   onFail: OnFail,
   role: InstanceRole,
 ): void {
   const { instance, node } = context;
-  const { entry } = judged;
+  const { entry } = effective;
   context.lastFailure = entry;
-  const isKnownAbsence = !reader.options.isSymmetric && judged.exitCode === exit.notInstalled;
+  const isKnownAbsence = !reader.options.isSymmetric && effective.exitCode === exit.notInstalled;
   if (!isKnownAbsence) recordFailure(reader, context, entry);
   if (severity(context.onFail) < severity(onFail)) context.onFail = onFail;
   switch (entry.operation) {
@@ -68,12 +68,12 @@ export function readFailure(
       instance.role = 'Promoted';
       break;
     case 'demote':
-      readFailedDemotion(context, judged, onFail);
+      readFailedDemotion(context, effective, onFail);
       break;
     default:
       break;
   }
-  if (isProbe(entry.operation, entry.intervalMs) && judged.exitCode === exit.notInstalled) instance.role = 'Stopped';
+  if (isProbe(entry.operation, entry.intervalMs) && effective.exitCode === exit.notInstalled) instance.role = 'Stopped';
   else if (!isActiveRole(instance.role)) setActive(instance);
   if (role !== 'Started' && rank(instance.wantedRole) < rank(role)) instance.wantedRole = role;
   if (role === 'Stopped') {
@@ -83,14 +83,14 @@ export function readFailure(
   }
 }
 
-function readFailedDemotion({ instance }: EntryContext, judged: Judged, onFail: OnFail): void {
+function readFailedDemotion({ instance }: EntryContext, effective: EffectiveResult, onFail: OnFail): void {
   if (onFail === 'block') {
     instance.role = 'Promoted';
     instance.wantedRole = 'Stopped';
   } else {
     // Treating it as still promoted would repeat the demotion forever. It is stopped anyway before another instance is
     // promoted.
-    instance.role = judged.exitCode === exit.notRunning ? 'Stopped' : 'Unpromoted';
+    instance.role = effective.exitCode === exit.notRunning ? 'Stopped' : 'Unpromoted';
   }
 }
 

@@ -20,10 +20,10 @@ import { isActiveRole } from '../cluster-state/nodes-and-instances.ts';
 import { compareDigests } from '../cluster-state/digests.ts';
 import { effectiveTimeoutMs, failCount } from '../cluster-state/fail-counts.ts';
 import type { HistoryEntry } from '../cluster-state/history.ts';
-import { exit, isMaskedProbe, type Judged, type EntryContext, status } from './entry-context.ts';
+import { exit, isMaskedProbe, type EffectiveResult, type EntryContext, status } from './entry-context.ts';
 
 /** Whether the entry is older than `failure-timeout`. Also demands that the fail count be cleared when that is due. */
-export function checkExpiry(reader: Reader, { instance, node }: EntryContext, { entry }: Judged): boolean {
+export function checkExpiry(reader: Reader, { instance, node }: EntryContext, { entry }: EffectiveResult): boolean {
   const { record } = entry;
   if (entry.status === status.notInstalled) return false;
   const isLastFailure = record.id.endsWith('_last_failure_0');
@@ -90,16 +90,16 @@ function hasOtherParameters(reader: Reader, instance: DraftPrimitive, node: Draf
 export function readExpired(
   reader: Reader,
   context: EntryContext,
-  judged: Judged,
+  result: EffectiveResult,
   recordedExit: number,
 ): 'ignored' | 'reschedule' | 'counts' {
   const { instance, node } = context;
-  const { entry } = judged;
+  const { entry } = result;
   if (isMaskedProbe(instance, entry) && recordedExit !== entry.expectedExitCode) {
     if (!isActiveRole(instance.role)) instance.role = 'Unknown';
     return 'ignored';
   }
-  if (judged.exitCode === entry.expectedExitCode) return 'counts';
+  if (result.exitCode === entry.expectedExitCode) return 'counts';
   // Expiry does not stop anything: a resource whose start or stop failed may still be running. If it cannot be probed,
   // treat it as active, so that it is stopped or its node is fenced first. Pacemaker treats it as stopped, and starts a
   // second copy once its node has left.
@@ -120,8 +120,8 @@ export function readExpired(
  * exceptions.
  */
 function willBeProbed(reader: Reader, instance: DraftPrimitive, node: DraftNode): boolean {
-  const isWell = node.isOnline && !node.isUnclean && !node.isShutdown;
-  if (!isWell || node.kind === 'guest' || !node.allowsProbes || !reader.options.probes) return false;
+  const isHealthy = node.isOnline && !node.isUnclean && !node.isShutdown;
+  if (!isHealthy || node.kind === 'guest' || !node.allowsProbes || !reader.options.probes) return false;
   if (instance.isRemoved || instance.launcher !== undefined) return false;
   return reader.cib.configuration.constraints.every((one) => !('discovery' in one) || one.discovery === 'always');
 }

@@ -10,13 +10,13 @@ import {
   type AgentName,
   compareVersionTexts,
   INFINITY,
+  machineName,
   type Operation,
   type Primitive,
   type ResourceHistory,
-  machineName,
+  resourceIdOf,
   stopTimeoutName,
 } from '@systole/cib';
-import { withoutNumber } from '../config/values.ts';
 import { addReadScore } from '../read-configuration/allowed-nodes.ts';
 import { addInstance, buildPrimitive, register } from '../read-configuration/instances.ts';
 import {
@@ -53,22 +53,22 @@ export function findInstance(reader: Reader, node: DraftNode, history: ResourceH
 const numbersOnlyUnique = '3.1.0';
 
 const hadOwnName = ({ id, operations }: ResourceHistory): boolean =>
-  withoutNumber(id) !== id &&
+  resourceIdOf(id) !== id &&
   operations.some(
     ({ featureSet }) => featureSet !== undefined && compareVersionTexts(featureSet, numbersOnlyUnique) >= 0,
   );
 
 function anonymousWithNumber(reader: Reader, name: string): DraftPrimitive | undefined {
-  const first = reader.instanceById.get(`${withoutNumber(name)}:0`);
+  const first = reader.instanceById.get(`${resourceIdOf(name)}:0`);
   return first?.kind === 'primitive' && !first.isUnique ? first : undefined;
 }
 
 function instanceOnNode(reader: Reader, node: DraftNode, clone: DraftClone, name: string): DraftPrimitive | undefined {
   const bundle = clone.parent?.kind === 'bundle' ? clone.parent : undefined;
-  if (bundle === undefined) return anonymousOnNode(reader, node, clone, withoutNumber(name));
+  if (bundle === undefined) return anonymousOnNode(reader, node, clone, resourceIdOf(name));
   const child = bundle.replicas.find((replica) => replica.node === node)?.child;
   // A surplus replica's resource is still an instance of the clone, so that it is demoted before another is promoted.
-  return child ?? (reader.options.isLive ? removedInstance(reader, clone, withoutNumber(name)) : undefined);
+  return child ?? (reader.options.isLive ? removedInstance(reader, clone, resourceIdOf(name)) : undefined);
 }
 
 /** The node where the instance or any of its members is active or pending. A clone instance has at most one. */
@@ -105,7 +105,7 @@ function anonymousOnNode(reader: Reader, node: DraftNode, clone: DraftClone, con
     }
   }
   if (found === undefined && !hasSeveral) found = free;
-  if (found !== undefined && !mayTake(reader, found, node, clone)) found = undefined;
+  if (found !== undefined && !mayUseInstanceNumber(reader, found, node, clone)) found = undefined;
   return found ?? removedInstance(reader, clone, configId);
 }
 
@@ -114,7 +114,7 @@ function anonymousOnNode(reader: Reader, node: DraftNode, clone: DraftClone, con
  * does not require fencing, because that would keep another node from starting the instance, unless `clone-max` covers
  * every node.
  */
-function mayTake(reader: Reader, instance: DraftPrimitive, node: DraftNode, clone: DraftClone): boolean {
+function mayUseInstanceNumber(reader: Reader, instance: DraftPrimitive, node: DraftNode, clone: DraftClone): boolean {
   const isDoubtful = !node.isOnline || node.isUnclean;
   return instance.needsFencing || !isDoubtful || isGuest(node) || clone.max === reader.nodes.length;
 }
@@ -204,7 +204,7 @@ function recordedStop(reader: Reader, name: string): readonly Operation[] {
  * changed.
  */
 function configuredAs(reader: Reader, name: string): DraftInstance | undefined {
-  const base = withoutNumber(name);
+  const base = resourceIdOf(name);
   const found = reader.instanceById.get(base) ?? reader.instanceById.get(`${base}:0`);
   return found?.isRemoved === false ? found : undefined;
 }

@@ -97,7 +97,7 @@ function endsOf(
  * decides this, and the `migrate_to` record is marked closed when the target reports. Until then, everything recorded
  * on the target is older regardless of timestamps, including the `migrate_from` of an earlier migration.
  */
-function isUnheard(reader: Reader, resource: string, { source, target }: Ends, sent: OperationRecord): boolean {
+function isUnreported(reader: Reader, resource: string, { source, target }: Ends, sent: OperationRecord): boolean {
   if (!reader.options.isLive || sent.isClosed === true) return false;
   // Records are not marked while nodes of release 0.1.0 are members, so also accept results that can only follow an
   // arrival.
@@ -115,7 +115,7 @@ function isUnheard(reader: Reader, resource: string, { source, target }: Ends, s
 /** Whether the resource began migrating and the target has not reported since. */
 export function mayHaveArrived(reader: Reader, { id }: DraftPrimitive, sent: OperationRecord): boolean {
   const ends = endsOf(sent, {});
-  return ends !== undefined && isUnheard(reader, id, ends, sent);
+  return ends !== undefined && isUnreported(reader, id, ends, sent);
 }
 
 /**
@@ -138,18 +138,18 @@ interface Target {
   /** The target's `migrate_from` record. */
   readonly from: OperationRecord | undefined;
   /** The target has reported a result that is newer than the migration. */
-  readonly hasToldSince: boolean;
+  readonly hasReportedSince: boolean;
 }
 
 /** Reads the target's side of a migration. If `exitCode` is given, only a `migrate_from` with that result counts. */
 function readTarget(reader: Reader, resource: string, ends: Ends, sent: OperationRecord, exitCode?: number): Target {
   const { source, target } = ends;
   const from = findRecord(reader, resource, 'migrate_from', target, source, exitCode);
-  if (isUnheard(reader, resource, ends, sent))
-    return { from: from?.status === -1 ? from : undefined, hasToldSince: false };
+  if (isUnreported(reader, resource, ends, sent))
+    return { from: from?.status === -1 ? from : undefined, hasReportedSince: false };
   // Do not rely on timestamps here: if the target's clock is behind, the resource would be restarted forever.
   const isOver = sent.isClosed === true && hasNewerChange(reader, resource, source, sent);
-  return { from, hasToldSince: isOver || hasNewerState(reader, resource, target, sent, from) };
+  return { from, hasReportedSince: isOver || hasNewerState(reader, resource, target, sent, from) };
 }
 
 /** Handles a successful `migrate_to` on `node`, depending on what happened on the target. */
@@ -163,10 +163,10 @@ export function readMigrationSent(
   if (ends === undefined) return;
   const { source, target } = ends;
   const hasLeft = hasNewerChange(reader, instance.id, source, record);
-  const { from, hasToldSince } = readTarget(reader, instance.id, ends, record);
+  const { from, hasReportedSince } = readTarget(reader, instance.id, ends, record);
   // A connection is not transferred: the target opens a new one and reports that itself.
   const isTargetsOwn = instance.isConnection && reader.options.isLive;
-  if (hasLeft && (from !== undefined || hasToldSince || isTargetsOwn)) return;
+  if (hasLeft && (from !== undefined || hasReportedSince || isTargetsOwn)) return;
   if (from !== undefined && from.exitCode === 0 && from.status === 0) {
     instance.role = 'Stopped';
     instance.danglingSources.unshift(node);
@@ -174,14 +174,14 @@ export function readMigrationSent(
   }
   instance.role = 'Started';
   const targetNode = findNode(reader, target);
-  const mayBeThere = !hasToldSince && targetNode !== undefined && mayHold(reader, targetNode);
-  const cannotGoOn = (): void => {
+  const mayBeThere = !hasReportedSince && targetNode !== undefined && mayHold(reader, targetNode);
+  const abortMigration = (): void => {
     markFailed(instance);
     instance.allowsMigration = false;
   };
   if (from !== undefined && from.status !== -1) {
     if (mayBeThere) addArrived(reader, instance, targetNode, true);
-    else cannotGoOn();
+    else abortMigration();
     return;
   }
   if (targetNode !== undefined && mayHold(reader, targetNode) && willBeProbed(reader, instance, target)) return;
@@ -194,7 +194,7 @@ export function readMigrationSent(
     instance.role = 'Stopped';
     instance.danglingSources.unshift(node);
   } else if (!hasLeft) {
-    cannotGoOn();
+    abortMigration();
   }
 }
 
@@ -209,9 +209,9 @@ export function readFailedSending(
   if (ends === undefined) return;
   const { source, target } = ends;
   instance.role = 'Started';
-  const { hasToldSince } = readTarget(reader, instance.id, ends, record, 0);
-  const isThere = !willBeProbed(reader, instance, target) && !hasToldSince;
-  if (isThere) {
+  const { hasReportedSince } = readTarget(reader, instance.id, ends, record, 0);
+  const isPresent = !willBeProbed(reader, instance, target) && !hasReportedSince;
+  if (isPresent) {
     const targetNode = findNode(reader, target);
     if (targetNode !== undefined && mayHold(reader, targetNode)) addArrived(reader, instance, targetNode, false);
   } else if (!hasNewerChange(reader, instance.id, source, record)) {

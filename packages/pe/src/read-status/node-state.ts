@@ -175,8 +175,8 @@ export function isCutOff({ options }: Reader, node: DraftNode): boolean {
   if (connection === undefined || launcher === undefined || connection.role === 'Started') return false;
   const hosts = launcher.activeNodes;
   const isMigrating = options.isLive && launcher.partialMigration !== undefined;
-  const isThere = hosts.length === (isMigrating ? 2 : 1) && hosts.every((host) => host.isOnline && !host.isUnclean);
-  return isThere && launcher.role === 'Started' && !launcher.isFailed && !connection.isFailed;
+  const isPresent = hosts.length === (isMigrating ? 2 : 1) && hosts.every((host) => host.isOnline && !host.isUnclean);
+  return isPresent && launcher.role === 'Started' && !launcher.isFailed && !connection.isFailed;
 }
 
 /** Reads a remote node's status entry, once the state of its connection is known. */

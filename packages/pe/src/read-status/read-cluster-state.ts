@@ -21,7 +21,7 @@ import { readOptions } from '../config/options.ts';
 import type { ClusterState, Ticket } from '../cluster-state/cluster-state.ts';
 import { demandStop } from './active-nodes.ts';
 import {
-  keepOutUnsupported,
+  banUnsupported,
   mayReadHistory,
   reportUnsupported,
   whyUnsupported,
@@ -31,7 +31,7 @@ import { healthColour, healthScore } from './node-health.ts';
 import { linkConnection, linkLauncher, linkRemovedLaunched } from '../read-configuration/connections.ts';
 import { compareNodeNames, readConfiguredNodes, readRemoteNodes } from '../read-configuration/nodes.ts';
 import { isCutOff, readNodeState, readRemoteOnline, readRemoteState } from './node-state.ts';
-import { recallRemovedGuest } from './removed-guests.ts';
+import { restoreRemovedGuest } from './removed-guests.ts';
 import { fenceIfLost } from './fencing.ts';
 import { readResourceHistory } from './resource-history.ts';
 import { RecordedHistory } from '../cluster-state/recorded-history.ts';
@@ -105,7 +105,7 @@ function readResources(reader: Reader): void {
   for (const root of reader.roots) {
     linkLauncher(reader, root);
     linkConnection(reader, root);
-    keepOutUnsupported(reader, root);
+    banUnsupported(reader, root);
   }
   reportUnsupported(reader);
   reader.roots.sort((a, b) => b.priority - a.priority);
@@ -162,7 +162,7 @@ function readStatus(reader: Reader): void {
   };
   const isReadable = (node: DraftNode): boolean => isReady(reader, node);
   while (readWhere(isReadable));
-  for (const state of states) if (nodeOf(reader, state)?.connection === undefined) recallRemovedGuest(reader, state);
+  for (const state of states) if (nodeOf(reader, state)?.connection === undefined) restoreRemovedGuest(reader, state);
   readWhere((node) => reader.options.isFencingEnabled || isReadable(node) || isCutOff(reader, node));
   for (const container of reader.containersToStop) {
     const place = currentNode(container);

@@ -16,7 +16,7 @@ import { failureHandling, readFailure, recordFailure } from './failed-operation.
 import { canFence } from './fencing.ts';
 import { failureOwner } from './history-owner.ts';
 import type { HistoryEntry } from '../cluster-state/history.ts';
-import { exit, isMaskedProbe, type Judged, type EntryContext, status } from './entry-context.ts';
+import { exit, isMaskedProbe, type EffectiveResult, type EntryContext, status } from './entry-context.ts';
 import { readPending, updateRole } from './successful-operation.ts';
 import { severity } from './on-fail.ts';
 
@@ -35,31 +35,31 @@ const relevant: ReadonlySet<string> = new Set([
 export function readResult(reader: Reader, context: EntryContext, entry: HistoryEntry): 'reschedule' | undefined {
   const { instance, node } = context;
   if (!relevant.has(entry.operation) || !isValid(entry)) return undefined;
-  const judged: Judged = { entry, status: entry.status, exitCode: entry.exitCode };
-  const isExpired = checkExpiry(reader, context, judged);
-  const recordedExit = judged.exitCode;
-  remap(reader, context, judged, isExpired);
+  const effective: EffectiveResult = { entry, status: entry.status, exitCode: entry.exitCode };
+  const isExpired = checkExpiry(reader, context, effective);
+  const recordedExit = effective.exitCode;
+  remap(reader, context, effective, isExpired);
   if (isExpired) {
-    const outcome = readExpired(reader, context, judged, recordedExit);
+    const outcome = readExpired(reader, context, effective, recordedExit);
     if (outcome !== 'counts') return outcome === 'reschedule' ? 'reschedule' : undefined;
   }
   if (isMaskedProbe(instance, entry)) {
-    readMaskedProbe(reader, context, judged);
+    readMaskedProbe(reader, context, effective);
     return undefined;
   }
   const owner = failureOwner(instance);
-  switch (judged.status) {
+  switch (effective.status) {
     case status.pending:
-      readPending(reader, context, judged);
+      readPending(reader, context, effective);
       return undefined;
     case status.done:
-      updateRole(reader, context, judged, judged.exitCode);
+      updateRole(reader, context, effective, effective.exitCode);
       return undefined;
     case status.notInstalled: {
       const { onFail, role } = failureHandling(reader, context, entry);
       if (onFail === 'ignore') context.onFail = 'ban';
       addReadScore(reader, owner, node, -INFINITY, 'its agent is not installed here');
-      readFailure(reader, context, judged, onFail, role);
+      readFailure(reader, context, effective, onFail, role);
       return undefined;
     }
     case status.notConnected:
@@ -68,7 +68,7 @@ export function readResult(reader: Reader, context: EntryContext, entry: History
     default:
       break;
   }
-  readUnexpected(reader, context, judged, owner);
+  readUnexpected(reader, context, effective, owner);
   return undefined;
 }
 
@@ -79,88 +79,95 @@ const isValid = ({ status: recorded, exitCode }: HistoryEntry): boolean =>
   exitCode >= 0 &&
   exitCode <= 255;
 
-function readUnexpected(reader: Reader, context: EntryContext, judged: Judged, owner: DraftInstance): void {
+function readUnexpected(reader: Reader, context: EntryContext, effective: EffectiveResult, owner: DraftInstance): void {
   const { instance, node } = context;
-  const { entry } = judged;
+  const { entry } = effective;
   const { onFail, role } = failureHandling(reader, context, entry);
   if (onFail === 'ignore' || (onFail === 'restart-container' && entry.operation === 'stop')) {
-    updateRole(reader, context, judged, entry.expectedExitCode);
+    updateRole(reader, context, effective, entry.expectedExitCode);
     instance.hasIgnoredFailure = true;
     recordFailure(reader, context, entry);
     if (onFail === 'restart-container' && severity(context.onFail) <= severity('restart')) context.onFail = onFail;
     return;
   }
-  readFailure(reader, context, judged, onFail, role);
-  if (judged.status === status.hardError) {
+  readFailure(reader, context, effective, onFail, role);
+  if (effective.status === status.hardError) {
     addReadScore(reader, owner, node, -INFINITY, 'it failed here with an error that a restart on this node cannot fix');
-  } else if (judged.status === status.fatalError) {
-    addReadScore(reader, owner, undefined, -INFINITY, 'it failed with a fatal error that a restart on any node cannot fix');
+  } else if (effective.status === status.fatalError) {
+    addReadScore(
+      reader,
+      owner,
+      undefined,
+      -INFINITY,
+      'it failed with a fatal error that a restart on any node cannot fix',
+    );
   }
 }
 
-function readMaskedProbe(reader: Reader, context: EntryContext, judged: Judged): void {
-  updateRole(reader, context, judged, judged.entry.expectedExitCode);
-  recordFailure(reader, context, judged.entry);
+function readMaskedProbe(reader: Reader, context: EntryContext, effective: EffectiveResult): void {
+  updateRole(reader, context, effective, effective.entry.expectedExitCode);
+  recordFailure(reader, context, effective.entry);
   const owner = failureOwner(context.instance);
   addReadScore(reader, owner, context.node, -INFINITY, 'a probe found that it cannot run here');
 }
 
-function remap(reader: Reader, context: EntryContext, judged: Judged, isExpired: boolean): void {
+function remap(reader: Reader, context: EntryContext, effective: EffectiveResult, isExpired: boolean): void {
   const { instance, node } = context;
-  const { entry } = judged;
-  if (judged.exitCode === exit.degraded || judged.exitCode === exit.degradedPromoted) {
-    judged.exitCode = judged.exitCode === exit.degraded ? exit.ok : exit.promoted;
+  const { entry } = effective;
+  if (effective.exitCode === exit.degraded || effective.exitCode === exit.degradedPromoted) {
+    effective.exitCode = effective.exitCode === exit.degraded ? exit.ok : exit.promoted;
     if (!isExpired && (!node.isShutdown || node.isOnline)) recordFailure(reader, context, entry);
   }
-  if (isMaskedProbe(instance, entry) && (judged.status !== status.done || judged.exitCode !== exit.notRunning)) {
-    judged.status = status.done;
-    judged.exitCode = exit.notRunning;
+  if (isMaskedProbe(instance, entry) && (effective.status !== status.done || effective.exitCode !== exit.notRunning)) {
+    effective.status = status.done;
+    effective.exitCode = exit.notRunning;
   }
-  if (judged.status === status.noFenceDevice || judged.status === status.noSecrets) judged.status = status.hardError;
-  if (judged.status !== status.done && judged.status !== status.error) return;
+  if (effective.status === status.noFenceDevice || effective.status === status.noSecrets)
+    effective.status = status.hardError;
+  if (effective.status !== status.done && effective.status !== status.error) return;
 
-  const isAsExpected = judged.exitCode === entry.expectedExitCode;
-  judged.status = isAsExpected ? status.done : status.error;
+  const isAsExpected = effective.exitCode === entry.expectedExitCode;
+  effective.status = isAsExpected ? status.done : status.error;
   const probes = isProbe(entry.operation, entry.intervalMs);
-  switch (judged.exitCode) {
+  switch (effective.exitCode) {
     case exit.ok:
-      if (probes && entry.expectedExitCode === exit.notRunning) judged.status = status.done;
+      if (probes && entry.expectedExitCode === exit.notRunning) effective.status = status.done;
       break;
     case exit.notRunning:
       if (probes || isAsExpected || !instance.isManaged) {
-        judged.status = status.done;
+        effective.status = status.done;
         instance.role = 'Stopped';
         context.onFail = 'ignore';
         instance.wantedRole = 'Unknown';
       }
       break;
     case exit.promoted:
-      if (probes) judged.status = status.done;
+      if (probes) effective.status = status.done;
       if (!isExpired || isAsExpected) instance.role = 'Promoted';
       break;
     case exit.promotedFailed:
       if (!isExpired) instance.role = 'Promoted';
-      judged.status = status.error;
+      effective.status = status.error;
       break;
     case exit.notConfigured:
-      judged.status = status.fatalError;
+      effective.status = status.fatalError;
       break;
     case exit.notImplemented:
       if (entry.intervalMs > 0) {
-        judged.status = status.notSupported;
+        effective.status = status.notSupported;
         break;
       }
       if (!isExpired) blockIfUnrecoverable(reader, context, entry);
-      judged.status = status.hardError;
+      effective.status = status.hardError;
       break;
     case exit.notInstalled:
     case exit.invalidParameter:
     case exit.noPermission:
       if (!isExpired) blockIfUnrecoverable(reader, context, entry);
-      judged.status = status.hardError;
+      effective.status = status.hardError;
       break;
     default:
-      if (judged.status === status.done) judged.status = status.error;
+      if (effective.status === status.done) effective.status = status.error;
   }
 }
 

@@ -15,7 +15,7 @@ const agent = { class: 'ocf', provider: 'pacemaker', type: 'remote' };
  * Creates a removed connection for a status entry that has none, if the entry belongs to a running guest with active
  * resources. Call it after the members' histories are read.
  */
-export function recallRemovedGuest(reader: Reader, { id, other, history }: NodeState): void {
+export function restoreRemovedGuest(reader: Reader, { id, other, history }: NodeState): void {
   const container = other?.[machineName];
   if (container === undefined || (reader.instanceById.get(container)?.activeNodes.length ?? 0) === 0) return;
   if (history.map(parseHistory).every(({ startIndex, stopIndex }) => startIndex <= stopIndex)) return;

@@ -3,9 +3,16 @@
  *
  * Semantics: Pacemaker's unpack_lrm_resource() and process_rsc_state().
  */
-import { fencingFailures, INFINITY, type OperationRecord, type ResourceHistory, whyNotFenced } from '@systole/cib';
+import {
+  fencingFailures,
+  INFINITY,
+  type OperationRecord,
+  type ResourceHistory,
+  resourceIdOf,
+  whyNotFenced,
+} from '@systole/cib';
 import { isProbe } from '../config/operations.ts';
-import { secondsOf, wholeNumber, withoutNumber } from '../config/values.ts';
+import { secondsOf, wholeNumber } from '../config/values.ts';
 import { addReadScore } from '../read-configuration/allowed-nodes.ts';
 import {
   type DraftInstance,
@@ -62,7 +69,7 @@ function isOnlyAbsent({ instance, node }: EntryContext, { operations }: Resource
     record.status === status.done &&
     isProbe(record.operation, record.intervalMs) &&
     !record.id.endsWith('_last_failure_0') &&
-    (instance.failureTimeoutMs === 0 || !node.failures.has(withoutNumber(instance.historyId ?? instance.id)))
+    (instance.failureTimeoutMs === 0 || !node.failures.has(resourceIdOf(instance.historyId ?? instance.id)))
   );
 }
 

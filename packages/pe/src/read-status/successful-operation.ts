@@ -8,10 +8,10 @@ import { findNode, type Reader } from '../read-configuration/reader.ts';
 import { isActiveRole } from '../cluster-state/nodes-and-instances.ts';
 import { demandStop, setActive } from './active-nodes.ts';
 import { readMigrationSent } from './migrations.ts';
-import { exit, isMaskedProbe, type Judged, type EntryContext } from './entry-context.ts';
+import { exit, isMaskedProbe, type EffectiveResult, type EntryContext } from './entry-context.ts';
 
 /** Updates the role after an operation that counts as successful with `exitCode`. */
-export function updateRole(reader: Reader, context: EntryContext, { entry }: Judged, exitCode: number): void {
+export function updateRole(reader: Reader, context: EntryContext, { entry }: EffectiveResult, exitCode: number): void {
   const { instance, node } = context;
   let clears = false;
   if (exitCode === exit.notInstalled || isMaskedProbe(instance, entry)) {
@@ -73,7 +73,7 @@ function clearFailure(context: EntryContext): void {
   context.instance.wantedRole = 'Unknown';
 }
 
-export function readPending(reader: Reader, context: EntryContext, { entry }: Judged): void {
+export function readPending(reader: Reader, context: EntryContext, { entry }: EffectiveResult): void {
   const { instance, node, lastFailure } = context;
   // Ignore a pending recurring monitor if its last-failure entry shows that it has failed since.
   if (

@@ -3,8 +3,7 @@
  * in `failures`. After a failure, the failed action's successors are skipped, and of the other actions only
  * pseudo-actions and those with INFINITY priority run.
  */
-import { INFINITY, type Cib } from '@systole/cib';
-import { withoutNumber } from '../config/values.ts';
+import { type Cib, INFINITY, resourceIdOf } from '@systole/cib';
 import type { Transition, TransitionAction } from '../graph/transition.ts';
 import { StatusDraft } from './records.ts';
 
@@ -73,7 +72,7 @@ const namesOf = (action: TransitionAction): readonly string[] => {
 
 function failureOf(action: TransitionAction, failures: ApplyOptions['failures']): number | undefined {
   if (failures === undefined || action.kind !== 'rsc') return undefined;
-  for (const name of [...namesOf(action), ...namesOf(action).map(withoutNumber)]) {
+  for (const name of [...namesOf(action), ...namesOf(action).map(resourceIdOf)]) {
     const code = failures.get(`${name}_${action.operation}_${action.intervalMs ?? 0}@${action.node}`);
     if (code !== undefined) return code;
   }
@@ -94,7 +93,7 @@ function carryOut(
     case 'fence':
       if (action.isImplied === true || action.operation === 'on') return;
       draft.setMember(node, nodeId, false);
-      draft.forget(node, nodeId);
+      draft.clearNode(node, nodeId);
       return;
     case 'rsc':
       if (action.operation === 'cancel') {
@@ -115,10 +114,10 @@ function carryOut(
 }
 
 function clearFailCount(draft: StatusDraft, action: TransitionAction, node: string): void {
-  const names = new Set(namesOf(action).flatMap((name) => [name, withoutNumber(name)]));
+  const names = new Set(namesOf(action).flatMap((name) => [name, resourceIdOf(name)]));
   draft.removeTransient(node, (attribute) => {
     const match = /^(?:fail-count|last-failure)-(.+)#.+_\d+$/.exec(attribute);
-    return match !== null && (names.has(match[1] ?? '') || names.has(withoutNumber(match[1] ?? '')));
+    return match !== null && (names.has(match[1] ?? '') || names.has(resourceIdOf(match[1] ?? '')));
   });
 }
 

@@ -2,9 +2,15 @@
  * Injects hypothetical events into a copy of the CIB: nodes joining or leaving, operation results, quorum and ticket
  * changes. Equivalent to crm_simulate's injections (Pacemaker's lib/pacemaker/pcmk_injections.c).
  */
-import { type AgentName, type Cib, type CibHeader, type TicketState, withoutTicketExpiry } from '@systole/cib';
+import {
+  type AgentName,
+  type Cib,
+  type CibHeader,
+  resourceIdOf,
+  type TicketState,
+  withoutTicketExpiry,
+} from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
-import { withoutNumber } from '../config/values.ts';
 import type { PrimitiveInstance } from '../cluster-state/nodes-and-instances.ts';
 import { readClusterState } from '../read-status/read-cluster-state.ts';
 import { StatusDraft } from './records.ts';
@@ -60,7 +66,7 @@ export function inject(cib: Cib, injections: Injections, now: number): Result<Ci
   for (const name of injections.nodesDown ?? []) {
     const id = idOf(name);
     draft.setMember(name, id, false);
-    draft.forget(name, id);
+    draft.clearNode(name, id);
   }
   for (const name of injections.nodesFailed ?? []) draft.setMember(name, idOf(name), true).inCluster = 'false';
   const withResults = injections.results ?? [];
@@ -86,10 +92,10 @@ export function inject(cib: Cib, injections: Injections, now: number): Result<Ci
 }
 
 /** An option set for `have-watchdog`, with the highest score so that it overrides other scored sets. */
-const watchdog = (isThere: boolean) => ({
+const watchdog = (isPresent: boolean) => ({
   id: 'simulated-options',
   score: 1_000_000,
-  pairs: [{ name: 'have-watchdog', value: String(isThere) }],
+  pairs: [{ name: 'have-watchdog', value: String(isPresent) }],
 });
 
 const headerWith = (header: CibHeader, { hasQuorum }: Injections): CibHeader =>
@@ -105,7 +111,7 @@ function injectResults(
 ): void {
   const clusterState = readClusterState(cib, now);
   const primitive = (name: string): PrimitiveInstance | undefined => {
-    const found = clusterState.instanceById.get(name) ?? clusterState.instanceById.get(`${withoutNumber(name)}:0`);
+    const found = clusterState.instanceById.get(name) ?? clusterState.instanceById.get(`${resourceIdOf(name)}:0`);
     return found?.kind === 'primitive' ? found : undefined;
   };
   for (const text of specs) {

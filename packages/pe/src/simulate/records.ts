@@ -72,7 +72,7 @@ export class StatusDraft {
   }
 
   /** Clears a node's histories and transient attributes, as a restart does. */
-  forget(name: string, id: string): void {
+  clearNode(name: string, id: string): void {
     const state = this.node(name, id);
     state.history = [];
     state.transientAttributes = [];
@@ -107,12 +107,12 @@ export class StatusDraft {
     histories[at] = { ...history, operations };
   }
 
-  removeTransient(name: string, isGone: (attribute: string) => boolean): void {
+  removeTransient(name: string, isRemoved: (attribute: string) => boolean): void {
     const state = this.#byName.get(name);
     if (state === undefined) return;
     state.transientAttributes = state.transientAttributes.map((set) => ({
       ...set,
-      pairs: set.pairs.filter((pair) => pair.name === undefined || !isGone(pair.name)),
+      pairs: set.pairs.filter((pair) => pair.name === undefined || !isRemoved(pair.name)),
     }));
   }
 

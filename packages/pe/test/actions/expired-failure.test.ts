@@ -63,8 +63,8 @@ describe.for(['start', 'stop'])('an expired failure to %s', (operation) => {
 
 // Pacemaker trusts an earlier success, and so never notices that the resource is still down.
 test.for([
-  ['and nothing else is known', []],
-  ['though it succeeded before (differs from Pacemaker)', [{ operation: 'monitor', interval: 10_000, ago: 8000 }]],
+  ['with no other result', []],
+  ['although it succeeded earlier (differs from Pacemaker)', [{ operation: 'monitor', interval: 10_000, ago: 8000 }]],
 ] as const)('a monitor whose failure has expired is rescheduled once, %s', ([, before]) => {
   const monitor = '<operations><op id="web-m" name="monitor" interval="10s"/></operations>';
   const stays = meta('web', { 'failure-timeout': '10min', 'resource-stickiness': 1 });

@@ -61,9 +61,9 @@ describe('an ordering constraint', () => {
 
   test('that forms a cycle with another is dropped, and the cycle is reported', () => {
     const constraints = `${order('')}<rsc_order id="p" first="web" then="db"/>`;
-    const { circles, actions } = decided({ nodes: ['a'], resources: both, constraints });
+    const { cycles, actions } = decided({ nodes: ['a'], resources: both, constraints });
     expect(actions).toEqual(expect.arrayContaining(['start db a', 'start web a']));
-    expect(circles).toEqual([['db_start_0', 'web_start_0']]);
+    expect(cycles).toEqual([['db_start_0', 'web_start_0']]);
   });
 });
 

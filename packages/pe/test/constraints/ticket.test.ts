@@ -42,11 +42,11 @@ test('every member of a set requires the ticket', () => {
 const noonSeconds = noon / 1000;
 
 test.each([
-  ['its time is not over', `expires="${noonSeconds + 1}"`, true],
-  ['its time is over: another site may have it', `expires="${noonSeconds}"`, false],
-  ['it was granted for good', 'expires="0"', true],
-  ['an operator has ended the guard', `expires="${noonSeconds}" systole-guard="off"`, true],
-  ['what is written there is no time', 'expires="soon"', true],
+  ['it has not expired', `expires="${noonSeconds + 1}"`, true],
+  ['it has expired and another site may hold it', `expires="${noonSeconds}"`, false],
+  ['it was granted permanently', 'expires="0"', true],
+  ['an operator has disabled the expiry guard', `expires="${noonSeconds}" systole-guard="off"`, true],
+  ['its expiry is not a valid time', 'expires="soon"', true],
 ])('a ticket granted by booth, when %s', (_what, attributes, isGranted) => {
   const tickets = `<ticket_state id="x" granted="true" owner="4" ${attributes}/>`;
   const parts = { resources: dummy('web'), constraints: '<rsc_ticket id="t" rsc="web" ticket="x"/>', tickets };

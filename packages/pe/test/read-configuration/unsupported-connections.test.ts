@@ -65,8 +65,8 @@ describe('when a cluster cannot connect to remote nodes,', () => {
     const cib = cluster(resources, { history: failedProbe });
     expect(actionsOf(cib).filter((text) => text.includes('r1'))).toEqual([]);
     // Without `systole-connections` the engine plans the endless recovery that this feature prevents.
-    const untold = schedule(cib, { now: noon }).transition.actions;
-    expect(untold.some(({ kind, node }) => kind === 'fence' && node === 'r1')).toBe(true);
+    const unrestricted = schedule(cib, { now: noon }).transition.actions;
+    expect(unrestricted.some(({ kind, node }) => kind === 'fence' && node === 'r1')).toBe(true);
   });
 
   test('resources recorded on the remote node cause no fencing either', () => {

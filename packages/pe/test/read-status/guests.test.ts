@@ -59,7 +59,7 @@ test('when a virtual machine stops being a guest node, its resources move away a
 });
 
 describe.for([
-  ['a state that says nothing', '>'],
+  ['an empty status entry', '>'],
   ['no state', ''],
 ] as const)('a guest that has not been connected since the cluster started, with %s,', ([, unprobed]) => {
   test('blocks the resources that may run on it while its virtual machine is unmanaged, and reports that', () => {

@@ -11,7 +11,7 @@ export interface Decided {
   readonly actions: readonly string[];
   /** Keys of the pseudo-actions. */
   readonly points: readonly string[];
-  readonly circles: readonly (readonly string[])[];
+  readonly cycles: readonly (readonly string[])[];
   readonly find: (words: string) => TransitionAction;
   /** Whether the first action completes before the second starts. Both must exist. */
   readonly isBefore: (first: string, then: string) => boolean;
@@ -39,7 +39,7 @@ export const decidedAfter = (edit: (xml: string) => string, parts: ClusterParts)
 
 function decide(clusterState: ClusterState): Decided {
   const constraints = readConstraints(clusterState);
-  const { transition, circles } = planActions(clusterState, constraints, assign(clusterState, constraints));
+  const { transition, cycles } = planActions(clusterState, constraints, assign(clusterState, constraints));
   const { actions, orderings } = transition;
   const index = (wanted: string): number => {
     const at = actions.findIndex((action) => words(action) === wanted);
@@ -55,7 +55,7 @@ function decide(clusterState: ClusterState): Decided {
       .filter((action) => action.kind === 'pseudo')
       .map(words)
       .toSorted(),
-    circles,
+    cycles,
     find: (wanted) => actions[index(wanted)] as TransitionAction,
     isBefore: (first, then) => {
       const seen = new Set([index(first)]);

@@ -8,7 +8,7 @@
  *
  * Semantics: the action relations of Pacemaker's scheduler, whose results these flags must reproduce.
  */
-export const Means = {
+export const OrderFlag = {
   /** No effect. Marks a link that was found not to apply. */
   nothing: 0,
   /** If both actions run, the first completes before the second starts. */

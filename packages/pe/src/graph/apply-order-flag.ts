@@ -5,9 +5,9 @@
  * asymmetric orderings (lib/pacemaker/pcmk_sched_actions.c).
  */
 import { clear, Flag, giveReason, isOptional, isRunnable } from './draft.ts';
-import { has, Means } from './link-meaning.ts';
+import { has, OrderFlag } from './order-flags.ts';
 import { Role, roleOf } from './subject.ts';
-import type { Draft, Link } from './plan-elements.ts';
+import type { ActionDraft, Link } from './plan-elements.ts';
 
 /** Result bits that indicate which of the two actions changed. */
 export const First = 1;
@@ -17,89 +17,96 @@ export const Then = 2;
  * Whether an ordering flag can change anything, given the first action's flags. This is a fast path: a clone has many
  * instances, and most of its predecessors (one probe per node) affect none of them.
  */
-export function canMatter(meaning: number, flags: number): boolean {
-  switch (meaning) {
-    case Means.ordered:
-    case Means.minRunnable:
+export function canMatter(orderFlags: number, flags: number): boolean {
+  switch (orderFlags) {
+    case OrderFlag.ordered:
+    case OrderFlag.minRunnable:
       return false;
-    case Means.unrunnableFirstBlocks:
+    case OrderFlag.unrunnableFirstBlocks:
       return !has(flags, Flag.runnable);
-    case Means.firstImpliesThen:
+    case OrderFlag.firstImpliesThen:
       return !has(flags, Flag.optional);
     default:
       return true;
   }
 }
 
-const atRest = Flag.optional | Flag.runnable;
-const meansMoreAtRest = Means.unmigratableThenBlocks | Means.minRunnable | Means.firstImpliesSameNodeThen;
+const optionalAndRunnable = Flag.optional | Flag.runnable;
+const flagsAffectingIdleLinks =
+  OrderFlag.unmigratableThenBlocks | OrderFlag.minRunnable | OrderFlag.firstImpliesSameNodeThen;
 
 /**
  * Whether a link has no effect. Most links join two optional, runnable actions, and few ordering flags affect such a
  * pair.
  */
-export const isAtRest = ({ first, then, active }: Link): boolean =>
-  (first.flags & then.flags & atRest) === atRest && !has(active, meansMoreAtRest);
+export const hasNoEffect = ({ first, then, active }: Link): boolean =>
+  (first.flags & then.flags & optionalAndRunnable) === optionalAndRunnable && !has(active, flagsAffectingIdleLinks);
 
 /**
  * Applies one ordering flag. `flags` are the first action's effective flags; `filter` selects the action flags to
  * propagate.
  */
-export function applyMeaning(first: Draft, then: Draft, flags: number, filter: number, meaning: number): number {
+export function applyOrderFlag(
+  first: ActionDraft,
+  then: ActionDraft,
+  flags: number,
+  filter: number,
+  orderFlags: number,
+): number {
   const thenBefore = then.flags;
   const firstBefore = first.flags;
 
-  if (has(meaning, Means.asymmetric)) followAsymmetric(first, then);
+  if (has(orderFlags, OrderFlag.asymmetric)) followAsymmetric(first, then);
 
-  if (has(meaning, Means.thenImpliesFirst) && !has(thenBefore, Flag.optional)) {
+  if (has(orderFlags, OrderFlag.thenImpliesFirst) && !has(thenBefore, Flag.optional)) {
     if (has(filter, Flag.optional) && !has(flags, Flag.optional) && has(firstBefore, Flag.optional)) {
-      take(first, Flag.optional, then);
+      clearBecause(first, Flag.optional, then);
     }
-    if (has(flags, Flag.migratable) && !has(then.flags, Flag.migratable)) take(first, Flag.migratable, then);
+    if (has(flags, Flag.migratable) && !has(then.flags, Flag.migratable)) clearBecause(first, Flag.migratable, then);
   }
 
   if (
-    has(meaning, Means.promotedThenImpliesFirst) &&
+    has(orderFlags, OrderFlag.promotedThenImpliesFirst) &&
     then.subject?.role === Role.promoted &&
     has(filter, Flag.optional) &&
     !isOptional(then)
   ) {
-    take(first, Flag.optional, then);
-    if (!has(then.flags, Flag.migratable)) take(first, Flag.migratable, then);
+    clearBecause(first, Flag.optional, then);
+    if (!has(then.flags, Flag.migratable)) clearBecause(first, Flag.migratable, then);
   }
 
-  if (has(meaning, Means.unmigratableThenBlocks) && has(filter, Flag.optional)) {
+  if (has(orderFlags, OrderFlag.unmigratableThenBlocks) && has(filter, Flag.optional)) {
     const both = Flag.migratable | Flag.runnable;
-    if ((then.flags & both) !== both) take(first, Flag.runnable, then);
-    if (!isOptional(then)) take(first, Flag.optional, then);
+    if ((then.flags & both) !== both) clearBecause(first, Flag.runnable, then);
+    if (!isOptional(then)) clearBecause(first, Flag.optional, then);
   }
 
-  if (has(meaning, Means.firstElseThen) && has(filter, Flag.optional) && !isRunnable(first)) {
-    take(then, Flag.migratable, first);
+  if (has(orderFlags, OrderFlag.firstElseThen) && has(filter, Flag.optional) && !isRunnable(first)) {
+    clearBecause(then, Flag.migratable, first);
     clear(then, Flag.pseudo);
   }
 
   if (
-    has(meaning, Means.unrunnableFirstBlocks) &&
+    has(orderFlags, OrderFlag.unrunnableFirstBlocks) &&
     has(filter, Flag.runnable) &&
     isRunnable(then) &&
     !has(flags, Flag.runnable)
   ) {
-    take(then, Flag.runnable, first);
-    take(then, Flag.migratable, first);
+    clearBecause(then, Flag.runnable, first);
+    clearBecause(then, Flag.migratable, first);
   }
 
   if (
-    has(meaning, Means.firstImpliesThen) &&
+    has(orderFlags, OrderFlag.firstImpliesThen) &&
     has(filter, Flag.optional) &&
     isOptional(then) &&
     !has(flags, Flag.optional) &&
     !has(first.flags, Flag.migratable)
   ) {
-    take(then, Flag.optional, first);
+    clearBecause(then, Flag.optional, first);
   }
 
-  if (has(meaning, Means.restart)) followRestart(first, then, filter);
+  if (has(orderFlags, OrderFlag.restart)) followRestart(first, then, filter);
 
   let changed = 0;
   if (then.flags !== thenBefore) changed |= Then;
@@ -108,7 +115,7 @@ export function applyMeaning(first: Draft, then: Draft, flags: number, filter: n
 }
 
 /** Clears a flag because of another action, and records that action as the reason if it belongs to another resource. */
-function take(draft: Draft, flag: number, because: Draft): void {
+function clearBecause(draft: ActionDraft, flag: number, because: ActionDraft): void {
   if (!has(draft.flags, flag)) return;
   clear(draft, flag);
   if (draft.subject === because.subject) return;
@@ -121,7 +128,7 @@ function take(draft: Draft, flag: number, because: Draft): void {
  * Asymmetric ordering: an unrunnable `first` blocks `then`, unless the resource of `then` is already in the desired
  * state.
  */
-function followAsymmetric(first: Draft, then: Draft): void {
+function followAsymmetric(first: ActionDraft, then: ActionDraft): void {
   if (then.subject === undefined || isRunnable(first)) return;
   if (isOptional(then)) {
     const role = roleOf(then.subject, 'now');
@@ -130,12 +137,12 @@ function followAsymmetric(first: Draft, then: Draft): void {
     const isOnlyHere = active.length === 1 && active[0] === then.node;
     if (role >= Role.started && then.operation === 'start' && isOnlyHere) return;
   }
-  take(then, Flag.optional, first);
-  take(then, Flag.runnable, first);
+  clearBecause(then, Flag.optional, first);
+  clearBecause(then, Flag.runnable, first);
 }
 
 /** Restart ordering: a stop is required if the start (or the earlier group member's stop) that follows it is. */
-function followRestart(first: Draft, then: Draft, filter: number): void {
+function followRestart(first: ActionDraft, then: ActionDraft, filter: number): void {
   const isThenRequired = has(filter, Flag.optional) && !isOptional(then);
   // A resource that should restart but cannot start is still stopped.
   const isThenStuck =
@@ -144,8 +151,8 @@ function followRestart(first: Draft, then: Draft, filter: number): void {
     (then.subject?.isManaged ?? false) &&
     first.subject === then.subject;
   if (!isThenRequired && !isThenStuck) return;
-  if (isRunnable(first)) take(first, Flag.optional, then);
-  if (!isOptional(then)) take(first, Flag.optional, then);
-  if (!has(then.flags, Flag.migratable)) take(first, Flag.migratable, then);
-  if (!isOptional(first) && !isRunnable(first)) take(then, Flag.runnable, first);
+  if (isRunnable(first)) clearBecause(first, Flag.optional, then);
+  if (!isOptional(then)) clearBecause(first, Flag.optional, then);
+  if (!has(then.flags, Flag.migratable)) clearBecause(first, Flag.migratable, then);
+  if (!isOptional(first) && !isRunnable(first)) clearBecause(then, Flag.runnable, first);
 }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { circles, isAcyclic } from '../../src/graph/find-circles.ts';
+import { cycles, isAcyclic } from '../../src/graph/find-cycles.ts';
 
 const after =
   (pairs: readonly (readonly [number, number])[]) =>
@@ -20,7 +20,7 @@ describe('ordering cycles', () => {
       [2, 3],
     ] as const;
     expect(isAcyclic(4, pairs)).toBe(false);
-    expect(circles(4, after(pairs))).toEqual([[1, 2]]);
+    expect(cycles(4, after(pairs))).toEqual([[1, 2]]);
   });
 
   test('overlapping cycles are reported as one, and disjoint cycles separately', () => {
@@ -36,8 +36,8 @@ describe('ordering cycles', () => {
       [2, 3],
       [3, 2],
     ] as const;
-    expect(circles(3, after(touching))).toEqual([[0, 1, 2]]);
-    expect(circles(4, after(apart))).toEqual([
+    expect(cycles(3, after(touching))).toEqual([[0, 1, 2]]);
+    expect(cycles(4, after(apart))).toEqual([
       [0, 1],
       [2, 3],
     ]);
@@ -46,6 +46,6 @@ describe('ordering cycles', () => {
   test('a long cycle is found without overflowing the stack', () => {
     const count = 50_000;
     const next = (index: number): readonly number[] => [(index + 1) % count];
-    expect(circles(count, next)[0]?.length).toBe(count);
+    expect(cycles(count, next)[0]?.length).toBe(count);
   });
 });

@@ -13,11 +13,11 @@ import type { Placement } from '../placement/placement.ts';
 import type { ClusterState } from '../cluster-state/cluster-state.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import { InstancePlaces } from './instance-places.ts';
-import type { Draft, Link, Subject } from './plan-elements.ts';
+import type { ActionDraft, Link, Subject } from './plan-elements.ts';
 import { keyOf } from './action-keys.ts';
 import { deviceDigests, unfencingDevicesOf } from './device-digests.ts';
 import { changed, clear, Flag, isPseudo, note, set } from './draft.ts';
-import { Means } from './link-meaning.ts';
+import { OrderFlag } from './order-flags.ts';
 import {
   type OrderRequest,
   requestBetween,
@@ -25,7 +25,7 @@ import {
   requestsOfMigration,
   type Side,
 } from './order-request.ts';
-import { judge } from './runnable.ts';
+import { updateRunnable } from './runnable.ts';
 
 /** A resource with a mandatory colocation on another resource, the primary. */
 export interface Dependent {
@@ -54,9 +54,9 @@ export interface PlanInput {
 }
 
 const noExtra: ReadonlyMap<string, string> = new Map();
-const none: readonly Draft[] = [];
+const none: readonly ActionDraft[] = [];
 
-export class Plan {
+export class ActionPlan {
   readonly clusterState: ClusterState;
   readonly placement: Placement;
   readonly mayBeMasked: boolean;
@@ -64,18 +64,18 @@ export class Plan {
   readonly roots: readonly Subject[];
   readonly dependentsOf: (subject: Subject) => readonly Dependent[];
   readonly nodesByScore: (subject: Subject) => readonly Node[];
-  readonly drafts: Draft[] = [];
+  readonly drafts: ActionDraft[] = [];
   readonly requests: OrderRequest[] = [];
   readonly instancePlaces = new InstancePlaces();
   /** Nodes that were considered for probes. */
   readonly probedNodes = new Set<Node>();
   /** The `load_stopped` pseudo-action of each node, by `Node.index`. Created on first use. */
-  readonly rooms: (Draft | undefined)[] = [];
+  readonly rooms: (ActionDraft | undefined)[] = [];
   /** Unclean nodes by `Node.index`, including those found to need fencing during drafting. */
   readonly #unclean: Uint8Array;
   readonly #reset: Uint8Array;
-  readonly #singles = new Map<string, Draft>();
-  readonly #stopsOn = new Map<Node, Draft[]>();
+  readonly #singles = new Map<string, ActionDraft>();
+  readonly #stopsOn = new Map<Node, ActionDraft[]>();
   #unfencingDevices: readonly Subject[] | undefined;
 
   constructor(input: PlanInput) {
@@ -131,21 +131,21 @@ export class Plan {
    * A resource's actions with this key, oldest first. With `node`, only those on that node; a draft without a node is
    * assigned to it.
    */
-  find(subject: Subject, key: string, node?: Node): readonly Draft[] {
+  find(subject: Subject, key: string, node?: Node): readonly ActionDraft[] {
     const all = subject.drafts.get(key) ?? none;
     if (node === undefined || all.length === 0) return all;
     return all.filter((draft) => this.#isOn(draft, node));
   }
 
   /** Like `find`, but ignores drafts without a node. */
-  findOn(subject: Subject, key: string, node: Node | undefined): readonly Draft[] {
+  findOn(subject: Subject, key: string, node: Node | undefined): readonly ActionDraft[] {
     const all = subject.drafts.get(key) ?? none;
     if (node === undefined || all.length === 0) return none;
     return all.filter((draft) => draft.node === node);
   }
 
   /** A resource's newest action with this key, restricted to `node` if given. */
-  newest(subject: Subject, key: string, node?: Node): Draft | undefined {
+  newest(subject: Subject, key: string, node?: Node): ActionDraft | undefined {
     const all = subject.drafts.get(key);
     if (all === undefined) return undefined;
     if (node === undefined) return all[all.length - 1];
@@ -153,14 +153,14 @@ export class Plan {
     return undefined;
   }
 
-  #oldest(subject: Subject, key: string, node: Node | undefined): Draft | undefined {
+  #oldest(subject: Subject, key: string, node: Node | undefined): ActionDraft | undefined {
     const all = subject.drafts.get(key);
     if (all === undefined || node === undefined) return all?.[0];
     for (const draft of all) if (this.#isOn(draft, node)) return draft;
     return undefined;
   }
 
-  #isOn(draft: Draft, node: Node): boolean {
+  #isOn(draft: ActionDraft, node: Node): boolean {
     if (draft.node === undefined) this.#settleOn(draft, node);
     return draft.node === node;
   }
@@ -170,7 +170,7 @@ export class Plan {
     subject: Subject,
     operation: string,
     options: { node?: Node | undefined; isOptional: boolean; intervalMs?: number; key?: string },
-  ): Draft {
+  ): ActionDraft {
     const { node, isOptional, intervalMs = 0, key = keyOf(operation, intervalMs) } = options;
     let draft = this.#oldest(subject, key, node);
     if (draft === undefined) {
@@ -183,7 +183,7 @@ export class Plan {
     if (draft.node !== undefined && !isPseudo(draft) && !subject.isManaged && intervalMs === 0)
       set(draft, Flag.optional);
     else if (!isOptional) clear(draft, Flag.optional);
-    judge(this, draft, subject);
+    updateRunnable(this, draft, subject);
     return draft;
   }
 
@@ -192,7 +192,7 @@ export class Plan {
     subject: Subject,
     operation: string,
     options: { isOptional: boolean; isRunnable: boolean; key?: string },
-  ): Draft {
+  ): ActionDraft {
     const draft = this.action(subject, operation, {
       isOptional: options.isOptional,
       ...(options.key === undefined ? {} : { key: options.key }),
@@ -202,7 +202,7 @@ export class Plan {
   }
 
   /** Finds or creates a named pseudo-action that belongs to no resource. */
-  point(name: string): Draft {
+  point(name: string): ActionDraft {
     let draft = this.#singles.get(name);
     if (draft === undefined) {
       draft = this.#make({ operation: name, key: name, intervalMs: 0, needs: 'nothing' });
@@ -213,7 +213,7 @@ export class Plan {
   }
 
   /** Finds or creates an action on a node (`stonith`, `do_shutdown`). A new action is optional. */
-  nodeAction(key: string, operation: string, node: Node, fencing?: string): Draft {
+  nodeAction(key: string, operation: string, node: Node, fencing?: string): ActionDraft {
     let draft = this.#singles.get(key);
     if (draft === undefined) {
       draft = this.#make({ operation, key, intervalMs: 0, node, needs: 'nothing', fencing });
@@ -223,12 +223,12 @@ export class Plan {
     return draft;
   }
 
-  single(key: string): Draft | undefined {
+  single(key: string): ActionDraft | undefined {
     return this.#singles.get(key);
   }
 
   /** The stops drafted on a node, for all resources. */
-  stopsOn(node: Node): readonly Draft[] {
+  stopsOn(node: Node): readonly ActionDraft[] {
     return this.#stopsOn.get(node) ?? [];
   }
 
@@ -238,28 +238,28 @@ export class Plan {
    * Links two actions. Returns false if there is nothing to link, or if an existing link already has any of these
    * flags.
    */
-  link(first: Draft | undefined, then: Draft | undefined, meaning: number): boolean {
-    if (meaning === Means.nothing || first === undefined || then === undefined || first === then) return false;
+  link(first: ActionDraft | undefined, then: ActionDraft | undefined, orderFlags: number): boolean {
+    if (orderFlags === OrderFlag.nothing || first === undefined || then === undefined || first === then) return false;
     // Both lists contain the links of this pair, so search the shorter one.
     if (first.after.length <= then.before.length) {
-      for (const link of first.after) if (link.then === then && (link.meaning & meaning) !== 0) return false;
+      for (const link of first.after) if (link.then === then && (link.orderFlags & orderFlags) !== 0) return false;
     } else {
-      for (const link of then.before) if (link.first === first && (link.meaning & meaning) !== 0) return false;
+      for (const link of then.before) if (link.first === first && (link.orderFlags & orderFlags) !== 0) return false;
     }
-    const link: Link = { first, then, meaning, active: meaning };
+    const link: Link = { first, then, orderFlags, active: orderFlags };
     first.after.push(link);
     then.before.push(link);
     return true;
   }
 
   /** Requests an ordering, to be resolved after all actions are drafted. */
-  order(first: Side, then: Side, meaning: number): void {
-    this.#request(requestBetween(first, then, meaning));
+  order(first: Side, then: Side, orderFlags: number): void {
+    this.#request(requestBetween(first, then, orderFlags));
   }
 
   /** Requests an ordering between operations of two resources. */
-  orderActions(first: Subject, firstOperation: string, then: Subject, thenOperation: string, meaning: number): void {
-    this.#request(requestByOperation(first, firstOperation, then, thenOperation, meaning));
+  orderActions(first: Subject, firstOperation: string, then: Subject, thenOperation: string, orderFlags: number): void {
+    this.#request(requestByOperation(first, firstOperation, then, thenOperation, orderFlags));
   }
 
   #request(request: OrderRequest): void {
@@ -334,7 +334,7 @@ export class Plan {
    * Finds or creates the fencing of a node, or its unfencing with `operation: 'on'`. The action becomes required if
    * `isOptional` is false and the node can be fenced.
    */
-  fencing(node: Node, options: { operation?: string; isOptional: boolean; reason?: string | undefined }): Draft {
+  fencing(node: Node, options: { operation?: string; isOptional: boolean; reason?: string | undefined }): ActionDraft {
     const operation = options.operation ?? this.clusterState.options.fencingAction;
     const key = `stonith-${node.name}-${operation}`;
     const isNew = this.single(key) === undefined;
@@ -354,18 +354,18 @@ export class Plan {
   // ---------------------------------------------------------------- internals
 
   #make(
-    fields: Pick<Draft, 'operation' | 'key' | 'intervalMs' | 'needs'> & {
+    fields: Pick<ActionDraft, 'operation' | 'key' | 'intervalMs' | 'needs'> & {
       subject?: Subject;
       node?: Node | undefined;
       fencing?: string | undefined;
     },
-  ): Draft {
-    const draft: Draft = {
+  ): ActionDraft {
+    const draft: ActionDraft = {
       id: this.drafts.length,
       subject: fields.subject,
       key: fields.key,
       operation: fields.operation,
-      madeAs: fields.operation,
+      originalOperation: fields.operation,
       intervalMs: fields.intervalMs,
       cancels: undefined,
       node: undefined,
@@ -388,7 +388,7 @@ export class Plan {
     return draft;
   }
 
-  #settleOn(draft: Draft, node: Node): void {
+  #settleOn(draft: ActionDraft, node: Node): void {
     draft.node = node;
     changed(draft.subject);
     if (draft.operation !== 'stop') return;
@@ -399,7 +399,7 @@ export class Plan {
 }
 
 /** The prerequisite of an operation. Only starts and promotions have one. */
-function needsOf(subject: Subject, operation: string): Draft['needs'] {
+function needsOf(subject: Subject, operation: string): ActionDraft['needs'] {
   if (operation !== 'start' && operation !== 'promote') return 'nothing';
   if (subject.of.needsFencing) return 'fencing';
   return subject.of.needsQuorum ? 'quorum' : 'nothing';

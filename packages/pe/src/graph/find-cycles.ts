@@ -34,7 +34,7 @@ export function isAcyclic(count: number, pairs: readonly (readonly [number, numb
  * The strongly connected components that have several vertices or a self-loop, each sorted. `after(i)` lists the
  * successors of vertex i. Linear in the number of edges, and iterative so that long chains cannot overflow the stack.
  */
-export function circles(count: number, after: (index: number) => readonly number[]): readonly (readonly number[])[] {
+export function cycles(count: number, after: (index: number) => readonly number[]): readonly (readonly number[])[] {
   const found: number[][] = [];
   const order = new Int32Array(count).fill(-1);
   const lowest = new Int32Array(count);

@@ -18,22 +18,22 @@ export interface Branch {
 }
 
 /** The part of a colocation link that the cache needs. */
-interface ColocationLink {
+interface LinkKey {
   readonly dependent: { readonly family: number; readonly index: number };
 }
 
-export class KeptBranches<Link extends ColocationLink> {
-  readonly #byFamily: (Map<Link, Map<number, Branch | 'circular'>> | undefined)[] = [];
+export class BranchCache<ColocationLink extends LinkKey> {
+  readonly #byFamily: (Map<ColocationLink, Map<number, Branch | 'cyclic'>> | undefined)[] = [];
 
-  of(family: number): Map<Link, Map<number, Branch | 'circular'>> {
-    return (this.#byFamily[family] ??= new Map<Link, Map<number, Branch | 'circular'>>());
+  of(family: number): Map<ColocationLink, Map<number, Branch | 'cyclic'>> {
+    return (this.#byFamily[family] ??= new Map<ColocationLink, Map<number, Branch | 'cyclic'>>());
   }
 
   has(family: number): boolean {
     return (this.#byFamily[family]?.size ?? 0) > 0;
   }
 
-  forget(family: number): void {
+  invalidate(family: number): void {
     this.#byFamily[family] = undefined;
   }
 
@@ -41,12 +41,12 @@ export class KeptBranches<Link extends ColocationLink> {
    * In a family whose members form a simple chain, invalidates the branches that start at or before the member with
    * this index.
    */
-  forgetUpTo(family: number, index: number): void {
-    const kept = this.#byFamily[family];
-    if (kept === undefined) return;
-    for (const link of kept.keys()) {
+  invalidateUpTo(family: number, index: number): void {
+    const cached = this.#byFamily[family];
+    if (cached === undefined) return;
+    for (const link of cached.keys()) {
       const { dependent } = link;
-      if (dependent.family !== family || dependent.index <= index) kept.delete(link);
+      if (dependent.family !== family || dependent.index <= index) cached.delete(link);
     }
   }
 
