@@ -59,7 +59,7 @@ describe('a decision is made and the mistake is reported', () => {
 
   test('when a primitive uses a template that does not exist', () => {
     const decision = decide(`${dummy('a')}<primitive id="b" template="gone"/>`);
-    expect(texts(decision)).toContain('there is no template "gone"');
+    expect(texts(decision)).toContain('its template "gone" does not exist');
     expect(starts(decision)).toEqual(['a_start_0']);
   });
 

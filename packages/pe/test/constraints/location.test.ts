@@ -53,7 +53,9 @@ describe('a pattern', () => {
 
   test('that is invalid is reported', () => {
     const constraints = '<rsc_location id="l" rsc-pattern="(" node="a" score="1"/>';
-    expect(constraintsOf({ resources: two, constraints }).messages[0]?.text).toContain('not a regular expression');
+    expect(constraintsOf({ resources: two, constraints }).messages[0]?.text).toContain(
+      'not a valid regular expression',
+    );
   });
 });
 

@@ -141,7 +141,7 @@ describe('an explanation', () => {
       },
     };
     const sentence = explain(schedule(filled, { now, explains: true }), 'web')?.instances[0]?.sentence;
-    expect(sentence).toMatch(/is the same on beta; among equals the smaller name wins$/);
+    expect(sentence).toMatch(/is the same on beta; ties go to the name that sorts first$/);
   });
 
   test('gives the reason why a resource does not run', () => {
@@ -166,7 +166,7 @@ describe('an explanation', () => {
   test('gives the reason for each action and what it waits for', () => {
     const { instances } = explain(decide({}), 'web') ?? { instances: [] };
     const start = instances[0]?.actions.find((action) => action.operation === 'start');
-    expect(start?.sentence).toContain('it is to run on');
+    expect(start?.sentence).toContain('it should run on');
     expect(start?.waitsFor).toContain('web_monitor_0 on alpha');
   });
 
