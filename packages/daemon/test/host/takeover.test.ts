@@ -127,6 +127,12 @@ test("redirects Pacemaker's commands and locks its unit from the switch until th
   expect(state()).toEqual([false, true]);
 });
 
+test("does not create systemd's runtime directory on a machine without systemd", async () => {
+  rmSync(join(folder, 'run'), { recursive: true });
+  await takeover.carryOut([save, { type: 'boot', manager: 'systole' }]);
+  expect([areCommandsRedirected, existsSync(join(folder, 'run'))]).toEqual([true, false]);
+});
+
 test('a failed redirection does not fail the switch, but Pacemaker is not handed the node with redirected commands', async () => {
   mountError = new Error('permission denied');
   expect((await takeover.carryOut([save, { type: 'boot', manager: 'systole' }])).problem).toBeUndefined();

@@ -121,7 +121,9 @@ export class Takeover {
   async standIn(): Promise<void> {
     if (!existsSync(this.#guard)) return;
     try {
-      if (!existsSync(this.#refusalDropIn)) await addDropIn(this.#refusalDropIn, refusalDropIn);
+      // Creating /run/systemd/system would make init scripts believe that systemd is running.
+      const hasSystemd = existsSync(this.#folders.untilBoot);
+      if (hasSystemd && !existsSync(this.#refusalDropIn)) await addDropIn(this.#refusalDropIn, refusalDropIn);
       if (existsSync(this.#folder)) await this.#standIns.commands.apply();
     } catch (error) {
       this.#standIns.onProblem(`could not redirect Pacemaker's commands to this cluster: ${messageOf(error)}`);
