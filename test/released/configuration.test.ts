@@ -2,7 +2,7 @@
 import { requestSchemas } from '@systole/api';
 import { cib } from '../../packages/cib/src/schema/cib.ts';
 import { named } from '../../packages/cib/src/schema/values.ts';
-import { configurationSchema } from '../../packages/daemon/src/configuration/configuration.ts';
+import { configurationSchema } from '../../packages/daemon/src/configuration/configuration-schema.ts';
 import { test } from 'vitest';
 import { expectKept } from './compare.ts';
 import { acceptedFields } from './fields.ts';

@@ -13,7 +13,7 @@ import { text } from '../../packages/cib/src/schema/values.ts';
 import { requestsMax } from '../../packages/crm/src/member/client-requests.ts';
 import { ticketAttributesMax, ticketsMax, ticketValueMax } from '../../packages/compat/src/tickets.ts';
 import { streamsMax, streamsOfOneMax } from '../../packages/console/src/limits.ts';
-import { configurationSchema, siteVotersMax } from '../../packages/daemon/src/configuration/configuration.ts';
+import { configurationSchema, siteVotersMax } from '../../packages/daemon/src/configuration/configuration-schema.ts';
 import { inputBounds } from '../../packages/daemon/src/host/policy/policy-inputs.ts';
 import { frameBytesMax } from '../../packages/daemon/src/host/remote/remote-tls.ts';
 import { journalFileBytes } from '../../packages/daemon/src/host/storage/journal.ts';

@@ -3,20 +3,33 @@ import type { Result } from '@systole/kernel';
 import { Type } from 'typebox';
 import { arbiterPort } from './address.ts';
 import { checkHost } from './check-addresses.ts';
-import { clusterName, loadSettings, port, siteName, strict, text } from './settings-file.ts';
+import { clusterName, loadSettings, optional, port, required, siteName, strict, text } from './settings-file.ts';
 
-const schema = Type.Object(
+const sitesSchema = Type.Object(
   {
-    /** Where the last grants are kept. */
-    state: Type.Optional(text),
-    /** Where to listen; every address, and port 5416, by default. */
-    address: Type.Optional(text),
-    port: Type.Optional(port),
-    /** A vote about tickets between sites: the arbiter's name in the sites' files, and the same key file as at the sites. */
-    sites: Type.Optional(Type.Object({ name: siteName, key: text }, strict)),
-    /** Each with the file of its derived key, which `systole-arbiter derive` makes from the cluster key. */
-    clusters: Type.Optional(
-      Type.Array(Type.Object({ name: clusterName, key: text }, strict), { minItems: 1, maxItems: 256 }),
+    name: required(siteName, "This arbiter's name in the `site.voters` setting of the sites."),
+    key: required(text, 'The key file that all sites share.'),
+  },
+  strict,
+);
+
+const clusterSchema = Type.Object(
+  {
+    name: required(clusterName, 'Cluster name, or its `wire_name` if it was renamed.'),
+    key: required(text, 'File that contains the output of `systole-arbiter derive` for this cluster.'),
+  },
+  strict,
+);
+
+export const arbiterSchema = Type.Object(
+  {
+    state: optional(text, 'Directory in which granted votes are saved.', '`/var/lib/systole-arbiter`'),
+    address: optional(text, 'IP address to listen on.', 'All addresses'),
+    port: optional(port, 'UDP port to listen on.', '`5416`'),
+    sites: optional(sitesSchema, 'Vote on the tickets of a multi-site cluster. Set `sites`, `clusters` or both.'),
+    clusters: optional(
+      Type.Array(clusterSchema, { minItems: 1, maxItems: 256 }),
+      'Up to 256 clusters for which this arbiter provides a quorum vote.',
     ),
   },
   strict,
@@ -37,7 +50,7 @@ export interface ArbiterSettings {
 }
 
 export function readArbiterFile(path: string): Result<ArbiterSettings, readonly string[]> {
-  const read = loadSettings(schema, path);
+  const read = loadSettings(arbiterSchema, path);
   if (!read.ok) return read;
   const file = read.value;
   const { written, absolute } = file;

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { fail, formatDuration, nearest, ok, parseDuration, type Result } from '@systole/kernel';
 import { Ajv, type ErrorObject } from 'ajv';
-import { type Static, type TSchema, Type } from 'typebox';
+import { type Static, type TOptional, type TSchema, Type } from 'typebox';
 import { type Document, isMap, isNode, isScalar, LineCounter, parseDocument, visit } from 'yaml';
 
 /** The keys and indexes that lead to a setting. */
@@ -29,6 +29,16 @@ export const siteName = Type.String({
 export const duration = Type.Union([Type.Integer({ minimum: 0 }), Type.String()], {
   description: 'a duration, such as 500ms or 10s',
 });
+
+/** A required setting. `help` is its description in the manual, in Markdown. */
+export const required = <Schema extends TSchema>(schema: Schema, help: string): Schema => ({ ...schema, help });
+
+/** An optional setting. `defaultHelp` tells the reader of the manual what applies if it is omitted. */
+export const optional = <Schema extends TSchema>(
+  schema: Schema,
+  help: string,
+  defaultHelp = 'None',
+): TOptional<Schema> => Type.Optional({ ...schema, help, defaultHelp }) as TOptional<Schema>;
 
 /** A file that matches its schema. It collects the problems that the schema cannot express. */
 export class SettingsFile<Written> {
@@ -85,7 +95,7 @@ export class SettingsFile<Written> {
 }
 
 /** It keeps what it has compiled, by schema. */
-const ajv = new Ajv({ allErrors: true, verbose: true });
+const ajv = new Ajv({ allErrors: true, verbose: true, keywords: ['help', 'defaultHelp'] });
 
 /** `path` is used in messages and for relative paths. */
 export function readSettings<Schema extends TSchema>(

@@ -29,8 +29,7 @@ const troublesMax = 200;
 /** Seconds from half a second, as after a power cut, to an agent that is slow to stop. */
 const recoveryBuckets = [0.5, 1, 2, 5, 10, 20, 30, 60, 120, 300];
 
-export function createClusterMetrics(sources: Sources): () => Promise<string> {
-  const registry = new Registry();
+export function createClusterMetrics(sources: Sources, registry = new Registry()): () => Promise<string> {
   for (const metric of sources.own.getMetricsAsArray()) registry.registerMetric(metric as never);
   countEvents(registry, sources);
   const gauge = (name: string, help: string, labelNames: readonly string[]): Gauge =>

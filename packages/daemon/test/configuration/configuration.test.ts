@@ -1,6 +1,5 @@
-import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { configurationSchema, readConfiguration } from '../../src/configuration/configuration.ts';
+import { readConfiguration } from '../../src/configuration/configuration.ts';
 
 const least = 'cluster: demo\nnode: n1\nlinks:\n  - address: 10.0.0.1\n    multicast: 239.255.1.1\n';
 
@@ -135,25 +134,4 @@ describe('a mistake in the file of a node', () => {
     const read = readConfiguration(`${least}watchdog_timeout: ${written}\n`, 'x');
     expect(read).toMatchObject({ value: { watchdogS, warnings: { length: warnings } } });
   });
-});
-
-test('every setting is documented', () => {
-  const page = readFileSync(new URL('../../../../docs/reference/configuration.md', import.meta.url), 'utf8');
-  const names = (node: unknown): readonly string[] => {
-    if (typeof node !== 'object' || node === null) return [];
-    const properties = 'properties' in node ? Object.keys(node.properties as object) : [];
-    return [...properties, ...Object.values(node).flatMap(names)];
-  };
-  const all = new Set(names(configurationSchema));
-  expect(all.size).toBeGreaterThan(30);
-  expect(
-    [...all].filter(
-      (name) =>
-        !page.includes(`| \`${name}\``) &&
-        !page.includes(`\`${name}\` lists`) &&
-        !page.includes(`\`${name}\` says`) &&
-        !page.includes(`\`${name}\` chooses`) &&
-        !page.includes(`fields of \`${name}\``),
-    ),
-  ).toEqual([]);
 });

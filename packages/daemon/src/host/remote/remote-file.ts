@@ -10,29 +10,32 @@ import {
   duration,
   loadSettings,
   nodeName,
+  optional,
   port,
+  required,
   strict,
   text,
 } from '../../configuration/settings-file.ts';
 
-const schema = Type.Object(
+export const remoteSchema = Type.Object(
   {
-    /** The cluster's name, as in the files of its members (`wire_name`, where it was renamed). */
-    cluster: clusterName,
-    /** As its connection is called in the cluster; the machine's name unless given. */
-    node: Type.Optional(nodeName),
-    key: Type.Optional(text),
-    address: Type.Optional(text),
-    port: Type.Optional(port),
-    state: Type.Optional(text),
-    run: Type.Optional(text),
-    /** Where agents of this machine ask the cluster. */
-    socket: Type.Optional(text),
-    agents: Type.Optional(Type.Array(text, { maxItems: 64 })),
-    environment_file: Type.Optional(text),
-    on_lost: Type.Optional(Type.Enum(['keep', 'stop', 'reset'])),
-    lost_after: Type.Optional(duration),
-    log: Type.Optional(Type.Enum(['error', 'warn', 'info', 'debug'])),
+    cluster: required(clusterName, 'Cluster name, or its `wire_name` if it was renamed.'),
+    node: optional(nodeName, 'Name of this node in the cluster.', 'The short host name'),
+    key: optional(text, 'File that contains the output of `systole remote key`.', '`remote-key`, next to this file'),
+    address: optional(text, 'IP address to listen on.', 'All addresses'),
+    port: optional(port, 'TCP port to listen on.', '`5417`'),
+    state: optional(text, 'Directory for state that must survive a reboot.', '`/var/lib/systole-remote`'),
+    run: optional(text, 'Directory for state that is cleared at boot.', '`/run/systole-remote`'),
+    socket: optional(text, 'Unix socket through which agents query the cluster.', '`/run/systole/systole.sock`'),
+    agents: optional(Type.Array(text, { maxItems: 64 }), 'Additional directories to search for agents.'),
+    environment_file: optional(text, 'File of `NAME=value` lines for agents, as in `systole.yaml`.'),
+    on_lost: optional(
+      Type.Enum(['keep', 'stop', 'reset']),
+      'What to do after `lost_after` without contact to any member: keep the services running, stop them, or reset the machine.',
+      '`keep`',
+    ),
+    lost_after: optional(duration, 'Time without contact after which `on_lost` applies, at least 15 s.', '`60s`'),
+    log: optional(Type.Enum(['error', 'warn', 'info', 'debug']), 'Minimum level of logged events.', '`info`'),
   },
   strict,
 );
@@ -59,7 +62,7 @@ const lostAfterMinMs = 15_000;
 
 /** All that is wrong, with its lines. */
 export function readRemoteFile(path: string): Result<RemoteSettings, readonly string[]> {
-  const read = loadSettings(schema, path);
+  const read = loadSettings(remoteSchema, path);
   if (!read.ok) return read;
   const file = read.value;
   const { written, absolute } = file;
