@@ -123,7 +123,7 @@ describe.skipIf(notHere !== undefined)('messages to people', () => {
 
     const ids = webhooks().flatMap(({ events }) => events.map(({ id }) => id));
     expect(new Set(ids).size).toBe(ids.length);
-    const lost = told.filter(({ text }) => text.includes(`${first.node} is lost: not heard any more`));
+    const lost = told.filter(({ text }) => text.includes(`${first.node} is lost: heartbeat timeout`));
     expect(lost.map(({ by }) => by).toSorted()).toEqual(['post', 'webhook']);
     expect(lost.find(({ by }) => by === 'post')?.text).toMatch(/^To: ops@example.com$/m);
     // Nobody listens there: the cluster goes on, and says so.

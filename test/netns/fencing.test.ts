@@ -67,13 +67,13 @@ describe.skipIf(notHere !== undefined)('a cluster whose fence devices cannot be 
     expect(deaf.status).toContain(lie);
 
     const stopped = await strike('hangs', (node) => lab.signalDaemon(node, 'STOP'));
-    expect(stopped.history).toContain('no result within 4000 ms');
+    expect(stopped.history).toContain('timed out after 4000 ms');
 
     // Two people at once, and the node is well.
     const asked = await strike('dies', (node, rest) =>
       Promise.all(rest.map((other) => lab.systole(other, 'node', 'fence', node))),
     );
-    expect(asked.history).toContain('its agent was killed by SIGKILL');
+    expect(asked.history).toContain('the agent was killed by SIGKILL');
     expect(asked.resets).toBe(1);
   }, 300_000);
 
@@ -93,7 +93,7 @@ describe.skipIf(notHere !== undefined)('a cluster whose fence devices cannot be 
       60_000,
       500,
     );
-    expect(status).toContain(String.raw`its agent ended with 77: \x1b[2J plug\x01 is not mine`);
+    expect(status).toContain(String.raw`the agent exited with code 77: \x1b[2J plug\x01 is not mine`);
     expect(status).toContain(`systole node clearstate ${first}`);
     expect(cluster.watch.holders().filter((node) => node !== first)).toEqual([]);
 

@@ -50,7 +50,7 @@ test.for(['gone', 'cut'] as const)('two nodes that have lost all, %s, found no n
 
   expect(violation).toBeUndefined();
   expect(transcript.lines(0, Infinity).join('\n')).toContain(
-    'n1 and n2 no longer have all that they have acknowledged',
+    'n1 and n2 no longer have acknowledged',
   );
 });
 

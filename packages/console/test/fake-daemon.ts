@@ -90,7 +90,7 @@ export const failover = (from: number, more: Partial<Failover> = {}): Failover =
   id: 'tr_1',
   from,
   to: from + 9800,
-  cause: 'n1 is lost (not heard any more)',
+  cause: 'n1 is lost (heartbeat timeout)',
   phases: [
     { name: 'detect', ms: 350, text: 'silence until the others agreed that n1 is lost' },
     { name: 'decide', ms: 20, text: 'until the first action began' },

@@ -60,7 +60,7 @@ const atWork = status({
   },
 });
 const events = [
-  ['n3 is lost (not heard any more)', 34],
+  ['n3 is lost (heartbeat timeout)', 34],
   ['n3 was fenced (off) by power3 from n2', 30],
   ['transition 12: 7 actions, because of the loss of n3', 30],
   ['start of database on n1 done', 27],

@@ -79,21 +79,21 @@ import { OutageWatch } from './dc/outage-watch.ts';
 import { holderOf, nodesLetGo, remoteTerm, unknownRemotes, withNewRemoteNodes } from './status/remote-nodes.ts';
 import type { View } from './replication/view.ts';
 
-/** A controller's state, for status and tests. */
+/** A snapshot of the controller's state, for status output and tests. */
 export interface ControllerState {
   readonly state: string;
   readonly dc: string | undefined;
   readonly quorum: QuorumState;
   readonly quorumReason: string;
-  /** Members have lost the CIB, and none has one: what that means, and what to do. */
+  /** Set if members have lost the CIB and none has one: an explanation and the remedy. */
   readonly loss: string | undefined;
   readonly viewNumber: number | undefined;
   readonly members: readonly ViewMember[];
   readonly isAgreed: boolean;
   readonly isSettled: boolean;
-  /** What keeps this node, the DC, from planning, until then at most. */
+  /** Why this node, as DC, is not planning yet, and the latest time at which it will. */
   readonly waiting?: PlanningWait;
-  /** What the DC's actions wait for, as it has last reported. */
+  /** What the DC's actions are waiting for, as last reported. */
   readonly waitingActions: WaitingActions;
   readonly isLeaving: boolean;
 }
@@ -111,16 +111,16 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   readonly #localState: LocalNodeState;
   readonly #quorum: LocalQuorum;
   readonly #grace: FencingGrace;
-  /** Quorum has been lost, and `no-quorum-policy=fence` has not been considered yet. */
+  /** Quorum has been lost, and `no-quorum-policy=fence` has not been evaluated yet. */
   #isResetDue = false;
   readonly #gracefulLeave: GracefulLeave;
-  /** Members of the last view that did not go on with this node from there, also if they are back now. */
+  /** Members of the last view that did not move to the next one together with this node, even if they are back now. */
   #parted: readonly string[] = [];
   #position: Position = { view: 0, sequence: 0 };
   #lastChange: Position = { view: 0, sequence: 0 };
   #settledAsOf: Position | undefined;
   readonly #migrationOrders = new MigrationOrders();
-  /** What all members could do when this one last had quorum. */
+  /** The common feature set when this node last had quorum. */
   #lastFeatureSet = connectsRemoteNodes;
   readonly #tickets: TicketExpiry;
   readonly #outages: OutageWatch;
@@ -180,10 +180,10 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     });
   }
 
-  /** Why an operation may not begin here now; undefined if it may. */
+  /** The reason, if any, why an operation must not start on this node now. */
   refusalOf(operation: string): string | undefined {
     if (!mayActivate(operation) || this.#quorum.mayStart(this.cib, operation)) return undefined;
-    return this.#quorum.state === 'held' ? 'the membership is changing' : `quorum is ${this.#quorum.state} here`;
+    return this.#quorum.state === 'held' ? 'the membership is changing' : `quorum is ${this.#quorum.state} on this node`;
   }
 
   get cib(): Cib {
@@ -212,7 +212,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     return {
       state: this.#loop.state,
       dc: this.#loop.dcName,
-      // Without a CIB the votes are of no use.
+      // Votes alone are of no use without a CIB.
       quorum: isHeld && loss !== undefined ? 'uncertain' : this.#quorum.state,
       quorumReason: (isHeld ? loss : undefined) ?? this.#quorum.reason,
       loss,
@@ -226,17 +226,17 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     };
   }
 
-  /** Lost nodes that are waited for instead of being fenced. */
+  /** Lost nodes whose fencing is postponed by a grace period. */
   get gracePeriods(): readonly GracePeriod[] {
     return this.#grace.periods;
   }
 
-  /** All members understand who has been alerted. */
+  /** Whether all members support sharing which alerts were delivered. */
   get sharesAlerts(): boolean {
     return this.#agreement.commonFeatureSet >= sharesAlerts;
   }
 
-  /** All members can run a primitive inside a bundle. */
+  /** Whether all members can run a primitive inside a bundle. */
   get knowsBundles(): boolean {
     return this.#agreement.commonFeatureSet >= knowsBundles;
   }
@@ -289,7 +289,8 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
         this.#delivered(input);
         break;
       case 'rejected':
-        // Any other reason means that the view is ending: the installation of the next one settles all undelivered messages.
+        // Any other reason means that the view is ending. The installation of the next one settles all undelivered
+        // messages.
         if (input.reason === 'tooLarge') this.#rejected(input.messageId, input.reason);
         break;
       case 'scheduled':
@@ -368,8 +369,8 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     this.#forget(applied);
     this.#loop.take({ type: 'viewEnded' });
     for (const messageId of undelivered) this.#rejected(messageId, 'viewEnded');
-    // What they were doing for this node's transition they have told in another view, or may have. (Simulator, seed 207506:
-    // both were back in one view, and the DC waited for a start whose end it had missed.)
+    // Their results for this node's transition may have been delivered in another view. Even if they are back in this
+    // one, the DC would wait for results that it has missed.
     for (const name of this.#parted) this.#dc.nodeGone(name);
     this.#letGo(before, applied.cib);
   }
@@ -379,15 +380,15 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     this.#context.emit({ type: 'integrated', number: view.number, dc });
     if (this.#quorum.state === 'held') this.#context.emit({ type: 'confirmed' });
     const members = view.members.map(({ name }) => name);
-    const text = `${dc} leads ${members.join(' ')} (view ${view.number})`;
+    const text = `${dc} is the DC of ${members.join(' ')} (view ${view.number})`;
     this.#report('info', 'dc.elected', text, { dc, members, view: view.number });
     for (const { name: node, incarnation } of view.members) {
       if (isJoined(this.cib, node, incarnation))
         this.#context.emit({ type: 'memberJoined', node, incarnation, hasKeptRules: true });
     }
     if (dc !== this.#options.self) this.#dc.stepDown();
-    // What runs here as the CIB knew it comes first, then what has become of it since (simulator, seed 21390: a failure
-    // that was told before the join was undone by it, and never told again).
+    // The join must precede the queued results. It carries older history, and would otherwise overwrite a failure that
+    // is never reported again.
     this.#joinIfNeeded();
     this.#messageQueue.open();
     this.#askToLeave();
@@ -398,8 +399,8 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   }
 
   /**
-   * Members of an earlier release have led until now, and connected to no remote node. Those that are configured are not lost,
-   * and none is fenced because it cannot be reached.
+   * Registers the configured remote nodes once an upgrade is complete. Older DCs never connected to them, so they are
+   * not lost, and must not be fenced for being unreachable.
    */
   #beginWithRemotes(dc: string | undefined): void {
     if (this.#quorum.state !== 'held' || !this.#agreement.isReached) return;
@@ -411,7 +412,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     if (nodes.length > 0) this.#post({ type: 'newRemotes', nodes });
   }
 
-  /** True if it was kept: it goes out with the join. */
+  /** Buffers attributes that are set before this node can join; they are sent with the join. Returns true if it did. */
   #takeEarly({ requestId, request }: Extract<CrmInput, { type: 'request' }>): boolean {
     if (request.type !== 'setAttributes' || request.node !== this.#options.self || this.#localState.isKnown)
       return false;
@@ -420,7 +421,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     return true;
   }
 
-  /** Tells the members what runs here, if the cluster's CIB does not count this run of the node as a member. */
+  /** Reports this node's resources to the members, if the CIB does not list this incarnation as a member. */
   #joinIfNeeded(): void {
     const { view } = this.#agreement;
     if (view?.agreedAt === undefined) return;
@@ -442,7 +443,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       this.#report(level, `quorum.${state}`, `quorum ${state}: ${reason}`);
       if (state !== 'uncertain') this.#loop.news(`quorum ${state}`);
     }
-    // Another part of the cluster may take them over; what runs there goes on.
+    // Another partition may take over the remote nodes. Their resources keep running.
     if (state === 'lost' && clusterOption(this.cib.configuration, 'no-quorum-policy') !== 'ignore')
       this.#context.emit({ type: 'releaseRemotes', reason: 'this member has no quorum' });
     if (state !== before) this.#isResetDue = state === 'lost';
@@ -470,7 +471,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     if (messageId !== undefined) this.#messageQueue.delivered(messageId);
     const checked = checkMessage(input.message);
     if (!checked.ok) {
-      this.#report('error', 'message.refused', `a message of ${from} makes no sense: ${checked.error}`, { from });
+      this.#report('error', 'message.refused', `ignored an invalid message from ${from}: ${checked.error}`, { from });
       return;
     }
     const message = checked.value;
@@ -486,7 +487,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       if (this.#agreement.isReached) this.#apply(delivered);
       else this.#agreement.hold(delivered);
       // Only the DC can declare the cluster idle again, so every change that ends the idle state must make it plan.
-      if (this.#lastChange === position && this.#loop.state === 'dc.idle') this.#loop.news('a change of the CIB');
+      if (this.#lastChange === position && this.#loop.state === 'dc.idle') this.#loop.news('a CIB change');
     }
   }
 
@@ -518,7 +519,8 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     this.#replace(after);
     const isPrivate = message.type === 'attributes' && message.isPrivate === true;
     if (after !== before && !isPrivate) this.#lastChange = position;
-    // Before the transition hears that an action of it has ended: it must not go on to a start elsewhere.
+    // This must precede reporting the action's end to the transition, which could otherwise proceed to a start
+    // elsewhere.
     if (applied.ok) this.#forget(applied.value);
     if (messageId !== undefined) this.#requests.delivered(messageId, { isTransitional });
     this.#letGo(before, after);
@@ -528,17 +530,17 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       this.#context.emit({ type: 'acknowledge', node: message.node, number: message.number });
   }
 
-  /** Remote nodes that nobody holds any more, or somebody else: what they have been ordered is not waited for. */
+  /** Stops waiting for results from remote nodes that have lost or changed their holder. */
   #letGo(before: Cib, after: Cib): void {
     for (const node of nodesLetGo(before, after)) {
-      this.#report('info', 'remote.released', `the connection to ${node} has ended; what runs there goes on`, { node });
+      this.#report('info', 'remote.released', `the connection to ${node} has closed; its resources keep running`, { node });
       this.#dc.nodeGone(node);
     }
   }
 
   /**
-   * A connection that cannot be made here is no failure of the node: it is made elsewhere, and only where no member can
-   * reach the node is it fenced.
+   * Failing to connect from here is not a failure of the remote node. Another member connects instead, and the node is
+   * fenced only if none can reach it.
    */
   #remoteReached({ node, isReached, reason }: Extract<CrmInput, { type: 'remoteReached' }>): void {
     const { self } = this.#options;
@@ -547,19 +549,22 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     if (known === !isReached) return;
     const at = String(Math.floor(this.#options.wallClock() / 1000));
     const values = isReached ? { [names[0]]: null, [names[1]]: null } : { [names[0]]: 'INFINITY', [names[1]]: at };
-    const text = isReached ? `${self} reaches ${node} again` : `${self} cannot reach ${node}: ${reason}`;
+    const text = isReached ? `${self} can reach ${node} again` : `${self} cannot reach ${node}: ${reason}`;
     this.#report(isReached ? 'info' : 'warn', isReached ? 'remote.reached' : 'remote.unreached', text, { node });
     this.#post({ type: 'attributes', node: self, values });
   }
 
-  /** What this node is to forget as well; and where a resource is to be looked for. */
+  /**
+   * Clears the local history that a message has invalidated, and reports resources that must be probed after a lost
+   * migration.
+   */
   #forget({ forgotten, arrivals }: Applied): void {
     for (const { node, ...meant } of forgotten) this.#order(node, { type: 'forget', ...meant });
     for (const arrival of arrivals) this.#arrivalUnknown(arrival);
   }
 
   #arrivalUnknown({ resource, node }: Arrival): void {
-    const text = `it is no longer known whether ${resource} has migrated to ${node}: it is looked for there first`;
+    const text = `the outcome of the migration of ${resource} to ${node} is unknown: probing it there before any start`;
     this.#report('warn', 'migration.lost', text, { resource, node });
     this.#loop.news(`${resource} may be on ${node}`);
   }
@@ -580,7 +585,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
           error: [{ path: 'version.epoch', expected: message.ifEpoch, found: before.version.epoch }],
         } as const);
     if (accepted.ok && !isTransitional) this.#agreement.changeCommitted();
-    // By the sender's clock all members say the same.
+    // Use the sender's clock, so that all members reach the same result.
     const isRenewal = accepted.ok && isTicketRenewal(before, accepted.value, message.at);
     if (accepted.ok && accepted.value !== before) {
       if (!isRenewal) this.#lastChange = position;
@@ -602,13 +607,15 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       !(isRenewal && isTicketRenewal(before, accepted.value, Math.floor(this.#options.wallClock() / 1000)))
     ) {
       this.#dc.resetAttempts();
-      const reason = message.command ?? 'a change of the configuration';
+      const reason = message.command ?? 'a configuration change';
       if (this.cib.status.nodes === before.status.nodes) this.#loop.newsOfSettings(reason);
       else this.#loop.news(reason);
     }
   }
 
-  /** What follows from a message beside its effect on the CIB: what this node does, and what the DC plans. */
+  /**
+   * Handles the consequences of a message other than its effect on the CIB: local actions, and replanning on the DC.
+   */
   #follow({ from, message, position }: Delivered, hasChanged: boolean): void {
     switch (message.type) {
       case 'join':
@@ -641,21 +648,21 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
         this.#resultDelivered(from, message, hasChanged);
         break;
       case 'refused':
-        this.#report('warn', 'operation.refused', `${from} did not begin ${message.operationId}: ${message.reason}`, {
+        this.#report('warn', 'operation.refused', `${from} refused operation ${message.operationId}: ${message.reason}`, {
           node: from,
         });
         this.#dc.actionEnded(message.operationId, false, undefined);
         break;
       case 'cancelled':
       case 'forgotten': {
-        // A result that was waited for will not come: what the transition has not got is planned anew.
+        // An awaited result will never arrive, so whatever the transition was missing must be planned again.
         if (this.#dc.awaitsResult(message.operationId))
-          this.#loop.news(`an operation of ${message.resource} on ${from} was taken back`);
-        // In a transition these follow from its own stops; otherwise an operator has asked for them.
+          this.#loop.news(`an operation of ${message.resource} on ${from} was cancelled`);
+        // During a transition these result from its own stops. Otherwise an operator requested them.
         const wasOurs = this.#dc.actionEnded(message.operationId, true, undefined);
         if (hasChanged && !wasOurs && this.#dc.progress === undefined)
           this.#loop.news(`history of ${message.resource} on ${from}`);
-        // Where nothing is known of a resource any more it is probed (simulator, seed 25).
+        // A resource whose history was deleted must be probed, which only the next transition can do.
         if (hasChanged && wasOurs && message.type === 'forgotten')
           this.#loop.planAgainAfterwards(clearedCauses.history);
         break;
@@ -665,20 +672,21 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
         const wasOurs = this.#dc.actionEnded(operationId, true, undefined);
         if (hasChanged && !wasOurs && message.isPrivate !== true)
           this.#loop.newsOfSettings(`attributes of ${message.node}: ${Object.keys(message.values).join(' ')}`);
-        // They counted for the transition that has cleared them: only the next one can start what they kept away.
+        // The transition that cleared the failures was planned with them, so only the next one can start what they
+        // blocked.
         if (hasChanged && wasOurs && message.failuresOf !== undefined)
           this.#loop.planAgainAfterwards(clearedCauses.failures);
         break;
       }
       case 'cleaned':
         this.#dc.resetAttempts();
-        this.#loop.news(`clean-up of ${message.resource ?? 'all resources'}`);
+        this.#loop.news(`cleanup of ${message.resource ?? 'all resources'}`);
         break;
       case 'markFailed':
         this.#order(message.node, { type: 'markFailed', resource: message.resource });
         break;
       case 'readmit':
-        this.#report('info', 'node.readmitted', `${message.node} may come back at once`, { node: message.node });
+        this.#report('info', 'node.readmitted', `${message.node} may rejoin immediately`, { node: message.node });
         this.#context.emit(message);
         break;
       case 'fenced': {
@@ -697,7 +705,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       case 'settled':
         this.#loop.waitingDelivered(from);
         if (position.view === this.#agreement.view?.number) this.#settledAsOf = message.asOf;
-        if (this.#isSettled()) this.#report('info', 'cluster.settled', 'nothing is left to do');
+        if (this.#isSettled()) this.#report('info', 'cluster.settled', 'the cluster is idle');
         if (this.#isSettled()) this.#outages.idle();
         break;
       case 'outages':
@@ -708,7 +716,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       case 'statePart':
       case 'change':
       case 'gaveWay':
-      case 'relayed': // each thing that it tells is followed
+      case 'relayed': // the messages that it contains are handled individually
       case 'maintained':
       case 'newRemotes':
         break;
@@ -728,7 +736,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     if (!isAwaited && hasChanged) this.#loop.news(`${operationName(from, message)}: ${outcomeInWords(record)}`);
   }
 
-  /** Each member logs them, and the DC notes them in the status. */
+  /** Every member logs a resource that is running twice, and the DC records it in the status. */
   #noteSecondCopies(node: string, resource?: string): void {
     for (const copy of secondCopies(this.cib, node, resource)) {
       this.#context.emit(ranTwice(copy));
@@ -739,14 +747,14 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     }
   }
 
-  /** For this node, or a remote node that it holds. */
+  /** Executes a command for this node, or forwards one to a remote node that this member holds. */
   #order(node: string, order: RemoteOrder): void {
     if (node === this.#options.self) this.#context.emit(order);
     else if (holderOf(this.cib, node) === this.#options.self)
       this.#context.emit({ type: 'relay', node, term: remoteTerm(this.cib, node)?.term ?? '', order });
   }
 
-  /** The DC's order. */
+  /** Handles a command from the DC. */
   #perform(message: Perform): void {
     const { to, operationId, action } = message;
     const { self } = this.#options;
@@ -755,7 +763,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       return;
     }
     const holder = holderOf(this.cib, to);
-    if (holder === undefined) this.#dc.actionEnded(operationId, false, undefined); // nobody carries it out
+    if (holder === undefined) this.#dc.actionEnded(operationId, false, undefined); // no member can execute it
     if (holder !== self) return;
     const order = readOrder(message, this.refusalOf(action.operation));
     if (order.type === 'refused') {
@@ -775,7 +783,10 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     }
   }
 
-  /** Its parameters may be others by the time that this node is asked to do something with it. */
+  /**
+   * Prepares the target of a migration, because the resource's parameters may have changed by the time the target acts
+   * on it.
+   */
   #expectArrival(message: Perform): void {
     const { target } = message.action;
     if (target === undefined || target === message.to) return;
@@ -783,7 +794,10 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     if (request.type === 'execute') this.#order(target, { type: 'expectArrival', request });
   }
 
-  /** Each member that knows does it: what the DC says is then delivered before its next order. */
+  /**
+   * Repeats open migrations for a target that has joined. Every member that knows them does so; the DC's copy is then
+   * delivered before its next command.
+   */
   #tellMigrations(target: string): void {
     if (this.#agreement.commonFeatureSet < tellsMigrations) return;
     for (const order of this.#migrationOrders.towards(target, this.cib)) this.#post({ ...order, type: 'migrating' });
@@ -846,7 +860,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     if (this.#gracefulLeave.isUnderWay) return;
     this.#gracefulLeave.begin(reason);
     if (this.#agreement.view === undefined) this.#gracefulLeave.awaitFirstView();
-    if (!this.#agreement.isReached) return; // asked as soon as the view has a DC
+    if (!this.#agreement.isReached) return; // the request is sent once the view has a DC
     this.#askToLeave();
   }
 
@@ -854,7 +868,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     this.#gracefulLeave.ask();
   }
 
-  // ---- the rest ---------------------------------------------------------------------------------------------------
+  // ---- helpers ----------------------------------------------------------------------------------------------------
 
   #timerExpired(id: string): void {
     if (this.#loop.timerExpired(id) || this.#outages.timerExpired(id)) return;

@@ -1,4 +1,4 @@
-/** The cluster resource manager: one CIB on all members, a DC that everyone knows, and what the DC does. */
+/** The cluster resource manager: replicates the CIB to all members, selects the DC, and runs the DC's control loop. */
 export type { AlertEvent } from './context/alert-event.ts';
 export type {
   Answer,

@@ -31,7 +31,7 @@ test('changes that give way to those of another part of the cluster become an ea
   expect(clusterOption(replica.cib.configuration, 'batch-limit')).toBe(7);
 
   const lost = unseenGaveWay(replica.state);
-  expect(lost?.what).toContain('a change that another part of the cluster had made, and that gave way');
+  expect(lost?.what).toContain('a change made in another partition and superseded when the partitions merged');
   const kept = replica.configurationAt(lost?.epoch ?? 0);
   expect(kept.ok && clusterOption(kept.value, 'stop-all-resources')).toBe(true);
 });

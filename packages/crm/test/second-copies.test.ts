@@ -55,7 +55,7 @@ test('one that a member brings along is told by all, and stays in the status unt
   expect(notedCopies(bus.cib('beta'))).toEqual([]);
   joins(bus, 'gamma', [ran('web'), ran('each')]);
 
-  const text = 'web runs on alpha and gamma at once: what it writes may be damaged';
+  const text = 'web is running on alpha and gamma at the same time: its data may be corrupted';
   for (const name of ['alpha', 'beta', 'gamma'])
     expect(bus.reports(name, 'resource.twice').map((report) => report.text)).toEqual([text]);
   const noted = [{ resource: 'web', nodes: ['alpha', 'gamma'], at: 1_700_000_000 }];

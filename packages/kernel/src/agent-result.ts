@@ -1,11 +1,11 @@
-/** The result of one run of an agent, and the same in words: for logs, timelines and status alike. */
+/** The result of an agent run, and its description for logs, timelines and status output. */
 import { printable } from './printable.ts';
 
-/** Two numbers that are independent of each other, and the agent's own reason. */
+/** Two independent codes, and the agent's own explanation. */
 export interface AgentResult {
-  /** What became of the attempt, in the status section's numbers: done, cancelled, timed out, … */
+  /** The execution status, as coded in the status section: done, cancelled, timed out, … */
   readonly status: number;
-  /** What the agent said, in OCF's numbers. */
+  /** The agent's OCF exit code. */
   readonly exitCode: number;
   readonly exitReason?: string | undefined;
 }
@@ -26,7 +26,7 @@ const words: Readonly<Record<number, string>> = {
   193: 'unknown',
 };
 
-/** An OCF exit code in words; `otherwise` where it has none. */
+/** Describes an OCF exit code. Returns `otherwise` for an unknown code. */
 export const exitCodeWord = (code: number, otherwise = `exit code ${code}`): string => words[code] ?? otherwise;
 
 const statusWords: Readonly<Record<number, string>> = {
@@ -47,9 +47,9 @@ const statusWords: Readonly<Record<number, string>> = {
 
 export const executionStatusWord = (status: number): string => statusWords[status] ?? `status ${status}`;
 
-/** `not running`, `timed out`, `error (port 80 is in use)`: what the attempt ended with, then what the agent said. */
+/** Describes a result and any exit reason: `not running`, `timed out`, `error (port 80 is in use)`. */
 export function outcomeInWords({ exitCode, status, exitReason }: AgentResult): string {
-  // 0: it came to an end; 4: it did, with an error. Then the exit code says more.
+  // For status 0 (done) and 4 (error), the exit code is more informative.
   const outcome = status === 0 || status === 4 ? exitCodeWord(exitCode) : executionStatusWord(status);
   return exitReason === undefined || exitReason === '' ? outcome : `${outcome} (${printable(exitReason)})`;
 }

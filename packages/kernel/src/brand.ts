@@ -1,20 +1,22 @@
 /**
- * Brands keep like things apart: a duration is not a point in time, and a point of one clock not one of another.
- * A brand costs nothing at run time. Make one where the value enters, by the function here, and carry it everywhere.
+ * Branded types keep similar values apart: a duration is not a point in time, and the two clocks cannot be mixed. A
+ * brand costs nothing at run time. Apply it with the functions below where a value enters the program.
  */
 
 declare const brand: unique symbol;
 
-/** A `Base` that only its function below may make. */
+/** A `Base` that only its constructor function below may produce. */
 type Brand<Base, Name extends string> = Base & { readonly [brand]: Name };
 
 /** A duration in whole milliseconds, never negative. */
 export type Millis = Brand<number, 'Millis'>;
 
-/** A point of a node's monotonic clock, in whole milliseconds from an arbitrary origin. Comparable only on one node. */
+/**
+ * A time on a node's monotonic clock, in whole milliseconds from an arbitrary origin. Comparable only on the same node.
+ */
 export type Instant = Brand<number, 'Instant'>;
 
-/** A point of the wall clock, in whole milliseconds since 1970 UTC. Only for rules, history and logs. */
+/** A wall-clock time, in whole milliseconds since the Unix epoch. Used only for rules, history and logs. */
 export type Epoch = Brand<number, 'Epoch'>;
 
 /** @throws RangeError if `value` is not a whole number. */

@@ -37,7 +37,7 @@ const units: readonly { readonly prefix: RegExp; readonly spelling: RegExp; read
 
 const plain = /^\+?(\d+)(\.\d*)?\s*([a-z]*)(.*)$/s;
 const iso = /^p(?:(\d+)y)?(?:(\d+)m)?(?:(\d+)w)?(?:(\d+)d)?(?:t(?=\d)(?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)?)?$/;
-/** `P30S`: without the T that the standard requires, as many configurations have it. */
+/** Matches forms such as `P30S`, which omit the T that ISO 8601 requires but are common in existing configurations. */
 const isoWithoutT = /^p(?:(\d+)y)?(?:(\d+)m)?(?:(\d+)w)?(?:(\d+)d)?(?:(\d+)h)?()(?:(\d+)s)?$/;
 const isoFieldsMs = [365 * dayMs, 30 * dayMs, 7 * dayMs, dayMs, hourMs, minuteMs, secondMs];
 

@@ -1,22 +1,25 @@
-/** What a caller may do about a failure decides its code; scripts rely on codes, so a code never changes its meaning. */
+/**
+ * Error codes, classified by what the caller can do about the failure. Scripts rely on them, so a code never changes
+ * its meaning.
+ */
 export type ErrorCode =
-  | 'invalid' // the request or input is wrong: correct it
-  | 'signIn' // it is not known who asks, or not surely enough: sign in
-  | 'tooMany' // asked too often or by too many: again later
-  | 'notFound' // nothing of that name
-  | 'refused' // understood, and not allowed in this state
-  | 'conflict' // based on a state that has changed since
-  | 'permission' // this user may not
-  | 'noQuorum' // this partition may not act
-  | 'timedOut' // no answer in time; the outcome is unknown
-  | 'unavailable' // no daemon, or the daemon is not ready
-  | 'failed'; // tried, and did not work
+  | 'invalid' // the request or input is wrong and must be corrected
+  | 'signIn' // the caller is not authenticated, or not strongly enough
+  | 'tooMany' // a rate or concurrency limit was reached; retry later
+  | 'notFound' // no object has that name
+  | 'refused' // valid, but not allowed in the current state
+  | 'conflict' // based on state that has since changed
+  | 'permission' // the user is not authorized
+  | 'noQuorum' // this partition has no quorum
+  | 'timedOut' // the request timed out; its outcome is unknown
+  | 'unavailable' // the daemon is not running or not ready
+  | 'failed'; // the operation was attempted and failed
 
-/** A failure that a person or program outside will read: what happened, where, and what to do next. */
+/** An error reported to a user or an external program. The message says what happened, where, and what to do next. */
 export class SystoleError extends Error {
   override readonly name = 'SystoleError';
   readonly code: ErrorCode;
-  /** Facts for programs: ids, places, expected and actual values. Plain JSON. */
+  /** Machine-readable details as plain JSON: ids, locations, expected and actual values. */
   readonly details: Readonly<Record<string, unknown>>;
 
   constructor(

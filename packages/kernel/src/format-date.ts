@@ -1,6 +1,6 @@
 /**
- * Instants as text, in the formats that date(1) understands, in the C locale; and `%N` with a width from 1 to 6 for so many digits
- * of the second's fraction, as in an alert's `timestamp-format`.
+ * Formats timestamps like date(1) in the C locale. `%N` takes a width from 1 to 6 for the number of fractional-second
+ * digits, as in an alert's `timestamp-format`.
  */
 import type { Epoch } from './brand.ts';
 
@@ -23,7 +23,7 @@ const months = [
 const dayMs = 86_400_000;
 const fractionDigitsMax = 6;
 
-/** A flag changes the padding or the case; the width counts for `%N` only. */
+/** A conversion specifier. The flag changes padding or case; the width applies only to `%N`. */
 const specifier = /%([-_0^]?)(\d*)([a-zA-Z%])/g;
 
 export function formatDate(format: string, at: Epoch, timeZone: string): string {
@@ -42,7 +42,7 @@ export function formatDate(format: string, at: Epoch, timeZone: string): string 
   });
 }
 
-/** Making one takes longer than all else here together, and a node has one zone. */
+/** Formatters cached by time zone. Creating one costs more than all other work here, and a node uses a single zone. */
 const clocks = new Map<string, Intl.DateTimeFormat>();
 
 function clockIn(timeZone: string): Intl.DateTimeFormat {
@@ -62,7 +62,7 @@ function clockIn(timeZone: string): Intl.DateTimeFormat {
   return clock;
 }
 
-/** An instant whose UTC fields are the local ones. */
+/** Returns a date whose UTC fields hold the local time in `timeZone`. */
 function localTime(at: Epoch, timeZone: string): Date {
   const parts = clockIn(timeZone).formatToParts(at);
   const [year = 0, month = 1, day, hour, minute, second] = ['year', 'month', 'day', 'hour', 'minute', 'second'].map(
@@ -74,11 +74,11 @@ function localTime(at: Epoch, timeZone: string): Date {
 const pad = (value: number, width = 2, fill = '0'): string => String(value).padStart(width, fill);
 const dayOfYear = (date: Date): number =>
   Math.floor((date.getTime() - Date.UTC(date.getUTCFullYear(), 0, 1)) / dayMs) + 1;
-/** Of the year, with weeks that begin on `first`; days before the first one are in week 0. */
+/** The week of the year, for weeks that start on weekday `first`. Days before the first such weekday are in week 0. */
 const weekFrom = (date: Date, first: number): number =>
   Math.floor((dayOfYear(date) - 1 + 7 - ((date.getUTCDay() - first + 7) % 7)) / 7);
 
-/** The Thursday of a day's week tells year and number of the week by ISO 8601. */
+/** The Thursday of the date's week, which determines its ISO 8601 year and week number. */
 const thursday = (date: Date): Date => new Date(date.getTime() + (3 - ((date.getUTCDay() + 6) % 7)) * dayMs);
 
 const hour12 = (date: Date): number => date.getUTCHours() % 12 || 12;
@@ -90,7 +90,7 @@ function offset(date: Date, at: Epoch): string {
   return `${minutes < 0 ? '-' : '+'}${pad(Math.floor(size / 60))}${pad(size % 60)}`;
 }
 
-/** `CET`, where a locale knows such a name for the zone. */
+/** The zone's abbreviation, such as `CET`, if an English locale has one. */
 function zoneName(at: Epoch, timeZone: string): string {
   const names = ['en-US', 'en-GB', 'en-IN', 'en-AU'].map(
     (locale) =>

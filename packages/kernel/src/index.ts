@@ -1,4 +1,7 @@
-/** What every package shares: brands, results, invariants, machines as pure steps, ports, order. Depends on nothing of ours. */
+/**
+ * Types and utilities shared by all packages: branded types, results, invariants, pure state machines, host ports and
+ * comparators. Depends on no other Systole package.
+ */
 export * from './agent-result.ts';
 export * from './brand.ts';
 export * from './defined.ts';

@@ -1,2 +1,2 @@
-/** A cluster has at most so many members: messaging writes sets of them as masks of 32 bits. */
+/** Maximum number of cluster members. Messaging represents sets of members as 32-bit masks. */
 export const clusterMembersMax = 32;

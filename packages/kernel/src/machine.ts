@@ -1,6 +1,6 @@
 /**
- * Statecharts as pure steps. XState's `transition()` lists actions without running them; delayed transitions arrive
- * as data and become `startTimer` and `stopTimer` effects, so no clock hides inside a machine.
+ * Runs XState statecharts as pure functions. Actions are returned as effects instead of being executed, and delayed
+ * transitions become `startTimer` and `stopTimer` effects, so no machine depends on a clock.
  */
 import {
   type AnyMachineSnapshot,
@@ -14,7 +14,7 @@ import {
   type SnapshotFrom,
 } from 'xstate';
 
-/** Something a machine wants done. `params` is plain JSON and all that is needed to do it. */
+/** An action requested by a machine. `params` is plain JSON and contains everything needed to execute it. */
 interface MachineEffect {
   readonly type: string;
   readonly params: Readonly<Record<string, unknown>>;
@@ -25,7 +25,7 @@ export interface MachineStep<Machine extends AnyStateMachine> {
   readonly effects: readonly MachineEffect[];
 }
 
-/** Declares an action of a machine that is reported, not run. */
+/** Declares a machine action that is returned as an effect instead of being executed. */
 export const effect = <Params extends Readonly<Record<string, unknown>>>(): ((
   args: unknown,
   params: Params,
@@ -41,7 +41,7 @@ export function start<Machine extends AnyStateMachine>(
   return { snapshot, effects: actions.map(toEffect) };
 }
 
-/** A delayed event that has come due is handed in as `event` like any other. */
+/** Computes one transition. When a timer expires, pass its delayed event as `event` like any other. */
 export function step<Machine extends AnyStateMachine>(
   machine: Machine,
   before: SnapshotFrom<Machine>,
@@ -57,8 +57,9 @@ export function step<Machine extends AnyStateMachine>(
 const scopes = new WeakMap<AnyStateMachine, AnyActorScope>();
 
 /**
- * Where a machine's transitions are computed: nothing runs in it. XState's own `transition()` makes a new actor, initial
- * state and all, for each event, which costs more than the event. Our machines spawn no actors, so one does for all.
+ * Returns a cached, inert actor scope for computing transitions. XState's own `transition()` creates an actor and its
+ * initial state for every event, which costs more than the transition. Our machines spawn no actors, so one scope per
+ * machine suffices.
  */
 function scopeOf(machine: AnyStateMachine): AnyActorScope {
   const known = scopes.get(machine);
@@ -80,7 +81,7 @@ function scopeOf(machine: AnyStateMachine): AnyActorScope {
   return scope;
 }
 
-/** The innermost states as one word each: `dc.idle`. */
+/** Returns the dotted path of each active leaf state, such as `dc.idle`. */
 export function stateName(snapshot: AnyMachineSnapshot): string {
   const name = (value: unknown): string =>
     typeof value === 'string'

@@ -3,7 +3,7 @@
 /** The largest edit distance that still counts as a typo: a third of the length, at least 1. */
 const allowance = (word: string): number => Math.max(1, Math.floor(word.length / 3));
 
-/** The candidate that is nearest to `word`, if any is near enough. Ties go to the earlier. */
+/** Returns the candidate closest to `word`, if any is close enough. Ties go to the earlier candidate. */
 export function nearest(word: string, candidates: Iterable<string>): string | undefined {
   const wanted = word.toLowerCase();
   let best: string | undefined;
@@ -16,7 +16,7 @@ export function nearest(word: string, candidates: Iterable<string>): string | un
   return best;
 }
 
-/** Insertions, deletions, replacements and swaps of neighbours that lead from `a` to `b`. */
+/** The edit distance from `a` to `b`, counting insertions, deletions, substitutions and adjacent transpositions. */
 function distance(a: string, b: string): number {
   let beforeLast: number[] = [];
   let last = Array.from({ length: b.length + 1 }, (_, index) => index);

@@ -1,4 +1,4 @@
-/** Names of nodes compare without regard to case. */
+/** Compares node names case-insensitively. */
 export const sameName = (a: string, b: string): boolean => a.toLowerCase() === b.toLowerCase();
 
 export const nodeNamePattern = '^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$';

@@ -1,28 +1,28 @@
-/** The surface every package that acts offers, and what a host must offer to run it. */
+/** The interface that every subsystem implements, and the services that a host must provide to run one. */
 import type { Epoch, Instant } from './brand.ts';
 
-/** A part of a node that decides: it takes one input in and answers with everything it wants done. */
+/** A pure state machine within a node. It consumes one input at a time and returns the effects to execute. */
 export interface Subsystem<Input, Effect> {
-  /** Never waits, never touches the world, never throws for bad input. The order of the effects is a promise. */
+  /** Never blocks, performs no I/O and never throws on bad input. The host must execute the effects in order. */
   step(input: Input, now: Instant): readonly Effect[];
 }
 
-/** Where randomness comes from: seeded in tests and in the simulator. */
+/** A source of randomness, seeded in tests and in the simulator. */
 export interface Random {
-  /** A whole number from 0 up to, but not including, `below`. `below` from 1 to 2^32. */
+  /** Returns an integer in [0, `below`). `below` must be between 1 and 2^32. */
   integer(below: number): number;
-  /** `length` random bytes. */
+  /** Returns `length` random bytes. */
   bytes(length: number): Uint8Array;
 }
 
-/** Asks the host for a timer; when it expires the subsystem gets an input with that id. A running one is replaced. */
+/** Starts a timer, replacing any running timer with the same id. On expiry the subsystem receives `TimerExpired`. */
 export interface StartTimer {
   readonly type: 'startTimer';
   readonly id: string;
   readonly delayMs: number;
 }
 
-/** Takes a timer back; unknown ids are ignored. */
+/** Cancels a timer. Unknown ids are ignored. */
 export interface StopTimer {
   readonly type: 'stopTimer';
   readonly id: string;
@@ -36,26 +36,26 @@ export interface TimerExpired {
 /** Asks the host to run a program in its own process group. */
 export interface StartProcess {
   readonly type: 'startProcess';
-  /** Chosen by the subsystem, unique while the process lives; comes back in `ProcessEnded`. */
+  /** Chosen by the subsystem, and unique while the process exists. Returned in `ProcessEnded`. */
   readonly id: string;
   /** The program's path, then its arguments. No shell is involved. */
   readonly argv: readonly string[];
-  /** The whole environment; nothing is inherited except what the host adds to PATH. */
+  /** The complete environment. Nothing is inherited, except that the host may add to PATH. */
   readonly environment: Readonly<Record<string, string>>;
-  /** Written to standard input, which is then closed. Empty: standard input is /dev/null. */
+  /** Written to standard input, which is then closed. If empty, standard input is /dev/null. */
   readonly stdin: string;
-  /** After so long the group gets SIGTERM, and `killAfterMs` later SIGKILL. */
+  /** After this long the process group receives SIGTERM, followed by SIGKILL `killAfterMs` later. */
   readonly timeoutMs: number;
   readonly killAfterMs: number;
-  /** Then only the program itself is ended: what it has started stays for a person to look at. */
+  /** On timeout, kill only the program itself and leave its children for an operator to inspect. */
   readonly sparesChildren?: boolean;
-  /** Each stream keeps so much of its beginning and as much of its end; the rest is read and dropped. */
+  /** The first and last this many bytes of each output stream are kept. The rest is read and discarded. */
   readonly outputLimitBytes: number;
-  /** What it starts, and leaves behind, can be recognised by this number; from 1. */
+  /** A positive number that tags the process and its descendants, so that they can be identified later. */
   readonly mark?: number;
-  /** It runs as the cluster's own user, without the rights of the host. */
+  /** Run as the cluster's unprivileged user instead of with the daemon's privileges. */
   readonly isUnprivileged?: true;
-  /** Values `lrm://` in `stdin` and `environment` stand for secrets of this resource, which the host puts in their place. */
+  /** The resource whose secrets the host substitutes for `lrm://` placeholders in `stdin` and `environment`. */
   readonly secretsOf?: string;
 }
 
@@ -73,16 +73,16 @@ export interface ProcessEnded {
     | { readonly type: 'exited'; readonly code: number }
     | { readonly type: 'signalled'; readonly signal: string }
     | { readonly type: 'timedOut' }
-    /** It never ran: ENOENT, EACCES, … */
+    /** The program could not be started: ENOENT, EACCES, … */
     | { readonly type: 'notStarted'; readonly code: string; readonly message: string };
   readonly stdout: string;
   readonly stderr: string;
-  /** Wall clock at its start, for history. */
+  /** Wall-clock start time, for the history. */
   readonly startedAt: Epoch;
   readonly durationMs: number;
   /**
-   * It was killed, but these processes (the program or its children) are still there, usually in uninterruptible sleep. The
-   * outcome is final; a `ProcessGone` follows if they ever exit.
+   * Processes (the program or its children) that survived being killed, usually in uninterruptible sleep. The outcome
+   * is final; a `ProcessGone` follows if they ever exit.
    */
   readonly stuckPids?: readonly number[];
 }
@@ -93,7 +93,7 @@ export interface ProcessGone {
   readonly id: string;
 }
 
-/** A clause for messages, or nothing if no process is stuck. */
+/** Returns a clause about stuck processes to append to a message, or an empty string if there are none. */
 export const stuckInWords = ({ stuckPids }: Pick<ProcessEnded, 'stuckPids'>): string =>
   stuckPids === undefined
     ? ''

@@ -11,11 +11,11 @@ export interface PosixRegex {
 }
 
 export interface RegexOptions {
-  /** Read `\d` and `\D` as classes. In POSIX they are the letters. */
+  /** Treat `\d` and `\D` as character classes. In POSIX they match the literal letters. */
   readonly hasDigitEscapes?: boolean;
 }
 
-/** Every decision asks for the same few patterns. The cache is emptied when it is full. */
+/** Size of the pattern cache, which is cleared when full. Every scheduler run compiles the same few patterns. */
 const cachedPatternsMax = 1000;
 const cache = new Map<string, Result<PosixRegex, string>>();
 
@@ -70,7 +70,7 @@ const token = /\\.?|\[\^?\]?(?:\[:[a-z]*:\]|\[=.=\]|\[\..\.\]|[^\]])*\]?|\{\d*(?
 /** Rewrites the pattern in RE2's syntax. */
 function translate(pattern: string, { hasDigitEscapes = false }: RegexOptions): Result<string, string> {
   let text = '';
-  /** Where the expression begins that a repetition operator would apply to; undefined if there is none. */
+  /** Offset in `text` of the expression that a repetition operator would apply to; undefined if there is none. */
   let operand: number | undefined;
   let isRepeated = false;
   const openGroups: number[] = [];
@@ -119,8 +119,8 @@ function translateAtom(word: string, hasDigitEscapes: boolean): Result<string, s
 const bracketToken = /\[:[a-z]*:\]|\[=.=\]|\[\..\.\]|\\[-.wsd]|./gsu;
 
 /**
- * Inside brackets POSIX has no escapes. `\w`, `\s`, `\-` and `\.` are nevertheless read as their writers mean them: the names that are
- * matched contain no backslash.
+ * Translates a bracket expression. POSIX has no escapes inside brackets, but `\w`, `\s`, `\-` and `\.` are given their
+ * intended meaning. That is safe because the names being matched contain no backslash.
  */
 function translateBrackets(word: string, hasDigitEscapes: boolean): Result<string, string> {
   const [, negation = '', content] = /^\[(\^?)(.+)\]$/su.exec(word) ?? [];

@@ -1,6 +1,9 @@
-/** How full one bounded queue is. A node that says so of all of them can be watched, by its simulator and its operator. */
+/**
+ * The fill level of a bounded queue. A node reports this for all its queues, so that the simulator and operators can
+ * monitor them.
+ */
 export interface QueueUsage {
-  /** What waits, where: `crm outbox`. */
+  /** The queue's owner and name, such as `crm outbox`. */
   readonly queue: string;
   readonly count: number;
   readonly max: number;

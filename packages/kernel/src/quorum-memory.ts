@@ -1,9 +1,9 @@
 /**
- * What nodes remember about quorum. Messaging carries it from node to node and saves it, and `quorum` decides by it; neither
- * imports the other.
+ * The quorum memory: each node's persistent quorum state. `messaging` transports and saves it, and `quorum` bases its
+ * decisions on it. It is defined here so that neither package imports the other.
  */
 
-/** A node's number on the wire, 1 … 65535, unique in the cluster. Names belong to the layers above. */
+/** A node's id on the wire, 1 … 65535, unique within the cluster. Only the upper layers use node names. */
 export type NodeId = number;
 
 export interface Voter {
@@ -12,42 +12,49 @@ export interface Voter {
   readonly votes: number;
 }
 
-/** Who may vote. Newer is: higher generation (forced by an operator), then higher revision (agreed step by step). */
+/**
+ * The base: the versioned set of voters against which quorum is counted. Bases are ordered by generation, then by
+ * revision.
+ */
 export interface Base {
-  /** How often an operator has forced quorum. 0 … 65535. */
+  /** Number of times that an operator has forced quorum, 0 … 65535. */
   readonly generation: number;
-  /** Agreed changes in this generation. 0 … 2^32 − 1. */
+  /** Number of agreed changes in this generation, 0 … 2^32 − 1. */
   readonly revision: number;
-  /** In ascending order of node, each once. */
+  /** The voters in ascending order of node id, without duplicates. */
   readonly voters: readonly Voter[];
-  /** What the quorum device (arbiter, witness) adds to the total and, where it grants, to the votes present; 0: there is none. */
+  /**
+   * Votes of the quorum device (arbiter or witness); 0 if there is none. They count towards the total, and towards any
+   * view that it grants them to.
+   */
   readonly deviceVotes: number;
 }
 
 /**
- * The next base, received and saved but not yet known to be decided. Revision r + 1 is one instance of Paxos among the
- * voters of revision r, with the number of the view in which a change is proposed as its ballot: the highest wins.
+ * The next base, accepted and saved but not yet known to be chosen. Revision r + 1 is decided by one Paxos instance
+ * among the voters of revision r. The ballot is the number of the view in which the change was proposed, and the
+ * highest ballot wins.
  */
 export interface PendingBase {
   readonly base: Base;
   readonly viewNumber: number;
 }
 
-/** What a node remembers across restarts; it tells it in its promise to join another view. */
+/** A node's quorum state, which persists across restarts and is included in each promise to join a view. */
 export interface QuorumMemory {
   readonly base: Base;
   readonly pending?: PendingBase;
-  /** Number of the last active quorate view this node has been in; 0 before the first. */
+  /** Number of the last active, quorate view that this node was in; 0 if none. */
   readonly lineage: number;
-  /** Members of that view, ascending; every voter before the first. */
+  /** The members of that view in ascending order, or all voters if there has been none. */
   readonly lastQuorateMembers: readonly NodeId[];
-  /** Started with wait_for_all, and has neither seen all voters at once nor joined a quorate view since. */
+  /** The node started with `wait_for_all`, and has since neither seen all voters at once nor joined a quorate view. */
   readonly waiting: boolean;
   /** The base was forced by an operator. */
   readonly forced: boolean;
-  /** What this node had on its disk is gone, or a part of it, and it has not had the CIB of a quorate view since. */
+  /** Amnesia: the node has lost some or all of its stored state, and has not stored the CIB of a quorate view since. */
   readonly hasForgotten?: true;
-  /** The operator goes on without what only absent nodes have; until the next quorate view. */
+  /** The operator has chosen to proceed without state that only absent nodes have. Cleared by the next quorate view. */
   readonly goesOnWithout?: true;
 }
 

@@ -1,10 +1,13 @@
-/** A seeded generator (xoshiro128**), so that a run can be repeated to the byte; and ids made from any generator. */
+/**
+ * A seeded random number generator (xoshiro128**) for exactly reproducible runs, and an id generator built on any
+ * `Random`.
+ */
 import { customRandom, urlAlphabet } from 'nanoid';
 import type { Random } from './ports.ts';
 
 const rotateLeft = (value: number, bits: number): number => ((value << bits) | (value >>> (32 - bits))) >>> 0;
 
-/** Spreads a seed over the generator's state, so that neighbouring seeds give unlike streams (splitmix32). */
+/** Expands a seed into generator state (splitmix32), so that adjacent seeds give unrelated streams. */
 function* spread(seed: number): Generator<number, never> {
   let state = seed >>> 0;
   for (;;) {
@@ -39,7 +42,7 @@ export function seededRandom(seed: number): Random {
   };
 }
 
-/** Makes ids such as `tr_V1StGXR8`: a prefix that says the kind, then eight characters. */
+/** Returns a generator of ids such as `tr_V1StGXR8`: a prefix for the kind of object, then eight random characters. */
 export function idMaker(random: Random): (prefix: string) => string {
   const characters = customRandom(urlAlphabet, 8, (size) => random.bytes(size));
   return (prefix) => `${prefix}_${characters()}`;

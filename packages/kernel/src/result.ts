@@ -1,4 +1,4 @@
-/** Outcomes that can be expected are values. Exceptions are for the outside world and for our own mistakes. */
+/** Expected failures are returned as values. Exceptions are reserved for I/O errors and bugs. */
 
 export interface Ok<Value> {
   readonly ok: true;

@@ -1,8 +1,8 @@
 import type { Instant } from './brand.ts';
 
-/** What the parts of a subsystem share during one step: its instant, and where their effects go. */
+/** State shared by a subsystem's components during one step: the current time and the effect buffer. */
 export class StepContext<Effect> {
-  /** The instant of the step under way. */
+  /** The time of the current step. */
   now: Instant;
   #effects: Effect[] = [];
 
@@ -10,7 +10,7 @@ export class StepContext<Effect> {
     this.now = now;
   }
 
-  /** Begins a step; its effects are collected in the list that is returned. */
+  /** Starts a step, and returns the array in which its effects are collected. */
   begin(now: Instant): readonly Effect[] {
     this.now = now;
     this.#effects = [];

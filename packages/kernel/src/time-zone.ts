@@ -1,18 +1,18 @@
 /**
- * The machine's time zone, which dates without an offset are in. For what touches the world: a decision is told the zone,
- * so that it comes out the same wherever it is made again.
+ * Determines the machine's time zone, which applies to dates without an offset. Only I/O code calls this. Pure code
+ * receives the zone as an input, so that its decisions are reproducible on any machine.
  *
- * `TZ` may name a file instead of a zone (`:/etc/localtime`, as images of containers have it). The runtime then knows no
- * name, and `/etc/localtime` leads to it.
+ * `TZ` may name a file instead of a zone (`:/etc/localtime` is common in container images). The runtime then reports no
+ * zone name, so the name is taken from the `/etc/localtime` symlink.
  */
 
 const namesOfUtc: readonly (string | undefined)[] = ['UTC', 'Etc/UTC', 'GMT', 'Etc/GMT'];
 
 /**
- * `set` is what the environment says (`TZ`).
+ * `set` is the value of `TZ`.
  *
- * Only an unusual name is formatted with: the first date that `Intl` formats takes 25 ms and 10 MB, for as long as the
- * process lives.
+ * A formatter is created only for unusual names, because the first use of `Intl.DateTimeFormat` costs 25 ms and
+ * permanently adds 10 MB to the process.
  */
 export function localTimeZone(readLink: (path: string) => string, set: string | undefined): string {
   const name = set ?? linkedZone(readLink);
@@ -24,7 +24,7 @@ export function localTimeZone(readLink: (path: string) => string, set: string | 
   return isTimeZone(linked) ? linked : 'UTC';
 }
 
-/** Undefined: there is no link there, and the system's own programs take UTC as well. */
+/** Returns the zone that `/etc/localtime` links to, or undefined if it is not a symlink. UTC is then the fallback. */
 function linkedZone(readLink: (path: string) => string): string | undefined {
   try {
     return /\/zoneinfo\/(?:posix\/|right\/)?(.+)$/.exec(readLink('/etc/localtime'))?.[1];

@@ -1,4 +1,4 @@
-/** Cancels operations: recurring ones, those that have not begun, and the one in flight where its result is not needed. */
+/** Cancels operations: recurring ones, queued ones, and the one in progress if its result is no longer needed. */
 import type { LrmContext } from './lrm-context.ts';
 import type { Cancel } from './contract.ts';
 import { cancelled, withoutRun } from './run-outcome.ts';
@@ -17,7 +17,7 @@ import {
 
 export class Cancellation {
   readonly #context: LrmContext;
-  /** Ends an operation in flight that has no process to wait for. */
+  /** Completes an operation in progress that has no process to wait for. */
   readonly #endNow: (state: ResourceState, current: Current) => void;
 
   constructor(context: LrmContext, endNow: (state: ResourceState, current: Current) => void) {
@@ -25,7 +25,7 @@ export class Cancellation {
     this.#endNow = endNow;
   }
 
-  /** As asked from outside; always answered. */
+  /** Handles a `cancel` input. Always emits a reply. */
   cancel(input: Cancel): void {
     const { operationId, resource, operation, intervalMs } = input;
     const state = this.#context.resources.get(resource);
@@ -43,7 +43,7 @@ export class Cancellation {
     });
   }
 
-  /** Everything that recurs on a resource; each is told. */
+  /** Cancels all recurring operations of a resource, and reports each one. */
   recurring(state: ResourceState): void {
     if (state.hint !== undefined) this.#context.emit({ type: 'stopTimer', id: hintTimer(state) });
     state.hint = undefined;
@@ -62,7 +62,10 @@ export class Cancellation {
     }
   }
 
-  /** False if there is no such recurring operation, and no such one-time operation that has not begun. */
+  /**
+   * Returns false if there is neither a matching recurring operation nor a matching one-time operation that has not
+   * started.
+   */
   #one(state: ResourceState, operation: string, intervalMs: number): boolean {
     const matches = ({ request }: Queued): boolean =>
       request.operation === operation && request.intervalMs === intervalMs;
@@ -82,7 +85,9 @@ export class Cancellation {
     return wasRecurring || wasQueued;
   }
 
-  /** The first result of a recurring operation is waited for, and will not come: its cancellation is told instead. */
+  /**
+   * Reports the cancellation of a recurring operation whose first result is still awaited and will now never arrive.
+   */
   answerWaiting(recurring: Recurring | undefined): void {
     if (recurring?.mustReport !== true) return;
     const { operationId, resource, operation, intervalMs } = recurring.request;
@@ -98,7 +103,7 @@ export class Cancellation {
     });
   }
 
-  /** Operations that have not begun; the one-time ones among them are reported as cancelled. True if there were any. */
+  /** Removes matching queued operations, and reports the one-time ones as cancelled. Returns true if there were any. */
   queued(state: ResourceState, matches: (queued: Queued) => boolean): boolean {
     const taken = state.queue.filter((queued) => matches(queued) && !queued.isAdoption);
     state.queue = state.queue.filter((queued) => !taken.includes(queued));
@@ -112,7 +117,7 @@ export class Cancellation {
     return taken.length > 0;
   }
 
-  /** Makes the operation in flight end without a result, as soon as its process is gone. */
+  /** Cancels the operation in progress. It completes without a result once its process has exited. */
   inFlight(state: ResourceState, current: Current): void {
     const cancelledRun = { ...current, isCancelled: true };
     switch (current.phase.type) {
@@ -134,7 +139,9 @@ export class Cancellation {
   }
 }
 
-/** A recurring operation that is no more has no place in the status either. */
+/**
+ * Removes the history record of a cancelled recurring operation, and returns the ids to delete from the status section.
+ */
 function dropRecord(state: ResourceState, operation: string, intervalMs: number): readonly string[] {
   const id = operationKey(state.name, operation, intervalMs);
   const wasPending = state.pending.delete(id);

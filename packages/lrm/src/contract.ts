@@ -1,8 +1,8 @@
 /**
- * What goes into the local resource manager and what comes out: its whole surface towards the node.
+ * The inputs and effects of the local resource manager: its entire interface to the node.
  *
- * The daemon's host carries the effects out in order. `startProcess`, `killProcess` and timers are the shapes every
- * subsystem uses; the rest is ours. Process ids and timer ids of this package begin with `lrm/`.
+ * The host executes the effects in order. `startProcess`, `killProcess` and the timers are common to all subsystems;
+ * the rest are specific to this package. Its process ids and timer ids start with `lrm/`.
  */
 import type { AgentName, OperationRecord, OperationResult, ResourceHistory } from '@systole/cib';
 import type {
@@ -18,10 +18,13 @@ import type {
 } from '@systole/kernel';
 import type { AgentPlaces, FirstExisting } from '@systole/ra';
 
-/** Asks for an operation. Once if `intervalMs` is 0, else again and again until cancelled, stopped or forgotten. */
+/**
+ * Requests an operation. It runs once if `intervalMs` is 0, and otherwise repeats until it is cancelled or the resource
+ * is stopped or cleaned up.
+ */
 export interface Execute {
   readonly type: 'execute';
-  /** The caller's name for this request; comes back in everything that is said about it. */
+  /** The caller's id for this request, included in every effect that concerns it. */
   readonly operationId: string;
   /** The resource's name in the history: `web`, or an instance of a clone, `web:0`. */
   readonly resource: string;
@@ -30,25 +33,31 @@ export interface Execute {
   readonly operation: string;
   readonly intervalMs: number;
   readonly timeoutMs: number;
-  /** Of what makes it run: how long its stop may take. The status keeps it, for when the configuration knows it no more. */
+  /**
+   * For operations that activate the resource: its stop timeout. The status keeps it in case the resource is later
+   * removed from the configuration.
+   */
   readonly stopTimeoutMs?: number;
-  /** Waits so long at the head of the resource's queue, holding back what comes after it. */
+  /** How long the operation waits at the head of the resource's queue, blocking the operations behind it. */
   readonly startDelayMs?: number;
-  /** The agent's parameters by name; a value `lrm://` stands for a secret kept on the node. */
+  /** The agent's parameters by name. The value `lrm://` is a placeholder for a secret stored on the node. */
   readonly parameters: Readonly<Record<string, string>>;
-  /** Those of the resource alone, where this operation has some of its own besides. */
+  /** The resource's own parameters, if the operation adds or overrides any. */
   readonly resourceParameters?: Readonly<Record<string, string>>;
-  /** Meta attributes by name, without `CRM_meta_`; `-` and `_` are the same. */
+  /** Meta attributes by name, without the `CRM_meta_` prefix. `-` and `_` are equivalent. */
   readonly meta: Readonly<Record<string, string>>;
   readonly transitionKey: string;
-  /** The exit code that means success: 0; 7 for a probe of what should be stopped; 8 for a promoted monitor. */
+  /**
+   * The exit code that means success: normally 0, 7 for a probe of a resource that should be stopped, and 8 for a
+   * monitor of a promoted instance.
+   */
   readonly expectedExitCode: number;
-  /** A recurring operation reports every run, or only runs whose result differs from the one before (the default). */
+  /** Whether a recurring operation reports every run, or only changes in its result (the default). */
   readonly notify?: 'always' | 'changes';
   readonly featureSet?: string;
 }
 
-/** Cancels a recurring operation, or a one-time operation that has not begun. */
+/** Cancels a recurring operation, or a one-time operation that has not started. */
 export interface Cancel {
   readonly type: 'cancel';
   /** Present if the caller wants an `operationCancelled` with its id. */
@@ -58,44 +67,47 @@ export interface Cancel {
   readonly intervalMs: number;
 }
 
-/** Forgets a resource: its history and recurring operations. Waits for the operation in flight. */
+/** Clears a resource's history and cancels its recurring operations, after the operation in progress has finished. */
 export interface Forget {
   readonly type: 'forget';
   readonly operationId?: string;
   readonly resource: string;
-  /** Only this operation's failures (cleanup of one operation), if present. */
+  /** If present, clears only the failures of this operation. */
   readonly only?: { readonly operation: string; readonly intervalMs: number };
-  /** Probes it at once where it may still run: the cluster itself probes only what is configured. */
+  /**
+   * Probe the resource immediately afterwards if it may still be running. The policy engine probes only configured
+   * resources.
+   */
   readonly looksAfterwards?: true;
-  /** What runs is another manager's from now on: it is left alone, and not looked for any more. */
+  /** The resource has been handed over to another cluster manager. It is left running and is not probed again. */
   readonly isGivenAway?: true;
 }
 
 /**
- * Another node begins to migrate a resource to this one. It may arrive at any moment from now on, also after the migration has
- * failed, and runs as it was started there, whatever is configured by then.
+ * Another node is starting to migrate a resource to this one. The resource may arrive at any time from now on, even
+ * after the migration is reported as failed. It will run with its original parameters, whatever is configured by then.
  */
 export interface ExpectArrival {
   readonly type: 'expectArrival';
-  /** The order to migrate it. */
+  /** The migration request as sent to the source node. */
   readonly request: Execute;
 }
 
-/** What runs here of a resource counts as failed from now on, whatever its agent says. */
+/** Marks the local instance of a resource as failed, regardless of what its agent reports. */
 export interface MarkFailed {
   readonly type: 'markFailed';
   readonly resource: string;
 }
 
 /**
- * The first input of a daemon that has run before: what its previous run had saved, and which processes of that run are still
- * there (the host recognises them by process id and start time). Until `ready` comes, no operation begins.
+ * The first input after a daemon restart: the state saved by the previous run, and those of its processes that still
+ * exist (the host identifies them by pid and start time). No operation starts until `ready` is emitted.
  */
 export interface Restore {
   readonly type: 'restore';
   readonly saved: readonly SavedResource[];
   readonly survivors: readonly string[];
-  /** True if the node has booted since: then nothing can be running, and all history is void. */
+  /** True if the node has rebooted since. Nothing can then be running, and all history is discarded. */
   readonly hasRebooted: boolean;
 }
 
@@ -108,7 +120,7 @@ export interface SecretsRead {
     | { readonly type: 'failed'; readonly message: string };
 }
 
-/** The fencer's answer to `askDevice`; what the fencer says under an id that begins with `lrm/` is meant for us. */
+/** The fencer's answer to `askDevice`. Fencer replies whose id starts with `lrm/` are routed here. */
 export interface DeviceAnswered {
   readonly type: 'deviceAnswered';
   readonly requestId: string;
@@ -116,48 +128,54 @@ export interface DeviceAnswered {
   readonly reason: string;
 }
 
-/** The answer to `askConnection`. Cancelled: nothing came of it, and that is no failure of the connection. */
+/**
+ * The answer to `askConnection`. A cancelled result means that the request had no effect, and is not a connection
+ * failure.
+ */
 export interface ConnectionAnswered {
   readonly type: 'connectionAnswered';
   readonly requestId: string;
   readonly result: AgentResult;
 }
 
-/** A connection that was started here is lost: it counts as stopped, since the remote node goes on, and others may reach it. */
+/**
+ * A remote connection started on this node was lost. It counts as stopped, not failed: the remote node keeps running,
+ * and other members may still reach it.
+ */
 export interface ConnectionLost {
   readonly type: 'connectionLost';
   readonly resource: string;
 }
 
-/** Whoever gave the orders does so no more: what has not begun never will. */
+/** Cancels all operations that have not started, because the node that requested them is no longer in control. */
 export interface CancelQueued {
   readonly type: 'cancelQueued';
 }
 
-/** Everything that may run here is stopped, as it was started. */
+/** Stops every resource that may be running here, using the parameters that it was started with. */
 export interface StopAll {
   readonly type: 'stopAll';
 }
 
-/** The service manager's word that everything is to be stopped before the node leaves; cancels what recurs. */
+/** Cancels all recurring operations when the service manager shuts the node down. */
 export interface CancelAll {
   readonly type: 'cancelAll';
 }
 
 /**
- * Something that a resource consists of has ended or gone, as the kernel says. It fails nothing: the next monitor comes sooner,
- * and decides.
+ * A kernel notification that part of a resource, such as a process, has disappeared. It is not a failure in itself: it
+ * brings the next monitor forward, and the monitor decides.
  */
 export interface Hint {
   readonly type: 'hint';
   readonly resource: string;
-  /** As a sentence about the past: `process nginx (1234) ended`. */
+  /** A description in the past tense: `process nginx (1234) ended`. */
   readonly what: string;
-  /** It does not wait because earlier ones were false. */
+  /** Skip the backoff that earlier false hints would impose. */
   readonly isUrgent?: true;
 }
 
-/** Agents on disk may have changed: descriptions are read again when next needed. */
+/** The installed agents may have changed, so their metadata is reloaded when next needed. */
 export interface AgentsChanged {
   readonly type: 'agentsChanged';
 }
@@ -182,7 +200,7 @@ export type LrmInput =
   | ProcessGone
   | TimerExpired;
 
-/** An operation has begun; sent only for those whose meta attributes say `record_pending` (the default). */
+/** An operation has started. Emitted only if the `record_pending` meta attribute is true, which is the default. */
 export interface OperationPending {
   readonly type: 'operationPending';
   readonly operationId: string;
@@ -192,15 +210,15 @@ export interface OperationPending {
   readonly record: OperationRecord;
 }
 
-/** An operation has a result. For a recurring one this comes once for its first run, then as `notify` says. */
+/** An operation has completed. A recurring operation reports its first run, and later runs according to `notify`. */
 export interface OperationEnded extends OperationResult {
   readonly type: 'operationEnded';
-  /** The beginning and end of what the agent wrote: standard error if there was any, else standard output. */
+  /** The start and end of the agent's output: standard error if there was any, otherwise standard output. */
   readonly output: string;
   readonly isRecurring: boolean;
 }
 
-/** A recurring operation is no more. `wasKnown` is false if there was none (which is as good). */
+/** An operation has been cancelled. `wasKnown` is false if it did not exist, which also counts as success. */
 export interface OperationCancelled {
   readonly type: 'operationCancelled';
   readonly operationId?: string;
@@ -211,23 +229,26 @@ export interface OperationCancelled {
   readonly removed: readonly string[];
 }
 
-/** All that was known of a resource (or the records named) is gone and belongs out of the status. */
+/** A resource's history, or the listed records, has been cleared and must be removed from the status section. */
 export interface HistoryForgotten {
   readonly type: 'historyForgotten';
   readonly operationId?: string;
   readonly resource: string;
-  /** Absent: all of it. */
+  /** The ids of the cleared records. Absent if the whole history was cleared. */
   readonly records?: readonly string[];
 }
 
-/** To be on disk before the effects after it: what the daemon's next run needs to know of a resource; absent: delete it. */
+/**
+ * Saves the state that the daemon's next run needs for a resource, or deletes it if absent. Must be on disk before
+ * later effects are executed.
+ */
 export interface SaveHistory {
   readonly type: 'saveHistory';
   readonly resource: string;
   readonly saved?: SavedResource;
 }
 
-/** Asks the host for secrets kept beside the configuration. */
+/** Asks the host for secrets that are stored on the node, outside the CIB. */
 export interface ReadSecrets {
   readonly type: 'readSecrets';
   readonly id: string;
@@ -236,58 +257,64 @@ export interface ReadSecrets {
 }
 
 /**
- * A resource of class stonith is started or monitored: the fencer on this node is to try the device. The node hands
- * it over as it is.
+ * Asks the local fencer to test a fence device, for the start or monitor of a stonith-class resource. The node forwards
+ * it unchanged.
  */
 export interface AskDevice {
   readonly type: 'askDevice';
-  /** Begins with `lrm/`. */
+  /** Starts with `lrm/`. */
   readonly requestId: string;
   readonly device: string;
   readonly action: 'monitor';
   readonly timeoutMs: number;
 }
 
-/** An operation of a connection to a remote node (`ocf:pacemaker:remote`), which no agent carries out: the node itself connects. */
+/**
+ * An operation on a remote connection resource (`ocf:pacemaker:remote`). The daemon executes it itself, without an
+ * agent.
+ */
 export interface AskConnection {
   readonly type: 'askConnection';
   readonly requestId: string;
-  /** The connection, and the remote node. */
+  /** The name of the connection resource, which is also that of the remote node. */
   readonly connection: string;
   readonly operation: string;
   readonly intervalMs: number;
   readonly parameters: Readonly<Record<string, string>>;
   readonly timeoutMs: number;
-  /** Of a guest node: what it runs in, on this node. */
+  /** For a guest node: the local resource that hosts it. */
   readonly container?: string;
-  /** That is the container of a bundle's replica. */
+  /** Set if that resource is the container of a bundle replica. */
   readonly isReplica?: true;
 }
 
 /**
- * A resource runs here. Whatever it consists of now is to be watched, in place of what was watched of it before; each end of
- * something is told once, as a `hint`.
+ * Asks the host to watch the current components of a running resource, replacing any earlier watch. Each component that
+ * disappears is reported once as a `hint`.
  */
 export interface WatchResource {
   readonly type: 'watchResource';
   readonly resource: string;
-  /** The `mark` that its agent's processes had, and what they have left behind has. */
+  /** The `mark` inherited by the agent's processes and their descendants. */
   readonly mark: number;
-  /** Its agent's path: a process that runs it is a job that the agent has left in the background, and no service. */
+  /** The agent's path. A process that is running it is a background job of the agent, not part of the service. */
   readonly program: string;
-  /** Values of its parameters: those that are an address or a mount of this machine belong to it. */
+  /** The resource's parameter values. Any that name a local IP address or mount are treated as part of the resource. */
   readonly values: readonly string[];
-  /** The service manager's unit that it may be, or may be run by. */
+  /** The systemd unit that may be, or may run, the resource. */
   readonly unit?: string;
 }
 
-/** After a `restore`: the previous run's processes are gone, what it had started has been probed. The DC can have the history. */
+/**
+ * Recovery after `restore` is complete: the previous run's processes have exited and its resources have been probed.
+ * The history can now be sent to the DC.
+ */
 export interface Ready {
   readonly type: 'ready';
   readonly history: readonly ResourceHistory[];
 }
 
-/** An input that makes no sense here; counted and logged, nothing else happened. */
+/** An invalid input. It is counted and logged, and has no other effect. */
 export interface Rejected {
   readonly type: 'rejected';
   readonly subsystem: 'lrm';
@@ -311,21 +338,27 @@ export type LrmEffect =
   | Ready
   | Rejected;
 
-/** What made a resource run here. As long as it may run, every operation on it but start and reload is run with this. */
+/**
+ * The request that activated a resource on this node. While the resource may be running, every operation except start
+ * and reload uses its parameters.
+ */
 export interface StartedWith {
-  /** Its start; or the probe that found it, where no start is known. */
+  /** The start request or, if no start is known, the probe that found the resource. */
   readonly request: Execute;
-  /** The values that its secrets had then. */
+  /** The values of the resource's secrets at that time. */
   readonly secrets?: Readonly<Record<string, string>>;
-  /** It was found running, and is monitored since: from then on it is as good as started here. */
+  /** The resource was found running and has been monitored since, so it is treated as if it had been started here. */
   readonly isTakenOver?: true;
-  /** Present once its start has succeeded: the call ids that were given on this node from its begin to its end: what began later may depend on it. */
+  /**
+   * Set once the start has succeeded: the range of call ids issued on this node during the start. Resources started
+   * later may depend on this one.
+   */
   readonly calls?: string;
 }
 
 /**
- * What is kept of a resource until the machine boots. It holds parameters and secrets: the file belongs to root alone, in
- * a folder that is in memory. Plain JSON.
+ * A resource's saved state, kept until the machine reboots. Plain JSON. It contains parameters and secrets, so the file
+ * is readable only by root and lives in a memory-backed directory.
  */
 export interface SavedResource {
   readonly resource: string;
@@ -333,29 +366,35 @@ export interface SavedResource {
   readonly records: readonly OperationRecord[];
   readonly recurring: readonly Execute[];
   readonly startedWith?: StartedWith;
-  /** In its place in files of 0.1.0: the last one-time operation that could have made it run. */
+  /**
+   * Replaces `startedWith` in files written by 0.1.0: the last one-time operation that could have activated the
+   * resource.
+   */
   readonly lastActive?: Execute;
-  /** A migration to this node, and until when by the wall clock what it brings may arrive. */
+  /** An incoming migration, and the wall-clock time until which the resource may still arrive. */
   readonly arriving?: { readonly request: Execute; readonly until: Epoch };
-  /** The operation in flight and its process, if any. */
+  /** The operation in progress and its process, if any. */
   readonly inFlight?: { readonly request: Execute; readonly processId: string; readonly callId: number };
-  /** The highest call id given so far on this node. */
+  /** The highest call id issued so far on this node. */
   readonly callId: number;
-  /** What its processes are recognised by; absent in files of 0.1.0. */
+  /** The mark that identifies the resource's processes. Absent in files written by 0.1.0. */
   readonly mark?: number;
 }
 
-/** What the local resource manager is told when it is made. */
+/** The local resource manager's constructor options. */
 export interface LrmOptions {
   readonly node: string;
   readonly nodeId: string;
-  /** Where agents are, and the host's word on which of several files exists first. */
+  /** The agent search paths. `firstExisting` lets the host check which of several files exists. */
   readonly places: AgentPlaces;
   readonly firstExisting: FirstExisting;
-  /** More probes than this do not run at the same time. */
+  /** Maximum number of concurrent probes. */
   readonly probesAtOnce: number;
-  /** Why an operation may not begin now; undefined if it may. It may have waited long since it was ordered. */
+  /**
+   * Returns the reason, if any, why an operation must not start now. Checked at the last moment, because it may have
+   * been queued for long.
+   */
   readonly refusalOf?: (operation: string) => string | undefined;
-  /** Wall clock, for history. */
+  /** The wall clock, for the history. */
   readonly wallClock: () => Epoch;
 }

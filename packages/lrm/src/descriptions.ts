@@ -1,6 +1,7 @@
 /**
- * Agents' own descriptions, read once by running each agent, and kept until agents on disk change. Only OCF agents
- * are asked: a description serves to tell which parameters may change without a restart, and others offer no reload.
+ * A cache of agent metadata, obtained by running each agent's `meta-data` action once and kept until the installed
+ * agents change. By default only OCF agents are queried: the metadata is needed to tell which parameters are
+ * reloadable, and other classes cannot reload.
  */
 import type { AgentName } from '@systole/cib';
 import type { ProcessEnded, StartProcess } from '@systole/kernel';
@@ -15,12 +16,12 @@ import {
   parseDescription,
 } from '@systole/ra';
 
-/** Agents answer in 20 to 900 ms; one that takes longer than this goes without. */
+/** Agents normally answer in 20 to 900 ms. One that exceeds this timeout is used without metadata. */
 const describeTimeoutMs = 30_000;
 const describeOutputLimitBytes = 1024 * 1024;
 const prefix = 'lrm/describe/';
 
-/** Whether a process only reads an agent's description: it changes nothing, and leaves nothing to find out afterwards. */
+/** Whether a process only reads agent metadata. It changes nothing, so no recovery is needed if it is interrupted. */
 export const readsDescription = (processId: string): boolean => processId.startsWith(prefix);
 
 type Entry =
@@ -29,7 +30,7 @@ type Entry =
   | { readonly type: 'none'; readonly reason: string };
 
 interface Scope {
-  /** Of the process ids, which must be unique on a node. */
+  /** The prefix of the process ids, which must be unique on a node. */
   readonly prefix: string;
   /** The agent classes whose descriptions are read. */
   readonly classes: readonly string[];
@@ -47,7 +48,7 @@ export class Descriptions {
     this.#firstExisting = firstExisting;
   }
 
-  /** The process that reads an agent's description, if it has not been read and is not being read. */
+  /** Returns the process that reads an agent's metadata, unless that is already cached or being read. */
   wanted(agent: AgentName): StartProcess | undefined {
     const name = formatAgentName(agent);
     const command = this.#commandFor(agent);
@@ -74,7 +75,7 @@ export class Descriptions {
     return located === undefined ? undefined : describeCommand(agent, located, this.#places);
   }
 
-  /** Takes the answer in; tells the agent's name if the process was one of ours. */
+  /** Stores the result of a metadata process. Returns the agent's name, or undefined for any other process. */
   ended(input: ProcessEnded): string | undefined {
     if (!input.id.startsWith(this.#scope.prefix)) return undefined;
     const name = input.id.slice(this.#scope.prefix.length);
@@ -99,13 +100,13 @@ export class Descriptions {
     return entry?.type === 'known' ? entry.description : undefined;
   }
 
-  /** Why an agent has no usable description, if it was read and has none. */
+  /** The reason why reading an agent's metadata failed, if it did. */
   problem(agent: string): string | undefined {
     const entry = this.#entries.get(agent);
     return entry?.type === 'none' ? entry.reason : undefined;
   }
 
-  /** What is being read goes on; the rest is read again when next needed. */
+  /** Clears the cache. Reads in progress continue. */
   forget(): void {
     for (const [name, entry] of this.#entries) if (entry.type !== 'asked') this.#entries.delete(name);
   }

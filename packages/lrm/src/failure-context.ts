@@ -1,4 +1,7 @@
-/** What only the executor knows about a failure that can get its node fenced. The rule that uses it is in `cib`, `fencing-limit.ts`. */
+/**
+ * Classifies a failure that can get its node fenced, using facts that only the executor has. The rule that consumes the
+ * result is `fencing-limit.ts` in package `cib`.
+ */
 import type { FailureContext, OperationRecord } from '@systole/cib';
 import { executionStatus, exitCode, isSameAgent } from '@systole/ra';
 import type { Execute, StartedWith } from './contract.ts';
@@ -25,7 +28,10 @@ export function failureContext(
   return isChanged ? 'changed' : 'unchanged';
 }
 
-/** Only a stop's own timeout is known from the start. A lowered default shows in a timeout below that of the start. */
+/**
+ * Whether the stop timeout has changed since the start. If the start recorded none, a timeout below that of the start
+ * indicates a lowered default.
+ */
 const hasOtherTimeout = ({ timeoutMs }: Execute, origin: Execute): boolean =>
   origin.stopTimeoutMs === undefined
     ? timeoutMs < Math.min(origin.timeoutMs, defaultTimeoutMs)

@@ -1,12 +1,13 @@
 /**
- * A resource of class stonith runs nowhere: started means that this node checks the device. Start and recurring
- * monitors have the fencer try it; a probe never touches it, since the device belongs to all nodes.
+ * Operations on stonith-class resources, which have no process of their own: "started" means that this node monitors
+ * the device. Start and recurring monitors test the device through the fencer. A probe never touches it, because the
+ * device is shared by all nodes.
  */
 import type { AgentResult } from '@systole/kernel';
 import { executionStatus, exitCode } from '@systole/ra';
 import type { Execute } from './contract.ts';
 
-/** The result, where the fencer need not be asked. */
+/** Returns the result of an operation that does not need the fencer, or undefined if it does. */
 export function resultWithoutAsking({ operation, intervalMs }: Execute, isStarted: boolean): AgentResult | undefined {
   const done = (code: number): AgentResult => ({ status: executionStatus.done, exitCode: code });
   if (operation === 'stop') return done(exitCode.ok);
@@ -15,7 +16,7 @@ export function resultWithoutAsking({ operation, intervalMs }: Execute, isStarte
   return { status: executionStatus.unsupported, exitCode: exitCode.unimplemented };
 }
 
-/** The fencer's answer as a result. */
+/** Converts the fencer's answer to an operation result. */
 export const resultOfAnswer = (isOk: boolean, reason: string): AgentResult =>
   isOk
     ? { status: executionStatus.done, exitCode: exitCode.ok }

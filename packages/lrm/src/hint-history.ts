@@ -1,36 +1,36 @@
 /**
- * How often hints may bring a resource's monitor forward. One that dies again and again would be restarted in a loop, and one
- * that ends processes all day would be monitored all day.
+ * Rate limiting for hints. Without it, a service that keeps crashing would be restarted in a tight loop, and one whose
+ * processes exit routinely would be monitored continuously.
  */
 import { elapsed, type Instant, later } from '@systole/kernel';
 
-/** So many hints are followed at once in quick succession, and then one in each `everyMs`. */
+/** A token bucket: up to `burst` hints are acted on immediately, then one per `everyMs`. */
 const burst = 10;
 const everyMs = 6000;
-/** After a hint that was false; four times longer after each more. */
+/** Backoff after a false hint. It quadruples with each consecutive false hint. */
 const falsePauseMs = 20_000;
 const falsePauseMaxMs = 3_600_000;
 
-/** What has come of a resource's hints so far. */
+/** The rate-limiting state of one resource. */
 export interface HintHistory {
-  /** When the last monitor that had a hint began. */
+  /** When the last hinted monitor started. */
   readonly last?: Instant;
-  /** At one in each `everyMs` those that were followed would have taken until then. */
+  /** When the token bucket will be full again. */
   readonly spentUntil?: Instant;
-  /** So many of the last found it running. */
+  /** The number of consecutive hinted monitors that found the resource running. */
   readonly falseInARow: number;
 }
 
 export const noHints: HintHistory = { falseInARow: 0 };
 
-/** How long a hint has to wait now before a monitor is brought forward for it. */
+/** How long a hint must wait before it triggers a monitor. */
 export function hintWaitMs({ last = 0 as Instant, spentUntil, falseInARow }: HintHistory, now: Instant): number {
   const aheadMs = spentUntil === undefined ? 0 : elapsed(now, spentUntil);
   const pauseMs = falseInARow === 0 ? 0 : Math.min(falsePauseMaxMs, falsePauseMs * 4 ** (falseInARow - 1));
   return Math.max(0, aheadMs - (burst - 1) * everyMs, pauseMs - elapsed(last, now));
 }
 
-/** A monitor begins that has a hint. What was false long ago counts no more. */
+/** Records the start of a hinted monitor. False hints older than the maximum backoff are forgotten. */
 export function noteFollowed(history: HintHistory, now: Instant): HintHistory {
   const { last = now, spentUntil = now, falseInARow } = history;
   return {
@@ -40,8 +40,8 @@ export function noteFollowed(history: HintHistory, now: Instant): HintHistory {
   };
 }
 
-/** It found the resource running. */
+/** Records that a hinted monitor found the resource running. */
 export const noteFalse = (history: HintHistory): HintHistory => ({ ...history, falseInARow: history.falseInARow + 1 });
 
-/** It found that the resource has failed. */
+/** Records that a hinted monitor found the resource failed. */
 export const noteTrue = (history: HintHistory): HintHistory => ({ ...history, falseInARow: 0 });

@@ -1,12 +1,10 @@
 /**
- * Hints: the kernel's word that something a resource consists of has ended or gone. A hint brings the next monitor forward,
- * and that alone decides. So a hint that is false costs a run of the agent, and one that is lost costs an interval.
+ * Hints: kernel notifications that part of a resource has disappeared. A hint only brings the next monitor forward, and
+ * the monitor decides. A false hint therefore costs one agent run, and a lost hint costs at most one interval.
  *
- * | a hint comes | then |
- * |---|---|
- * | while nothing monitors the resource: it is being started or stopped, or in maintenance | it is dropped |
- * | while an operation is under way | a monitor follows that, since it may have looked too early |
- * | after others (`hint-history.ts`) | it waits, and the regular monitor takes it if that comes first |
+ * - If no monitor is active (the resource is starting, stopping or in maintenance), the hint is dropped.
+ * - If an operation is in progress, a monitor follows it, because it may have checked too early.
+ * - If the rate limit applies (`hint-history.ts`), the hint waits, unless the regular monitor runs first.
  */
 import type { AgentResult } from '@systole/kernel';
 import type { Execute, Hint } from './contract.ts';
@@ -15,7 +13,7 @@ import type { LrmContext } from './lrm-context.ts';
 import { hasSucceeded } from './record.ts';
 import { type Current, hintTimer, type ResourceState } from './resource.ts';
 
-/** The monitor that recurs most often: the quick one, where others look deeper. */
+/** The monitor with the shortest interval, which is usually the cheapest check. */
 function quickestMonitor({ recurring }: ResourceState): Execute | undefined {
   const monitors = [...recurring.values()].map(({ request }) => request).filter(isRecurringMonitor);
   return monitors.toSorted((a, b) => a.intervalMs - b.intervalMs)[0];
@@ -25,7 +23,7 @@ const isRecurringMonitor = ({ operation, intervalMs }: Execute): boolean => oper
 
 export class Hints {
   readonly #context: LrmContext;
-  /** Queues a run of a recurring operation, unless one waits or is under way. */
+  /** Queues a run of a recurring operation, unless one is already queued or running. */
   readonly #runAgain: (state: ResourceState, request: Execute) => void;
 
   constructor(context: LrmContext, runAgain: (state: ResourceState, request: Execute) => void) {
@@ -44,7 +42,7 @@ export class Hints {
     this.follow(state);
   }
 
-  /** Brings a monitor forward for the hint that waits, if there is one and it is time. */
+  /** Triggers a monitor for the pending hint, if there is one and the rate limit allows it. */
   follow(state: ResourceState): void {
     if (state.hint === undefined) return;
     const monitor = quickestMonitor(state);
@@ -57,7 +55,7 @@ export class Hints {
     else this.#runAgain(state, monitor);
   }
 
-  /** An operation begins: a monitor takes the hint that waits, whatever it began for. */
+  /** Called when an operation starts. Any recurring monitor consumes the pending hint, whatever triggered it. */
   takenBy(state: ResourceState, request: Execute): Pick<Current, 'hint'> {
     const { hint } = state;
     if (hint === undefined || !isRecurringMonitor(request)) return {};
@@ -67,14 +65,14 @@ export class Hints {
     return { hint };
   }
 
-  /** What a monitor found: where it has failed, the result says what had been noticed before it. */
+  /** Updates the hint history from a monitor's result. If the monitor failed, adds the hint to its exit reason. */
   judge(state: ResourceState, { request, hint: own, begunAt }: Current, result: AgentResult): AgentResult {
     if (!isRecurringMonitor(request)) return result;
     if (hasSucceeded(result, request.expectedExitCode)) {
       if (own !== undefined) state.hints = noteFalse(state.hints);
       return result;
     }
-    const hint = own ?? state.hint; // it may have come while the agent was looking
+    const hint = own ?? state.hint; // the hint may have arrived while the agent was running
     state.hint = undefined;
     if (hint === undefined) return result;
     state.hints = noteTrue(state.hints);

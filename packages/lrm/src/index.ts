@@ -1,4 +1,7 @@
-/** The local resource manager: runs operations of resource agents on one node, one at a time for each resource, and keeps their history. */
+/**
+ * The local resource manager: runs resource agent operations on one node, one at a time per resource, and keeps their
+ * history.
+ */
 export * from './contract.ts';
 export { Descriptions, readsDescription } from './descriptions.ts';
 export { LocalResourceManager } from './lrm.ts';

@@ -1,4 +1,4 @@
-/** What the parts of the local resource manager share: its resources, and the step under way. */
+/** State shared by the components of the local resource manager: the resources and the current step. */
 import { type Instant, StepContext } from '@systole/kernel';
 import type { LrmEffect, LrmOptions } from './contract.ts';
 import { type Current, type ResourceState, savedForm } from './resource.ts';
@@ -20,23 +20,26 @@ export class LrmContext extends StepContext<LrmEffect> {
     this.emit({ type: 'rejected', subsystem: 'lrm', reason });
   }
 
-  /** Higher than any before on this node, those of earlier runs of the daemon included: results are ordered by it. */
+  /**
+   * Returns a call id higher than any issued before on this node, including by earlier runs. Results are ordered by
+   * call id.
+   */
   nextCallId(): number {
     this.#callId += 1;
     return this.#callId;
   }
 
-  /** The highest so far. */
+  /** The highest call id issued so far. */
   get callId(): number {
     return this.#callId;
   }
 
-  /** Goes on above the ids that the previous run gave. */
+  /** Continues numbering after the ids issued by the previous run. */
   continueAfter(callId: number): void {
     this.#callId = Math.max(this.#callId, callId);
   }
 
-  /** The lowest that no other resource has, so that there are no more of them than resources. */
+  /** Returns the resource's mark, allocating the lowest free one so that marks never outnumber resources. */
   markOf(state: ResourceState): number {
     if (state.mark !== undefined) return state.mark;
     const taken = new Set([...this.resources.values()].map(({ mark }) => mark));
@@ -51,7 +54,7 @@ export class LrmContext extends StepContext<LrmEffect> {
     this.emit({ type: 'saveHistory', resource: state.name, saved });
   }
 
-  /** The resource whose operation in flight fits. */
+  /** Finds the resource whose current operation satisfies `matches`. */
   where(matches: (current: Current) => boolean): ResourceState | undefined {
     for (const state of this.resources.values()) {
       if (state.current !== undefined && matches(state.current)) return state;

@@ -1,17 +1,18 @@
 /**
- * Runs operations of resource agents on this node and keeps what came of them.
+ * Runs resource agent operations on this node and records their results.
  *
- * Each resource has a queue and at most one operation in flight. Resources do not wait for each other, except with probes, of
- * which only so many run at once. A recurring operation is queued again when its interval has passed since its last run
- * ended. An operation that changes a resource's state first cancels the recurring ones and kills a run of theirs, so that a
- * stop never waits for a monitor that hangs.
+ * Each resource has a queue and at most one operation in progress. Resources are independent, except that the number of
+ * concurrent probes is limited. A recurring operation is queued again one interval after its last run ended. An
+ * operation that changes a resource's state first cancels its recurring operations and kills any that is running, so a
+ * stop never waits for a hung monitor.
  *
- * An operation goes through: queued → (delaying) → (blocked) → (reading secrets) → running, or asking the fencer → (awaiting the agent's
- * description) → reported. This file has the queues. `runner.ts` has an operation from its turn to its result, `reporting.ts`
- * what is told of it, `cancellation.ts` what is cancelled, and `recovery.ts` the first steps of a restarted daemon, which runs
- * nothing before it has probed what its previous run left. `DESIGN.md` says why.
+ * The life cycle of an operation is: queued → (delaying) → (blocked) → (reading secrets) → running, or asking the
+ * fencer → (awaiting agent metadata) → reported. This file manages the queues. `runner.ts` executes an operation,
+ * `reporting.ts` records and reports its result, and `cancellation.ts` cancels it. `recovery.ts` handles a daemon
+ * restart, after which nothing runs until the previous run's resources have been probed. `DESIGN.md` gives the
+ * rationale.
  *
- * Semantics: Pacemaker's executor and controller.
+ * The semantics follow Pacemaker's executor and controller.
  */
 import type { ResourceHistory } from '@systole/cib';
 import { byCodeUnit, type QueueUsage, type Instant, type Subsystem, unreachable } from '@systole/kernel';
@@ -50,7 +51,7 @@ import {
 } from './started-with.ts';
 import { Cancellation } from './cancellation.ts';
 
-/** Beyond so many waiting operations of one resource more are refused: a DC that works orders a few. */
+/** Maximum number of queued operations per resource. Further ones are refused; a healthy DC requests only a few. */
 const queueLengthMax = 100;
 
 export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
@@ -60,7 +61,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
   readonly #runner: Runner;
   readonly #hints: Hints;
   #recovery: Recovery | undefined;
-  /** Probes in flight, and the resources that wait for one of them to end. */
+  /** The number of probes in progress. `#waiting` holds the resources that are waiting for a probe slot. */
   #probes = 0;
   readonly #waiting = new Set<ResourceState>();
 
@@ -150,14 +151,17 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     return effects;
   }
 
-  /** A node that joins is asked about every resource at once: where that is more than it can start, nothing else would run. */
+  /**
+   * Whether the probe limit is reached. A joining node is probed for every resource at once, which could otherwise
+   * starve all other work.
+   */
   get #isProbingEnough(): boolean {
     return this.#probes >= this.#context.options.probesAtOnce;
   }
 
   /**
-   * What ran here, for the DC that a node joins; operations under way included. By resource id. Without what may have arrived by a
-   * migration since it was last seen stopped: that is to be probed (simulator, with migrations, seed 1752198).
+   * The operation history, including pending operations, sorted by resource id, for the DC when this node joins. It
+   * omits resources that may have arrived by migration since they were last seen stopped, so that they are probed.
    */
   history(): readonly ResourceHistory[] {
     return [...this.#context.resources.values()]
@@ -167,42 +171,42 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
       .filter(({ operations }) => operations.length > 0);
   }
 
-  /** The longest queue. */
+  /** The length of the longest resource queue. */
   get queueUsage(): readonly QueueUsage[] {
     const count = Math.max(0, ...[...this.#context.resources.values()].map(({ queue }) => queue.length));
     return [{ queue: 'lrm operations of one resource', count, max: queueLengthMax }];
   }
 
-  /** By the names that they were asked for with: operations that wait or are under way. */
+  /** The ids of all operations that are queued or in progress. */
   get underWay(): readonly string[] {
     return [...this.#context.resources.values()].flatMap(({ current, queue }) =>
       [...(current === undefined ? [] : [current]), ...queue].map(({ request }) => request.operationId),
     );
   }
 
-  /** Whether no operation is queued or in flight; recurring ones between their runs do not count. */
+  /** Whether no operation is queued or in progress. Recurring operations between runs do not count. */
   isIdle(): boolean {
     const states = [...this.#context.resources.values()];
     return states.every(({ current, queue }) => current === undefined && queue.length === 0);
   }
 
-  /** Whether the history of something that may run was forgotten, and it has not been probed since. */
+  /** Whether any possibly running resource has had its history cleared and has not been probed since. */
   get hasUnseen(): boolean {
     return [...this.#context.resources.values()].some(
       ({ startedWith, records }) => startedWith !== undefined && records.size === 0,
     );
   }
 
-  // -- asking ---------------------------------------------------------------------------------
+  // -- requests -------------------------------------------------------------------------------
 
   #execute(request: Execute): void {
     const known = this.#context.resources.get(request.resource);
     if (known !== undefined && isKnown(known, request.operationId)) {
-      this.#context.reject(`operation ${request.operationId} of ${request.resource} has been asked for already`);
+      this.#context.reject(`duplicate request for operation ${request.operationId} of ${request.resource}`);
       return;
     }
     if (known !== undefined && known.queue.length >= queueLengthMax) {
-      const exitReason = `${queueLengthMax} operations are waiting for ${request.resource} already`;
+      const exitReason = `${queueLengthMax} operations are already queued for ${request.resource}`;
       refuse(this.#context, request, { status: executionStatus.error, exitCode: exitCode.generic, exitReason });
       return;
     }
@@ -217,7 +221,10 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     this.#enqueue(state, request);
   }
 
-  /** Its state. Where nothing runs, another agent under the same name is another resource, whose history means nothing. */
+  /**
+   * Returns the resource's state, creating it if necessary. If the resource is stopped and its agent has changed, the
+   * old history is discarded.
+   */
   #stateFor(request: Execute): ResourceState {
     const known = this.#context.resources.get(request.resource);
     if (known === undefined) {
@@ -242,7 +249,9 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     if (wanted !== undefined) this.#context.emit(wanted);
   }
 
-  /** Asked again, a recurring operation stays one: the newest request takes its place and it runs soon. */
+  /**
+   * A repeated request for a recurring operation replaces the earlier one and runs promptly, so there is only ever one.
+   */
   #executeRecurring(state: ResourceState, request: Execute): void {
     takeOver(state);
     const key = recurringKey(request.operation, request.intervalMs);
@@ -275,7 +284,10 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     this.#begin(state);
   }
 
-  /** A probe that is asked for while the executor makes one of its own is answered by the same run. */
+  /**
+   * Merges a requested probe with an internal probe that is queued or running. Returns false if there is none to merge
+   * with.
+   */
   #joinsOwnProbe(state: ResourceState, request: Execute): boolean {
     const isOwn = (queued: Queued): boolean => isOwnProbe(queued.request) && !queued.isAdoption;
     const run = asStarted(request, state, this.#context.now);
@@ -290,10 +302,10 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     return true;
   }
 
-  /** Takes its turn like any operation, so that its place among the results is the right one. */
+  /** Queues the failure like an operation, so that it is ordered correctly among the results. */
   #markFailed(resource: string): void {
     const state = this.#context.resources.get(resource);
-    if (state?.startedWith === undefined) return; // it has been stopped meanwhile
+    if (state?.startedWith === undefined) return; // the resource has already stopped
     if (state.queue.some((queued) => queued.request.operation === markedFailed)) return;
     const request = {
       ...withoutDelay(state.startedWith.request),
@@ -306,11 +318,11 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     this.#begin(state);
   }
 
-  /** A stop of the executor's own, told like any other. */
+  /** Issues an internal stop, which is reported like any other. */
   #stop(resource: string, why: string): void {
     const state = this.#context.resources.get(resource);
-    // A monitor that was ordered before the connection was known to be lost says that it works (simulator, with remote nodes,
-    // seed 622): its end comes after that.
+    // A monitor requested before the connection was known to be lost still reports it as up, so a stop must be recorded
+    // after it.
     const [monitor] = state?.recurring.values() ?? [];
     const request = state?.startedWith?.request ?? (why === 'lost' ? monitor?.request : undefined);
     if (request === undefined) return;
@@ -324,18 +336,18 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     });
   }
 
-  // -- taking turns ---------------------------------------------------------------------------
+  // -- scheduling -----------------------------------------------------------------------------
 
   #beginAll(resource: string): void {
     const state = this.#context.resources.get(resource);
     if (state !== undefined) this.#begin(state);
   }
 
-  /** Takes the next operation of a resource up, if nothing stands in its way. */
+  /** Starts a resource's next queued operation, if nothing blocks it. */
   #begin(state: ResourceState): void {
     if (state.current !== undefined) return;
     if (state.forgetting !== undefined) this.#completeForget(state, state.forgetting);
-    // A restarted daemon makes only its own probes until they are done.
+    // After a restart, only recovery probes run until recovery is complete.
     const next = state.queue.find(({ isAdoption }) => isAdoption || this.#recovery === undefined);
     if (next === undefined) return;
     if (isProbe(next.request)) {
@@ -368,7 +380,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     else this.#runner.begin(state, state.current);
   }
 
-  // -- what comes back ------------------------------------------------------------------------
+  // -- results --------------------------------------------------------------------------------
 
   #end(state: ResourceState, current: Current, ended: RunOutcome): void {
     state.current = undefined;
@@ -385,7 +397,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     this.#begin(state);
   }
 
-  /** What ran under this name is gone, and the start behind it begins; or it is not, and the start has failed. */
+  /** Handles the result of a stop that had to precede a start. If the old instance is not stopped, the start fails. */
   #madeRoom(state: ResourceState, current: Current, { result, output }: RunOutcome): void {
     noteResult(state, current, result);
     this.#context.save(state);
@@ -393,7 +405,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     const start = state.queue.find(({ request }) => isStart(request));
     if (start === undefined) return;
     state.queue = state.queue.filter((queued) => queued !== start);
-    const exitReason = `what was started here before could not be stopped: ${result.exitReason ?? `exit code ${result.exitCode}`}`;
+    const exitReason = `the previously started instance could not be stopped: ${result.exitReason ?? `exit code ${result.exitCode}`}`;
     const failed = { status: executionStatus.error, exitCode: exitCode.generic, exitReason };
     const phase = { type: 'delaying' } as const;
     const callId = this.#context.nextCallId();
@@ -406,7 +418,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     });
   }
 
-  /** What it consists of now, after an operation that may have changed that. */
+  /** Refreshes the host's watch on a resource after an operation that may have changed its components. */
   #watch({ name, agent, startedWith, mark }: ResourceState): void {
     if (startedWith === undefined || mark === undefined) return;
     const { places, firstExisting } = this.#context.options;
@@ -431,7 +443,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     const { status, exitCode: code } = outcome.result;
     const { last } = recurring;
     const isSame = last !== undefined && last.status === status && last.exitCode === code;
-    // Asked for anew after its failure has expired, a failure that is still there is a new one (simulator, seed 262).
+    // If the monitor was requested again after its failure expired, a persisting failure counts as a new one.
     const isNewFailure = recurring.mustReport && code !== request.expectedExitCode;
     const changedAt =
       isSame && !isNewFailure ? last.changedAt : (outcome.startedAt ?? this.#context.options.wallClock());
@@ -447,7 +459,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     const timer = readTimer(id);
     const state = timer === undefined ? undefined : this.#context.resources.get(timer.resource);
     if (timer === undefined) {
-      this.#context.reject(`timer ${id} is not one of ours`);
+      this.#context.reject(`unknown timer ${id}`);
     } else if (timer.type === 'delay') {
       if (state !== undefined) this.#runner.timerExpired(state);
     } else if (timer.type === 'hint') {
@@ -458,7 +470,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     }
   }
 
-  /** Once at a time: a run that waits or is in flight will start the interval anew. */
+  /** Queues a recurring operation, unless a run is already queued or in progress. That run restarts the interval. */
   #runAgain(state: ResourceState, request: Execute): void {
     const { current, queue } = state;
     if ([...queue, ...(current === undefined ? [] : [current])].some((queued) => isRunOf(queued, request))) return;
@@ -466,7 +478,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     this.#begin(state);
   }
 
-  // -- forgetting -----------------------------------------------------------------------------
+  // -- clearing history -----------------------------------------------------------------------
 
   #forget(input: Forget): void {
     const { resource, operationId, only } = input;
@@ -491,7 +503,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     }
     this.#cancellation.recurring(state);
     this.#cancellation.queued(state, () => true);
-    // A request before it that waits for an answer is answered when both are done.
+    // If an earlier request is still awaiting its answer, it is answered when both are complete.
     const waiting = operationId ?? state.forgetting?.operationId;
     state.forgetting = { ...input, ...(waiting === undefined ? {} : { operationId: waiting }) };
     this.#begin(state);
@@ -501,7 +513,8 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     state.forgetting = undefined;
     state.records.clear();
     state.pending.clear();
-    // That it may run is remembered until it is probed: the watchdog is kept for it, and the next run of the daemon looks for it.
+    // Keep `startedWith` until the resource is probed, so that the watchdog stays armed and the daemon's next run
+    // checks for it.
     if (state.agent.class === 'stonith') state.startedWith = undefined;
     if (isGivenAway === true) [state.startedWith, state.arriving] = [undefined, undefined];
     const isGone = state.startedWith === undefined;
@@ -512,7 +525,8 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     if (isGone && state.arriving === undefined) this.#context.emit({ type: 'saveHistory', resource });
     else this.#context.save(state);
     this.#context.emit({ type: 'historyForgotten', ...(operationId === undefined ? {} : { operationId }), resource });
-    // Not after a transition's own deletion, which would follow the probe again (simulator, with migrations, seed 1717156).
+    // Skip an expected arrival if a transition requested the deletion, because another deletion would follow the probe,
+    // in a loop.
     const origin = state.startedWith ?? (operationId === undefined ? state.arriving : undefined);
     if (looksAfterwards !== true || origin === undefined) return;
     if (state.queue.some(({ request }) => isProbe(request))) return;
@@ -520,11 +534,11 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     state.queue = [probe, ...state.queue];
   }
 
-  // -- after a restart ------------------------------------------------------------------------
+  // -- recovery after a restart ---------------------------------------------------------------
 
   #restore(input: Restore): void {
     if (this.#recovery !== undefined || this.#context.resources.size > 0) {
-      this.#context.reject('restore is the first input or none');
+      this.#context.reject('restore must be the first input');
       return;
     }
     this.#recovery = new Recovery(input);
@@ -543,7 +557,10 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     this.#continueRecovery();
   }
 
-  /** Once no process of the previous run is left, probes what they left behind; once that is known, goes to work. */
+  /**
+   * Advances recovery: waits for the previous run's processes to exit, probes their resources, then resumes normal
+   * operation.
+   */
   #continueRecovery(): void {
     const recovery = this.#recovery;
     if (recovery === undefined || recovery.hasSurvivors()) return;
@@ -565,7 +582,10 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     for (const state of states) this.#begin(state);
   }
 
-  /** The history stands if the probe agrees with it; else it is replaced by what was seen, but for its last failure. */
+  /**
+   * Keeps the history if the recovery probe confirms it. Otherwise replaces it with the probe's result, preserving the
+   * last failure.
+   */
   #adopted(state: ResourceState, current: Current, outcome: RunOutcome): void {
     const saved = this.#recovery?.probed(state.name);
     if (saved === undefined || !matchesExpectedState(expectedStateOf(saved), outcome.result)) {
@@ -573,7 +593,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
       const failure = state.records.get(lastFailureId(state.name));
       state.records.clear();
       for (const [key, { request }] of state.recurring) {
-        // What has been asked for since the restart waits in the queue and stays.
+        // Keep recurring operations that were requested since the restart and are still queued.
         if (!state.queue.some((queued) => isRunOf(queued, request))) state.recurring.delete(key);
       }
       for (const record of failure === undefined ? [seen] : [failure, seen]) state.records.set(record.id, record);
@@ -587,7 +607,9 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
 const isKnown = ({ current, queue }: ResourceState, operationId: string): boolean =>
   current?.request.operationId === operationId || queue.some(({ request }) => request.operationId === operationId);
 
-/** Whether an operation tells more than that nothing has changed since the last. */
+/**
+ * Whether the resource's components may have changed, as opposed to a routine monitor that confirms the previous state.
+ */
 const showsAnew = ({ recurring }: ResourceState, { request, hint }: Current): boolean =>
   request.intervalMs === 0
     ? !['stop', 'migrate_to', 'notify'].includes(request.operation)
@@ -596,7 +618,7 @@ const showsAnew = ({ recurring }: ResourceState, { request, hint }: Current): bo
 const isRunning = (result: RunOutcome['result']): boolean =>
   hasSucceeded(result, exitCode.ok) || hasSucceeded(result, exitCode.promoted);
 
-/** Whatever a probe of the executor's own finds is no failure. */
+/** Whatever an internal probe finds counts as the expected result, not as a failure. */
 const asSeen = (current: Current, { result }: RunOutcome): Current =>
   isOwnProbe(current.run) && result.status === executionStatus.done
     ? { ...current, run: { ...current.run, expectedExitCode: result.exitCode } }

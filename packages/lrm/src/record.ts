@@ -1,12 +1,12 @@
 /**
- * Results as the status section keeps them: under which id, with which digests.
+ * Builds the operation history records of the status section, including their ids and digests.
  *
- * A resource has one record for its latest one-time operation (`_last_0`), one for each recurring operation, one for
- * its latest failure, and migrations under names of their own, because they are needed later, from both nodes. A failed
- * recurring operation changes only the failure: the record of its last success stays, so that the policy engine still
- * sees it as set up.
+ * A resource has one record for its latest one-time operation (`_last_0`), one for each recurring operation, and one
+ * for its latest failure. Migrations have their own records, because both nodes' results are needed later. A failed
+ * recurring operation updates only the failure record. Its last success remains, so that the policy engine still sees
+ * it as scheduled.
  *
- * Semantics: Pacemaker's pcmk__create_history_xml and controld_cib.c.
+ * The semantics follow Pacemaker's pcmk__create_history_xml and controld_cib.c.
  */
 import {
   type FailureContext,
@@ -31,7 +31,7 @@ import {
 import type { Execute } from './contract.ts';
 import { metaOf } from './request.ts';
 
-/** `web_monitor_10000`. */
+/** Formats an operation key such as `web_monitor_10000`. */
 export const operationKey = (resource: string, operation: string, intervalMs: number): string =>
   `${resource}_${operation}_${intervalMs}`;
 
@@ -42,8 +42,8 @@ const isMigration = (operation: string): boolean => operation === 'migrate_to' |
 const isReload = (operation: string): boolean => operation === 'reload' || operation === 'reload-agent';
 
 /**
- * A reload that worked counts as a start with the new parameters, or as a promotion where the instance is promoted: else another
- * one would be promoted beside it. One that failed counts as a failed monitor.
+ * A successful reload is recorded as a start with the new parameters. For a promoted instance it is recorded as a
+ * promote, or a second instance would be promoted. A failed reload is recorded as a failed monitor.
  */
 function recordedOperation({ request, result, isPromoted }: Run): string {
   if (!isReload(request.operation)) return request.operation;
@@ -51,7 +51,7 @@ function recordedOperation({ request, result, isPromoted }: Run): string {
   return isPromoted === true ? 'promote' : 'start';
 }
 
-/** Whether the result is the wanted one. A degraded service serves: 190 is as good as 0 and 191 as 8. */
+/** Whether the result is the expected one. A degraded service still works, so 190 is equivalent to 0, and 191 to 8. */
 export function hasSucceeded(result: AgentResult, expected: number): boolean {
   if (result.status === executionStatus.pending) return true;
   if (result.status !== executionStatus.done) return false;
@@ -64,28 +64,28 @@ export function hasSucceeded(result: AgentResult, expected: number): boolean {
   return result.exitCode === expected || plain === expected;
 }
 
-/** Everything about a run that its record needs. */
+/** The facts about a run that its record is built from. */
 export interface Run {
   readonly request: Execute;
   readonly result: AgentResult;
-  /** Before it. */
+  /** Whether the instance was promoted before this operation. */
   readonly isPromoted?: boolean;
   readonly callId: number;
   readonly node: string;
-  /** Wall clock at its begin; absent if it never began. */
+  /** Wall-clock start time. Absent if the operation never started. */
   readonly startedAt?: Epoch;
-  /** When its exit code last changed, if that was earlier (recurring operations). */
+  /** For recurring operations: when the exit code last changed, if before this run. */
   readonly changedAt?: Epoch;
   readonly execMs?: number;
   readonly queueMs?: number;
   readonly description?: AgentDescription;
-  /** Of the start by which it runs; see `StartedWith.calls`. */
+  /** The call id range of the start that activated the resource; see `StartedWith.calls`. */
   readonly startCalls?: string;
   /** Recorded only with a failure. */
   readonly failureContext?: FailureContext;
 }
 
-/** The record of a run, and under which other id the same is kept. Its first id is where the result belongs. */
+/** Returns the run's primary record, followed by any copy that is stored under another id. */
 export function recordsOf(run: Run): readonly [OperationRecord, ...OperationRecord[]] {
   const { request, result } = run;
   const operation = recordedOperation(run);
@@ -110,7 +110,7 @@ export function pendingRecord(request: Execute, node: string): OperationRecord {
   return record;
 }
 
-/** Whether an operation leaves a trace in the status. */
+/** Whether an operation is recorded in the status section. */
 export const isRecorded = (operation: string): boolean =>
   operation !== 'notify' && operation !== 'meta-data' && operation !== 'validate-all';
 
@@ -156,7 +156,7 @@ function otherAttributes(run: Run, failed: boolean): Pick<OperationRecord, 'othe
   return { other: { ...known.other, [failureContextName]: run.failureContext } };
 }
 
-/** What must be known of its start when its configuration is gone. */
+/** Facts about the start that are still needed after the resource is removed from the configuration. */
 function ofStart({ request, startCalls }: Run): Pick<OperationRecord, 'other'> {
   const machine = isRemoteAgent(request.agent) ? metaOf(request, 'container') : undefined;
   const isKnown = request.stopTimeoutMs !== undefined || startCalls !== undefined || machine !== undefined;
@@ -173,7 +173,7 @@ type Digests = Pick<OperationRecord, 'digest' | 'restartDigest' | 'forceRestart'
 
 const withBlanks = (names: readonly string[]): string => (names.length === 0 ? '' : ` ${names.join(' ')} `);
 
-/** The fingerprints by which the policy engine sees changed parameters. */
+/** The digests with which the policy engine detects changed parameters. */
 function digests(request: Execute, description: AgentDescription | undefined): Digests {
   const { parameters } = request;
   const digest = operationDigest(parameters, request.intervalMs > 0 ? { timeoutMs: request.timeoutMs } : undefined);

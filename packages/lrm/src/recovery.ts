@@ -1,14 +1,14 @@
 /**
- * What a daemon does after a crash, before anything else. The run before left services running and perhaps an agent at work:
- * the services must not be started a second time, and what the disk says of them may be out of date.
+ * Recovery after a daemon crash, which precedes all other work. The previous run may have left services and agents
+ * running. The services must not be started a second time, and the saved state may be outdated.
  *
- * 1. Every process of the previous run is killed and awaited: an agent that goes on unseen could start a service after it was
- *    probed.
+ * 1. Every agent process of the previous run is killed and awaited. One that kept running could start a service after
+ *    it had been probed.
  * 2. Each resource that may be active is probed, with the parameters that it was started with.
- * 3. Where the probe agrees with the history, the history stands and monitors go on. Where it does not, or an operation had
- *    been in flight, the history becomes what the probe saw, and the policy engine decides.
+ * 3. If the probe confirms the history, the history is kept and monitors resume. If not, or if an operation was in
+ *    progress, the probe's result replaces the history and the policy engine decides.
  *
- * After a boot nothing can be running, and the history is dropped.
+ * After a reboot nothing can be running, and the history is discarded.
  */
 import { isRemoteAgent } from '@systole/cib';
 import type { AgentResult } from '@systole/kernel';
@@ -19,10 +19,12 @@ import { ownProbe } from './request.ts';
 import { newResource, recurringKey, type ResourceState } from './resource.ts';
 import { startedWithOf } from './started-with.ts';
 
-/** What the history says of a resource. `unknown`: an operation was in flight, or nothing is known. */
+/**
+ * A resource's state according to its history. `unknown` if an operation was in progress or there is no usable result.
+ */
 export type ExpectedState = 'started' | 'promoted' | 'stopped' | 'unknown';
 
-/** By the newest result; a failure counts as unknown. */
+/** Derives the expected state from the newest result. A failure gives `unknown`. */
 export function expectedStateOf(saved: SavedResource): ExpectedState {
   if (saved.inFlight !== undefined) return 'unknown';
   const results = saved.records
@@ -49,7 +51,7 @@ export function expectedStateOf(saved: SavedResource): ExpectedState {
   }
 }
 
-/** Whether a probe agrees with the history. A degraded service is as good as a sound one. */
+/** Whether a probe confirms the expected state. A degraded service counts as running. */
 export function matchesExpectedState(expected: ExpectedState, seen: AgentResult): boolean {
   if (seen.status !== executionStatus.done) return false;
   switch (expected) {
@@ -64,7 +66,7 @@ export function matchesExpectedState(expected: ExpectedState, seen: AgentResult)
   }
 }
 
-/** The probe of what the previous run left; `undefined` where nothing can be active. */
+/** The recovery probe for a saved resource, or undefined if it cannot be active. */
 export function adoptionProbe(saved: SavedResource): Execute | undefined {
   if (isRemoteAgent(saved.agent)) return undefined;
   const origin = startedWithOf(saved)?.request ?? saved.inFlight?.request;
@@ -72,8 +74,8 @@ export function adoptionProbe(saved: SavedResource): Execute | undefined {
 }
 
 /**
- * A resource as the previous run left it. A connection to a remote node has ended with it, and others may have taken the node
- * over since: nothing is known of it (simulator, with remote nodes, seed 5023).
+ * Restores a resource's state from the previous run. A remote connection starts with no history: it closed with that
+ * run, and another member may have taken over the remote node since.
  */
 export function revived(saved: SavedResource): ResourceState {
   const state = newResource(saved.resource, saved.agent);
@@ -88,7 +90,7 @@ export function revived(saved: SavedResource): ResourceState {
   return state;
 }
 
-/** How far a restarted daemon has come with its recovery. */
+/** The progress of recovery after a restart. */
 export class Recovery {
   readonly #survivors: Set<string>;
   readonly #unprobed: Map<string, SavedResource>;
@@ -99,7 +101,7 @@ export class Recovery {
     this.#unprobed = new Map(input.hasRebooted ? [] : input.saved.map((saved) => [saved.resource, saved]));
   }
 
-  /** False if the process was not one of the previous run's. */
+  /** Returns false if the process did not belong to the previous run. */
   survivorEnded(id: string): boolean {
     return this.#survivors.delete(id);
   }
@@ -108,7 +110,7 @@ export class Recovery {
     return this.#survivors.size > 0;
   }
 
-  /** Those that are still to be probed, once; from now on they are being probed. */
+  /** Returns the resources that still need a probe, and marks them as being probed. */
   takeUnprobed(): readonly SavedResource[] {
     const taken = [...this.#unprobed.values()];
     for (const saved of taken) this.#probing.set(saved.resource, saved);
@@ -116,7 +118,7 @@ export class Recovery {
     return taken;
   }
 
-  /** What had been saved of a resource whose probe has ended. */
+  /** Marks a resource's probe as finished, and returns its saved state. */
   probed(resource: string): SavedResource | undefined {
     const saved = this.#probing.get(resource);
     this.#probing.delete(resource);

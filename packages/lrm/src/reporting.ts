@@ -1,4 +1,4 @@
-/** Writes results into the history, and tells them to the node. */
+/** Records operation results in the history, and reports them to the node. */
 import type { OperationRecord } from '@systole/cib';
 import type { AgentResult, Epoch } from '@systole/kernel';
 import { type AgentDescription, executionStatus, exitCode } from '@systole/ra';
@@ -11,7 +11,10 @@ import { recordsPending } from './request.ts';
 import type { Current, ResourceState } from './resource.ts';
 import { isStart, noteResult } from './started-with.ts';
 
-/** Says that an operation has been accepted. A recurring one that has a result keeps it until there is another. */
+/**
+ * Reports an accepted operation as pending. A recurring operation that already has a result keeps it until the next
+ * one.
+ */
 export function announcePending(context: LrmContext, state: ResourceState, request: Execute): void {
   const { operationId, resource, agent } = request;
   if (!isRecorded(request.operation) || !recordsPending(request)) return;
@@ -30,12 +33,12 @@ export interface Report {
   readonly changedAt?: Epoch;
 }
 
-/** Writes a result into the history and tells it. */
+/** Records a result in the history and reports it. */
 export function report(context: LrmContext, { state, current, outcome, description, changedAt }: Report): void {
-  // A recurring operation's record tells what was asked for, or it would be asked for again and again.
+  // Record a recurring operation as it was requested, or the policy engine would keep requesting it.
   const request = current.request.intervalMs > 0 ? current.request : current.run;
   const isCancelled = outcome.result.status === executionStatus.cancelled;
-  // A notification is for the instance's information: its result cannot fail the transition.
+  // A notification is informational, so its result cannot fail the transition.
   const result = request.operation === 'notify' && !isCancelled ? succeeded : outcome.result;
   const startCalls = callsOfStart(context, state, current, result);
   const failure = failureContext(current, state.startedWith, state.records.get(lastFailureId(state.name)));
@@ -81,7 +84,7 @@ const callsOfStart = (
     ? `${current.callId}-${callId}`
     : startedWith?.calls;
 
-/** An operation that is not even accepted is reported like any other, and nothing is kept of it. */
+/** Reports an operation that was not accepted, without recording it. */
 export function refuse(context: LrmContext, request: Execute, result: AgentResult): void {
   const [record] = recordsOf({ request, result, callId: context.nextCallId(), node: context.options.node });
   tell(context, request, result, { record, alsoChanged: [], removed: [], output: '' });
@@ -111,7 +114,7 @@ function tell(
   });
 }
 
-/** The pending record goes; where the result does not take its place, what stood there before shows again. */
+/** Removes a pending record. Unless the result replaces it, the record that it was hiding becomes visible again. */
 function uncover(
   state: ResourceState,
   pendingId: string,
@@ -123,9 +126,9 @@ function uncover(
 }
 
 /**
- * The failure that a success puts an end to: an earlier one of the same recurring operation, if it was ordered anew
- * since and nothing else has touched the resource. The policy engine orders it anew when the failure has expired, and
- * again and again as long as the failure stands (simulator, seeds 20210 and 21181).
+ * Returns the id of a failure that this success clears: an earlier failure of the same recurring operation, provided
+ * that the operation was requested again since and the resource was not recovered. The policy engine reschedules the
+ * operation when its failure expires, and would keep doing so while the failure record remained.
  */
 function settledFailure(state: ResourceState, request: Execute, result: AgentResult): string | undefined {
   if (request.intervalMs === 0 || !hasSucceeded(result, request.expectedExitCode)) return undefined;
@@ -137,7 +140,7 @@ function settledFailure(state: ResourceState, request: Execute, result: AgentRes
   return isOrderedAnew && !isRecovered ? id : undefined;
 }
 
-/** What the probe of a resource found after a restart, as its only record. */
+/** Builds the record of a recovery probe, which replaces the resource's history. */
 export function seenRecord(
   context: LrmContext,
   { startedWith }: ResourceState,
@@ -145,7 +148,7 @@ export function seenRecord(
   outcome: RunOutcome,
 ): OperationRecord {
   const [record] = recordsOf({
-    // The probe had no expectation: what it found counts as success.
+    // The probe expected nothing, so whatever it found counts as success.
     request: { ...current.run, expectedExitCode: outcome.result.exitCode },
     result: outcome.result,
     callId: current.callId,

@@ -1,48 +1,51 @@
-/** Reads requests for operations: timeout, meta attributes, secrets; and makes the executor's own probes. */
+/** Accessors for operation requests (timeout, meta attributes, secrets), and construction of internal probes. */
 import { operationAttributes, optionValue } from '@systole/cib';
 import { byCodeUnit } from '@systole/kernel';
 import { exitCode } from '@systole/ra';
 import type { Execute } from './contract.ts';
 
-/** An operation whose configuration gives no timeout. */
+/** The timeout of an operation that has none configured. */
 export const defaultTimeoutMs = 20_000;
 
-/** A parameter with this value is a secret that is kept on the node. */
+/** A parameter with this value is a secret stored on the node. */
 const secretMark = 'lrm://';
 
 export const timeoutOf = (request: Execute): number => (request.timeoutMs > 0 ? request.timeoutMs : defaultTimeoutMs);
 
-/** A meta attribute, under either spelling. */
+/** Reads a meta attribute, whether its name is spelled with `_` or `-`. */
 export const metaOf = ({ meta }: Execute, name: string): string | undefined =>
   meta[name] ?? meta[name.replaceAll('_', '-')];
 
-/** Whether the status is to say that the operation is under way: yes, unless its configuration says no. */
+/** Whether the operation is recorded as pending in the status section (`record-pending`, true by default). */
 export const recordsPending = (request: Execute): boolean =>
   optionValue(operationAttributes['record-pending'], metaOf(request, 'record_pending'));
 
-/** A failure that an operator declares (`crm_resource --fail`), under Pacemaker's name for it. No agent is run. */
+/** Pacemaker's operation name for a failure injected with `crm_resource --fail`. No agent is run. */
 export const markedFailed = 'asyncmon';
 
-/** Whether an operation, run once, makes what recurs meaningless. */
+/** Whether a one-time operation changes the resource's state, which invalidates its recurring operations. */
 export const changesState = (operation: string): boolean =>
   !['monitor', 'notify', 'meta-data', 'validate-all'].includes(operation);
 
-/** A monitor done once, to find out whether the resource runs here. */
+/** Whether the request is a probe: a one-time monitor that determines whether the resource is running here. */
 export const isProbe = ({ operation, intervalMs }: Execute): boolean => operation === 'monitor' && intervalMs === 0;
 
-/** Whether the daemon's next run must know that it was in flight: a monitor changes nothing, and may be killed without a trace. */
+/**
+ * Whether the operation must be saved as in progress for the daemon's next run. A monitor changes nothing, so it need
+ * not be.
+ */
 export const leavesTrace = (request: Execute): boolean => request.intervalMs === 0 && changesState(request.operation);
 
-/** Whether a process with an id of ours only looks at its resource: one that a daemon leaves behind does no harm. */
+/** Whether an LRM process id belongs to a monitor, which is harmless if it outlives the daemon. */
 export const isMonitor = (processId: string): boolean => processId.endsWith('/monitor');
 
-/** Names of the parameters whose values are to be read from the node's own store. */
+/** The names of the parameters whose values come from the node's secret store. */
 export const secretsIn = (request: Execute): readonly string[] =>
   Object.entries(request.parameters)
     .filter(([, value]) => value === secretMark)
     .map(([name]) => name);
 
-/** A recurring operation waits for its start delay only once. */
+/** Removes the start delay, which applies only to the first run of a recurring operation. */
 export const withoutDelay = (request: Execute): Execute => {
   const { startDelayMs: _once, ...rest } = request;
   return rest;
@@ -50,7 +53,7 @@ export const withoutDelay = (request: Execute): Execute => {
 
 const ownPrefix = 'look/';
 
-/** A probe that the executor makes for itself, to see what became of something that was asked for before. */
+/** Builds an internal probe, which checks the state of the resource that `origin` acted on. */
 export const ownProbe = (origin: Execute): Execute => ({
   ...withoutDelay(origin),
   operationId: `${ownPrefix}${origin.resource}`,
@@ -62,7 +65,7 @@ export const ownProbe = (origin: Execute): Execute => ({
 
 export const isOwnProbe = ({ operationId }: Execute): boolean => operationId.startsWith(ownPrefix);
 
-/** Whether a run of the one answers the other, too. */
+/** Whether two requests have the same timeout and parameters, so that one run can answer both. */
 export const isSameRun = (a: Execute, b: Execute): boolean => {
   const text = ({ parameters, timeoutMs }: Execute): string =>
     JSON.stringify([timeoutMs, Object.entries(parameters).toSorted(([x], [y]) => byCodeUnit(x, y))]);

@@ -1,21 +1,23 @@
-/** What the local resource manager holds of one resource: the queue, the operation in flight, what recurs, and its records. */
+/**
+ * The local resource manager's state for one resource: its queue, current operation, recurring operations and history.
+ */
 import type { AgentName, OperationRecord, ResourceHistory } from '@systole/cib';
 import type { AgentResult, Epoch, Instant, ProcessEnded } from '@systole/kernel';
 import type { LocatedAgent } from '@systole/ra';
 import type { Execute, Forget, SavedResource, StartedWith } from './contract.ts';
 import { type HintHistory, noHints } from './hint-history.ts';
 
-/** An operation that waits for its turn. */
+/** A queued operation. */
 export interface Queued {
   readonly request: Execute;
   readonly queuedAt: Instant;
-  /** A probe that a restarted daemon makes for itself, to see what its previous run left. */
+  /** Whether this is a recovery probe, run after a restart to check what the previous run left. */
   readonly isAdoption: boolean;
-  /** A stop that makes room for the start behind it. */
+  /** Set on a stop that was inserted before a start. */
   readonly makesRoom?: true;
 }
 
-/** The operation at the head of the queue, by how far it is. */
+/** The phase of the operation in progress. */
 type Phase =
   | { readonly type: 'delaying' }
   /** A killed agent of the resource has not exited yet. */
@@ -28,10 +30,10 @@ type Phase =
       readonly processId: string;
       /** Before this operation, the resource had been started or found here. */
       readonly mayHaveRun: boolean;
-      /** With secrets filled in; never told. */
+      /** The parameters with secrets substituted. Never reported. */
       readonly parameters: Readonly<Record<string, string>>;
     }
-  /** It has ended, but the agent's description, which belongs into its record, is still being read. */
+  /** The agent has exited, but its metadata, which the record needs, is still being read. */
   | {
       readonly type: 'awaitingDescription';
       readonly result: AgentResult;
@@ -40,15 +42,15 @@ type Phase =
     };
 
 export interface Current extends Queued {
-  /** What is carried out: the request, with what the resource was started with. */
+  /** The request as executed, with the parameters that the resource was started with. */
   readonly run: Execute;
   readonly callId: number;
   readonly phase: Phase;
   readonly startedAt?: Epoch;
   readonly begunAt?: Instant;
-  /** Its result does not matter any more: it was cancelled, and its process told to end. */
+  /** The operation was cancelled and its process signalled, so its result is ignored. */
   readonly isCancelled: boolean;
-  /** Of a monitor: what had been noticed when it began. */
+  /** For a monitor: the hint that was pending when it started. */
   readonly hint?: NoticedHint;
 }
 
@@ -60,9 +62,9 @@ interface NoticedHint {
 /** A recurring operation between its runs. */
 export interface Recurring {
   readonly request: Execute;
-  /** The last result that was reported; absent until the first run has ended. */
+  /** The last reported result. Absent until the first run has finished. */
   readonly last?: { readonly status: number; readonly exitCode: number; readonly changedAt: Epoch };
-  /** It was asked for again: the next result is reported even if it is the same. */
+  /** The operation was requested again, so its next result is reported even if unchanged. */
   readonly mustReport: boolean;
 }
 
@@ -74,20 +76,20 @@ export interface ResourceState {
   readonly recurring: Map<string, Recurring>;
   /** Results by record id. */
   readonly records: Map<string, OperationRecord>;
-  /** Operations under way, by the id that their result will have; they hide the result before. */
+  /** Pending operations, by the record id of their future result. They hide the previous record with that id. */
   readonly pending: Map<string, OperationRecord>;
   /** Set from the moment a start begins until the resource is known to be stopped. */
   startedWith: StartedWith | undefined;
-  /** A live migration to this node, and until when what it brings may arrive. */
+  /** An incoming live migration, and the time until which the resource may still arrive. */
   arriving: { readonly request: Execute; readonly until: Instant } | undefined;
-  /** For class stonith: it has been started here, as far as we know. */
+  /** For stonith-class resources: whether the device is known to be started on this node. */
   isDeviceStarted: boolean;
-  /** What its processes are recognised by; given with the first of them. */
+  /** The mark that identifies the resource's processes, allocated with the first one. */
   mark: number | undefined;
-  /** The first hint that no monitor has taken yet, and what came of those before it. */
+  /** The oldest hint that no monitor has consumed yet. `hints` is the rate-limiting state. */
   hint: NoticedHint | undefined;
   hints: HintHistory;
-  /** What is to be forgotten as soon as the operation in flight has ended. */
+  /** A request to clear the history, deferred until the operation in progress has finished. */
   forgetting: Forget | undefined;
 }
 
@@ -115,7 +117,7 @@ export const hintTimer = (state: ResourceState): string => `${timerPrefix.hint}$
 export const intervalTimer = (state: ResourceState, key: string): string =>
   `${timerPrefix.interval}${state.name}/${key}`;
 
-/** What a timer of ours is about; `undefined` if it is not ours. */
+/** Parses an LRM timer id. Returns undefined for any other id. */
 export function readTimer(
   id: string,
 ):
@@ -126,14 +128,17 @@ export function readTimer(
   if (id.startsWith(timerPrefix.delay)) return { type: 'delay', resource: id.slice(timerPrefix.delay.length) };
   if (id.startsWith(timerPrefix.hint)) return { type: 'hint', resource: id.slice(timerPrefix.hint.length) };
   if (!id.startsWith(timerPrefix.interval)) return undefined;
-  // Names of operations have no slash; names of resources might.
+  // Resource names may contain a slash, but operation names never do.
   const slash = id.lastIndexOf('/');
   return { type: 'interval', resource: id.slice(timerPrefix.interval.length, slash), key: id.slice(slash + 1) };
 }
 
 export const recurringKey = (operation: string, intervalMs: number): string => `${operation}_${intervalMs}`;
 
-/** Its history as the status section has it: operations under way in place of the results they will replace. */
+/**
+ * The resource's history as it appears in the status section, with pending operations hiding the results that they will
+ * replace.
+ */
 export function historyOf(state: ResourceState): ResourceHistory {
   const byId = new Map([...state.records, ...state.pending]);
   return { id: state.name, agent: state.agent, operations: [...byId.values()] };

@@ -1,12 +1,12 @@
-/** How a run of an agent ended: result, output and times, before the history is changed by it. */
+/** The outcome of an agent run (result, output and timing), before it is applied to the history. */
 import type { AgentResult, Epoch, ProcessEnded } from '@systole/kernel';
 import { executionStatus, exitCode } from '@systole/ra';
 
 export interface RunOutcome {
   readonly result: AgentResult;
-  /** What the agent wrote: standard error if there was any, else standard output. */
+  /** The agent's standard error if there was any, otherwise its standard output. */
   readonly output: string;
-  /** Absent if it never began. */
+  /** Absent if the agent never started. */
   readonly startedAt?: Epoch;
   readonly execMs?: number;
 }
@@ -14,9 +14,9 @@ export interface RunOutcome {
 export const cancelled: AgentResult = { status: executionStatus.cancelled, exitCode: exitCode.ok };
 export const succeeded: AgentResult = { status: executionStatus.done, exitCode: exitCode.ok };
 
-/** Nothing was run: an operator has declared it failed. */
+/** The outcome of a failure injected by an operator. No agent was run. */
 export const markedAsFailed = (now: Epoch): RunOutcome => ({
-  result: { status: executionStatus.done, exitCode: exitCode.generic, exitReason: 'told by crm_resource --fail' },
+  result: { status: executionStatus.done, exitCode: exitCode.generic, exitReason: 'marked as failed by crm_resource --fail' },
   output: '',
   startedAt: now,
   execMs: 0,

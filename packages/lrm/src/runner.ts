@@ -1,7 +1,6 @@
 /**
- * One operation from the moment its turn has come until there is a result: its secrets are read, its agent is located
- * and run, or the fencer asked where it is a fence device, and what comes back is understood. What the result means for
- * the resource is decided in `lrm.ts`.
+ * Executes one operation: reads its secrets, locates and runs its agent (or asks the fencer, for a fence device), and
+ * interprets the result. `lrm.ts` applies the result to the resource.
  */
 import { isRemoteAgent, replicaMeta, secretParameters, withoutValues } from '@systole/cib';
 import type { AgentResult, ProcessEnded } from '@systole/kernel';
@@ -28,16 +27,22 @@ import { type Current, delayTimer, type ResourceState } from './resource.ts';
 import { isStart, knownSecrets, startedBy } from './started-with.ts';
 import { agentProcessId } from './stuck-agents.ts';
 
-/** Between SIGTERM and SIGKILL at a timeout: enough to write a line to a log; a failed stop leads to fencing at once. */
+/**
+ * Time between SIGTERM and SIGKILL on timeout. Enough to write a log line, yet short, because a failed stop must lead
+ * to fencing promptly.
+ */
 const killAfterMs = 1000;
 
-/** A restarted daemon waits at most so long for a stuck agent, since the node cannot join before its probes are done. */
+/** Maximum time that a restarted daemon waits for a stuck agent. The node cannot join until its probes are done. */
 const adoptionWaitMs = 10_000;
 
-/** What is kept of each stream of an agent, at its beginning and at its end. */
+/** Bytes kept from the start, and from the end, of each of an agent's output streams. */
 export const outputLimitBytes = 16 * 1024;
 
-/** The program, its interpreter or its parameters cannot be executed, and a retry would not change that. */
+/**
+ * Errors meaning that the program, its interpreter or its arguments cannot be executed, and that a retry would not
+ * help.
+ */
 const permanentLaunchErrors: ReadonlySet<string> = new Set([
   'E2BIG',
   'EACCES',
@@ -51,7 +56,10 @@ const permanentLaunchErrors: ReadonlySet<string> = new Set([
   'ERR_INVALID_ARG_VALUE',
 ]);
 
-/** What is put before the agent that starts a replica's container. Parameters stay as they are, and so do their digests. */
+/**
+ * The wrapper command for starting a bundle replica's container. A wrapper leaves the parameters, and so their digests,
+ * unchanged.
+ */
 function starterOf(run: Execute, { replicas }: AgentPlaces): readonly string[] {
   const node = run.operation === 'start' ? metaOf(run, replicaMeta) : undefined;
   return node === undefined || replicas === undefined ? [] : [...replicas.starter, node];
@@ -73,7 +81,7 @@ export class Runner {
     this.#ended = ended;
   }
 
-  /** Its turn has come: secrets are read, then the agent runs. */
+  /** Starts the operation at the head of the queue: reads its secrets, then runs the agent. */
   begin(state: ResourceState, current: Current): void {
     const exitReason = this.#context.options.refusalOf?.(current.run.operation);
     if (exitReason !== undefined) {
@@ -99,17 +107,17 @@ export class Runner {
     this.#context.emit({ type: 'readSecrets', id, resource: run.resource, names });
   }
 
-  /** The start delay is over, or a blocked operation has used up its timeout. */
+  /** Handles the end of a start delay, or the timeout of a blocked operation. */
   timerExpired(state: ResourceState): void {
     const { current } = state;
     if (current?.phase.type === 'delaying') this.begin(state, current);
     if (current?.phase.type !== 'blocked') return;
-    const exitReason = `${current.run.operation} could not begin: ${current.phase.obstacle}`;
+    const exitReason = `${current.run.operation} could not start: ${current.phase.obstacle}`;
     const result = { status: executionStatus.timedOut, exitCode: exitCode.generic, exitReason };
     this.#ended(state, current, { ...withoutRun(result), startedAt: this.#context.options.wallClock(), execMs: 0 });
   }
 
-  /** A stuck agent has exited at last. */
+  /** Handles the exit of a stuck agent, which unblocks its resource. */
   processGone(id: string): void {
     const resource = this.#context.stuck.gone(id);
     const state = resource === undefined ? undefined : this.#context.resources.get(resource);
@@ -126,7 +134,7 @@ export class Runner {
       this.#ended(state, current, withoutRun(cancelled));
       return;
     }
-    // A stop is tried without them: it may succeed, and a failed stop has the node fenced.
+    // Attempt a stop even without the secrets: it may succeed, and a failed stop gets the node fenced.
     if (outcome.type === 'failed' && current.run.operation !== 'stop') {
       const exitReason = `Unable to load CIB secrets: ${outcome.message}`;
       const { noSecrets } = executionStatus;
@@ -135,7 +143,7 @@ export class Runner {
     }
     const last = state.records.get(lastId(state.name));
     if (outcome.type === 'failed' && state.startedWith === undefined && last?.status === executionStatus.noSecrets) {
-      // Its start never reached the agent, for the same reason.
+      // The start never reached the agent, for the same reason, so nothing is running.
       this.#ended(state, current, withoutRun(succeeded));
       return;
     }
@@ -167,7 +175,10 @@ export class Runner {
     this.#startProcess(state, current, { located, parameters, shell: [] });
   }
 
-  /** A resource whose agent could never be invoked has never run, so its stop succeeds: a failed stop would get the node fenced. */
+  /**
+   * A resource whose agent could never be invoked has never run, so its stop succeeds. A failed stop would get the node
+   * fenced.
+   */
   #cannotInvoke(state: ResourceState, current: Current, exitReason: string): void {
     const { operation, agent } = current.run;
     const isStopped = operation === 'stop' && (state.startedWith === undefined || agent.class === 'stonith');
@@ -181,7 +192,7 @@ export class Runner {
     how: {
       readonly located: LocatedAgent;
       readonly parameters: Readonly<Record<string, string>>;
-      /** Put before the command. */
+      /** An interpreter to prepend to the command. */
       readonly shell: readonly string[];
     },
   ): void {
@@ -190,7 +201,7 @@ export class Runner {
     const { node, nodeId, places, wallClock } = this.#context.options;
     const timeoutMs = timeoutOf(run);
     const { agent, resource, operation, intervalMs, meta, featureSet } = run;
-    // The DC knows one way to reload; which the agent has, its description says.
+    // The DC always requests `reload-agent`. The agent's metadata says which reload action it implements.
     const description = this.#descriptions.of(agent);
     const action = operation === 'reload-agent' && description !== undefined ? reloadAction(description) : undefined;
     const asked = { agent, resource, operation: action ?? operation, intervalMs };
@@ -221,7 +232,7 @@ export class Runner {
       killAfterMs,
       outputLimitBytes,
       mark: this.#context.markOf(state),
-      // Such a failure waits for a person, who should find what has hung.
+      // With on-fail=block an operator must intervene, so leave the hung processes for inspection.
       ...(metaOf(run, 'on_fail')?.toLowerCase() === 'block' ? { sparesChildren: true } : {}),
     });
   }
@@ -287,7 +298,7 @@ export class Runner {
     });
   }
 
-  /** An agent has exited. */
+  /** Handles the exit of an agent or metadata process. */
   processEnded(ended: ProcessEnded): void {
     const described = this.#descriptions.ended(ended);
     if (described !== undefined) {
@@ -296,7 +307,7 @@ export class Runner {
     }
     const state = this.#context.where(({ phase }) => phase.type === 'running' && phase.processId === ended.id);
     if (state?.current?.phase.type !== 'running') {
-      this.#context.reject(`process ${ended.id} is not one of ours`);
+      this.#context.reject(`unknown process ${ended.id}`);
       return;
     }
     const { current } = state;
@@ -306,13 +317,13 @@ export class Runner {
       return;
     }
     if (ended.outcome.type === 'notStarted' && ended.outcome.code === 'ENOEXEC') {
-      // A script without an interpreter line: what exec refuses, a shell runs, as agents expect.
+      // A script without a shebang line. Fall back to the shell, as execvp would and as agents expect.
       this.#startProcess(state, current, { located, parameters, shell: ['/bin/sh'] });
       return;
     }
     if (ended.outcome.type === 'notStarted' && permanentLaunchErrors.has(ended.outcome.code) && !mayHaveRun) {
       state.startedWith = undefined;
-      // A missing interpreter counts as "not installed" as it is.
+      // A missing interpreter is already reported as "not installed".
       const { exitCode: code } = operationResult(located.kind, current.run.operation, ended, 0);
       if (current.run.operation === 'stop' || code !== exitCode.installed) {
         this.#cannotInvoke(state, current, ended.outcome.message);
@@ -332,7 +343,10 @@ export class Runner {
     this.#ended(state, current, afterRun(result, ended));
   }
 
-  /** An exit reason goes into the status, the log and alerts, and agents quote their parameters in it. */
+  /**
+   * Redacts secrets from the exit reason. Agents quote their parameters in it, and it appears in the status, logs and
+   * alerts.
+   */
   #withoutSecrets(result: AgentResult, run: Execute, parameters: Readonly<Record<string, string>>): AgentResult {
     if (result.exitReason === undefined) return result;
     const marked = (this.#descriptions.of(run.agent)?.parameters ?? []).filter(({ isPrivate }) => isPrivate);
@@ -341,7 +355,10 @@ export class Runner {
     return { ...result, exitReason: withoutValues(result.exitReason, secrets) };
   }
 
-  /** The digests of a resource that has come to run need its agent's description, which is usually known by then. */
+  /**
+   * Whether the result must wait for the agent's metadata, which an active resource's digests need. It is usually
+   * cached by then.
+   */
   #mustAwaitDescription(request: Execute, result: AgentResult): boolean {
     const isActive = result.exitCode === exitCode.ok || result.exitCode === exitCode.promoted;
     const hasDigests = request.intervalMs === 0 && request.operation !== 'stop';
@@ -350,7 +367,7 @@ export class Runner {
 
   #descriptionRead(agent: string): void {
     const problem = this.#descriptions.problem(agent);
-    if (problem !== undefined) this.#context.reject(`${agent} does not describe itself: ${problem}`);
+    if (problem !== undefined) this.#context.reject(`cannot read the metadata of ${agent}: ${problem}`);
     for (const state of this.#context.resources.values()) {
       const { current } = state;
       if (current?.phase.type !== 'awaitingDescription' || formatAgentName(current.run.agent) !== agent) continue;

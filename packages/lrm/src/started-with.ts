@@ -1,20 +1,21 @@
 /**
- * Remembers what each resource was started with, and gives that to its agent until the resource is known to be stopped. While
- * it runs its configuration may change: a parameter, the agent's type, the kind of a clone; a secret or the whole resource may
- * be gone. An agent that is asked with new values looks for something else and says "not running"; one that stops with them
- * leaves the old service running beside the new one.
+ * Remembers the parameters that each resource was started with, and passes them to its agent until the resource is
+ * known to be stopped. The configuration may change in the meantime: a parameter, the agent type or the kind of clone
+ * may differ, and a secret or the whole resource may be deleted. With the new values, a monitor would check something
+ * else and report "not running", and a stop would leave the old service running alongside the new one.
  *
- * | an operation | is run with |
- * |---|---|
- * | start | what it was asked for with; from the moment that it begins, that is what the resource was started with |
- * | migrate_from, and any other but start and reload while a migrated resource may arrive | what it ran with on the other node |
- * | reload | what it was asked for with, which counts only if it succeeds |
- * | a probe of what was only found running | what it was asked for with, until the cluster monitors it |
- * | any other, where the resource may run | what the resource was started with, and the operation's own parameters |
- * | any other, where it does not | what it was asked for with |
+ * Each operation runs with these parameters:
+ * - start: as requested. They become the start parameters as soon as the start begins.
+ * - migrate_from, and anything but start and reload while a migrated resource may arrive: those used on the source
+ *   node.
+ * - reload: as requested. They become the start parameters only if the reload succeeds.
+ * - a probe of a resource that was merely found running: as requested, until the cluster monitors it.
+ * - any other operation while the resource may be running: the start parameters, plus the operation's own.
+ * - any other operation: as requested.
  *
- * A start that fails half-way may have left something of the new kind, so that its stop gets the new values. A start beside
- * something else whose start has succeeded waits for a stop of that. A fence device runs nowhere, and is left out.
+ * A start that fails halfway may leave part of the new instance behind, so its stop gets the new values. If a different
+ * instance was successfully started under the same name, it is stopped before a new start. Fence devices have no
+ * process, and are exempt.
  */
 import { type AgentResult, byCodeUnit, type Epoch, epoch, type Instant, later } from '@systole/kernel';
 import { executionStatus, exitCode, isSameAgent } from '@systole/ra';
@@ -30,7 +31,7 @@ const bringsItsOwn = ({ operation }: Execute): boolean => starts.has(operation) 
 
 const isDevice = ({ agent }: Execute): boolean => agent.class === 'stonith';
 
-/** Parameters by which an agent that serves clones knows which copy it is, and among how many. */
+/** The meta attributes that tell a clone-aware agent which instance it is, and how many there are. */
 const cloneMeta = [
   'clone',
   'clone_max',
@@ -43,10 +44,12 @@ const cloneMeta = [
   'master_node_max',
 ] as const;
 
-/** Where only the parameters of both together are known: this one is nearly always the operation's. */
+/**
+ * If the request does not separate resource and operation parameters, this one is assumed to belong to the operation.
+ */
 const checkLevel = 'OCF_CHECK_LEVEL';
 
-/** What the operation has beside the parameters of its resource. */
+/** The parameters that the operation adds to or overrides in those of its resource. */
 function ownParameters({ parameters, resourceParameters }: Execute): Readonly<Record<string, string>> {
   const isOwn = ([name, value]: readonly [string, string]): boolean =>
     resourceParameters === undefined ? name === checkLevel : resourceParameters[name] !== value;
@@ -62,35 +65,46 @@ export function hasSameParameters(one: Execute, other: Execute): boolean {
   return text(one) === text(other);
 }
 
-/** It was found running by a probe: it was not started here, as far as is known, and is not monitored. */
+/**
+ * Whether a probe found the resource running, although it is not known to have been started here and is not monitored.
+ */
 const isOnlyFound = ({ request, isTakenOver }: StartedWith): boolean => isProbe(request) && isTakenOver !== true;
 
-/** What a migrated resource brings may still arrive so long after the agent's time for the migration is over. */
+/** How long after the migration's timeout a migrated resource may still arrive. */
 const arrivalLateMs = 60_000;
 
-/** Notes that another node begins to migrate the resource to this one. */
+/** Records that another node is starting to migrate the resource to this one. */
 export function expectArrival(state: ResourceState, request: Execute, now: Instant): void {
   state.arriving = { request, until: later(now, request.timeoutMs + arrivalLateMs) };
 }
 
-/** For the next run of the daemon, whose monotonic clock is another. Nothing, once its time is over. */
+/**
+ * Converts an expected arrival to wall-clock time for the daemon's next run, whose monotonic clock differs. Omits an
+ * expired one.
+ */
 export function savedArrival({ arriving }: ResourceState, now: Instant, wall: Epoch): Pick<SavedResource, 'arriving'> {
   if (arriving === undefined || now > arriving.until) return {};
   return { arriving: { request: arriving.request, until: epoch(wall + (arriving.until - now)) } };
 }
 
-/** What the previous run expected may still come. */
+/** Restores an arrival that the previous run was expecting. */
 export function restoreArrival(state: ResourceState, { arriving }: SavedResource, now: Instant, wall: Epoch): void {
   if (arriving === undefined) return;
   if (wall <= arriving.until) expectArrival(state, arriving.request, now);
-  else if (state.startedWith === undefined) state.records.clear(); // they are older than what may have come
+  else if (state.startedWith === undefined) state.records.clear(); // they predate a possible arrival
 }
 
-/** It is not known to run here, and nothing is being done with it; but it was sent here. */
+/**
+ * Whether the resource was migrated to this node, but is not known to be running and has no operation queued or in
+ * progress.
+ */
 export const mayHaveArrived = ({ arriving, startedWith, current, queue }: ResourceState): boolean =>
   arriving !== undefined && startedWith === undefined && current === undefined && queue.length === 0;
 
-/** The request as it is to be carried out, for a resource that was (or was not) started with something, here or elsewhere. */
+/**
+ * Returns the request as it must be executed, with the parameters that the resource was started with here or on a
+ * migration source.
+ */
 export function asStarted(request: Execute, { startedWith, arriving }: ResourceState, now: Instant): Execute {
   if (isDevice(request)) return request;
   const arrival = arriving !== undefined && now <= arriving.until ? arriving.request : undefined;
@@ -113,7 +127,10 @@ function withOrigin(request: Execute, origin: Execute): Execute {
   };
 }
 
-/** An agent that tells copies apart needs the number that its copy had, and others the kind of clone that they served. */
+/**
+ * Restores the original clone attributes. A unique clone's agent needs its original instance number, and other agents
+ * need the original kind of clone.
+ */
 function metaAsStarted(request: Execute, origin: Execute): Execute['meta'] {
   const kind = (one: Execute): string =>
     [
@@ -128,7 +145,7 @@ function metaAsStarted(request: Execute, origin: Execute): Execute['meta'] {
   return Object.fromEntries([...pick(request, (name) => !names.has(name)), ...pick(origin, (name) => names.has(name))]);
 }
 
-/** What is remembered from the moment that a start begins. */
+/** The state to remember from the moment that a start begins. */
 export const startedBy = (request: Execute, parameters: Readonly<Record<string, string>>): StartedWith => {
   const secrets = secretsIn(request).flatMap((name) => {
     const value = parameters[name];
@@ -137,13 +154,13 @@ export const startedBy = (request: Execute, parameters: Readonly<Record<string, 
   return { request, ...(secrets.length === 0 ? {} : { secrets: Object.fromEntries(secrets) }) };
 };
 
-/** The secrets that an operation need not read, since the resource was started with them. */
+/** The secrets remembered from the start, which the operation need not read again. */
 export const knownSecrets = (state: ResourceState, request: Execute): Readonly<Record<string, string>> =>
   bringsItsOwn(request) ? {} : (state.startedWith?.secrets ?? {});
 
 /**
- * The stop that must come before a start, where something else runs under the same name: a new DC that sees only that a start
- * is under way orders another, with what is configured by then.
+ * Returns the stop that must precede a start if a different instance is running under the same name. This happens when
+ * a new DC sees only a pending start and requests another, with the configuration as it is by then.
  */
 export function stopBefore(start: Execute, startedWith: StartedWith | undefined): Execute | undefined {
   if (startedWith?.calls === undefined || !isStart(start) || isDevice(start)) return undefined;
@@ -160,13 +177,13 @@ export function stopBefore(start: Execute, startedWith: StartedWith | undefined)
   };
 }
 
-/** The cluster begins to monitor it. */
+/** Marks a resource that was merely found running as adopted, because the cluster has started to monitor it. */
 export function takeOver(state: ResourceState): void {
   const { startedWith } = state;
   if (startedWith !== undefined && isOnlyFound(startedWith)) state.startedWith = { ...startedWith, isTakenOver: true };
 }
 
-/** Takes note of a result: whether the resource may run now, and with what. */
+/** Updates from a result whether the resource may be running, and with which parameters. */
 export function noteResult(state: ResourceState, current: Current, result: AgentResult): void {
   const { run, phase } = current;
   if (isStopped(run, result)) {
@@ -175,7 +192,7 @@ export function noteResult(state: ResourceState, current: Current, result: Agent
   }
   if (run.intervalMs > 0 || run.operation === 'stop') return;
   const isReloaded = reloads.has(run.operation) && isDone(result, exitCode.ok);
-  // A start has been noted when it began; one that never began has changed nothing.
+  // A start was recorded when it began, and one that never began has changed nothing.
   const isFound = (state.startedWith === undefined || isOnlyFound(state.startedWith)) && !isStart(run);
   if (!isReloaded && !isFound && !isDevice(run)) return;
   state.startedWith = startedBy(run, 'parameters' in phase ? phase.parameters : {});
@@ -186,19 +203,28 @@ export function noteResult(state: ResourceState, current: Current, result: Agent
 const isDone = ({ status, exitCode: code }: AgentResult, expected: number): boolean =>
   status === executionStatus.done && code === expected;
 
-/** Certain that nothing runs: a stop has succeeded, a probe found nothing, or one that could not tell asked for what was never started. */
+/**
+ * Whether the resource is certainly stopped: a stop succeeded, a probe found nothing, or a probe was inconclusive about
+ * a resource that was never started here.
+ */
 const isStopped = (request: Execute, result: AgentResult): boolean =>
   request.operation === 'stop'
     ? isDone(result, exitCode.ok)
     : isProbe(request) && (isDone(result, exitCode.notRunning) || isUnable(result));
 
-/** Results of a probe that could not tell. Of what was never started here they mean that nothing runs, as for the policy engine. */
+/**
+ * Exit codes of an inconclusive probe. For a resource never started here they mean "not running", as they do in the
+ * policy engine.
+ */
 const cannotTell: ReadonlySet<number> = new Set([exitCode.installed, exitCode.arguments]);
 
 const isUnable = ({ status, exitCode: code }: AgentResult): boolean =>
   cannotTell.has(code) && status !== executionStatus.cancelled;
 
-/** A probe that could not tell says nothing of what was started here: it may run, and must not be started elsewhere. */
+/**
+ * Turns an inconclusive probe of a resource that was started here into an error. It may be running, and must not be
+ * started elsewhere.
+ */
 export function asEvidence(state: ResourceState, { run }: Current, result: AgentResult): AgentResult {
   if (
     !isProbe(run) ||
@@ -208,15 +234,15 @@ export function asEvidence(state: ResourceState, { run }: Current, result: Agent
     isDevice(run)
   )
     return result;
-  const reason = result.exitReason ?? 'its agent cannot tell';
+  const reason = result.exitReason ?? 'the agent cannot determine its state';
   return {
     status: executionStatus.error,
     exitCode: exitCode.generic,
-    exitReason: `it was started here and may still run: ${reason}`,
+    exitReason: `the resource was started on this node and may still be running: ${reason}`,
   };
 }
 
-/** What the file of a previous run says. */
+/** Reads the start parameters from a previous run's saved state, including the 0.1.0 format. */
 export function startedWithOf({ startedWith, lastActive, inFlight }: SavedResource): StartedWith | undefined {
   if (startedWith !== undefined) return startedWith;
   if (inFlight !== undefined && isStart(inFlight.request)) return { request: inFlight.request };

@@ -1,7 +1,7 @@
 /**
- * Agents that were killed but have not exited. Their operation is over and reported, but the system call that they hang in can
- * still take effect, so no other operation of the same resource begins. This is kept apart from the resource's history, which an
- * operator can clean up.
+ * Tracks agents that were killed but have not exited. Their operation has been reported, but the system call in which
+ * they are stuck may still take effect, so no other operation on the resource may start. This state is separate from
+ * the resource's history, which an operator can clear.
  */
 import { type ProcessEnded, stuckInWords } from '@systole/kernel';
 
@@ -17,7 +17,7 @@ export class StuckAgents {
   /** By process id. */
   readonly #agents = new Map<string, StuckAgent>();
 
-  /** Notes a process if it is stuck and ran an operation, in this run of the daemon or an earlier one. */
+  /** Records a stuck process that ran an operation, in this run of the daemon or an earlier one. */
   ended({ id, stuckPids }: ProcessEnded): void {
     const [, resource, operation] = /^lrm\/[\d.]+\/(.+)\/([^/]+)$/.exec(id) ?? [];
     if (stuckPids === undefined || resource === undefined || operation === undefined) return;
@@ -31,7 +31,7 @@ export class StuckAgents {
     return resource;
   }
 
-  /** Why no operation of the resource may begin; undefined if one may. */
+  /** Returns the reason, if any, why no operation on the resource may start. */
   obstacleTo(resource: string): string | undefined {
     const agent = this.#agents.values().find((each) => each.resource === resource);
     return agent === undefined ? undefined : `an earlier ${agent.operation} is still running${stuckInWords(agent)}`;

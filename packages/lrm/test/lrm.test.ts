@@ -138,7 +138,7 @@ describe('an operation', () => {
     const host = new VirtualHost();
     for (let count = 0; count <= 100; count += 1) host.give(execute('start'));
     const [refused] = endedOf(host.give(execute('start')));
-    expect(refused?.record).toMatchObject({ status: 4, exitReason: '100 operations are waiting for web already' });
+    expect(refused?.record).toMatchObject({ status: 4, exitReason: '100 operations are already queued for web' });
   });
 });
 

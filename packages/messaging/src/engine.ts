@@ -1,11 +1,12 @@
 /**
- * The engine: puts the parts together, gives each input to the one it concerns, and at the tick lets all of them act.
+ * The engine: wires the components together, routes each input to the right one, and runs them all on each tick.
  *
  *     receiver ─► frames ─► membership (views) ─► order, sequencer, submissions (messages)
- *                      └──► peers, links (who is heard, on which path)      quorum (may this node act)
- *                                  all ─► outbox ─► sealed datagrams
+ *                      └──► peers, links (failure detection, paths)      quorum (may this node act)
+ *                                  all ─► outbox ─► encrypted datagrams
  *
- * A step before a tick only takes in; what it wants sent waits in the outbox for the tick that is then due at once.
+ * Steps other than a tick only process input. Frames that they produce wait in the outbox, and make the next tick due
+ * immediately.
  */
 import type { Instant, NodeId, QuorumMemory } from '@systole/kernel';
 import { checkConfiguration, type Configuration } from './context/configuration.ts';
@@ -40,19 +41,26 @@ import type {
 import type { View } from './view/view.ts';
 import { sameTag } from './view/view-tag.ts';
 
-/** A node whose application hangs looks around so often. */
+/** Tick interval while the application is hung. */
 const hungTickMs = 1000;
-/** A prepared heartbeat that is later than this is built anew. Less than any `pauseMs`. */
+/** A prepared heartbeat that is overdue by more than this is rebuilt. Must be less than any `pauseMs`. */
 const preparedLateMs = 10;
-/** A higher incarnation of ours, told for so long, makes this one restart. Peers tell once a second. */
+/**
+ * The engine restarts after peers have reported a higher incarnation of this node for this long. They report once a
+ * second.
+ */
 const staleWaitMs = 3000;
 const staleForgetMs = 5000;
 /**
- * Views after a forced quorum have numbers beyond those that absent nodes can have reached: the state of the partition that
- * an operator has chosen counts when they return. A view a second makes as many in eleven days.
+ * How far view numbers jump after `quorum force`. The jump outruns any number that absent nodes can have reached, so
+ * the state of the partition that the operator chose wins when they return. At one view per second, a million views
+ * take eleven days.
  */
 const forcedAhead = 1_000_000;
-/** Starts an engine. Its first `tick` asks to save the new incarnation; nothing is sent before that is answered. */
+/**
+ * Creates an engine. The first `tick` requests a save of the new incarnation; nothing is sent until that save
+ * completes.
+ */
 export function createEngine(options: EngineOptions): Engine {
   checkConfiguration(options.configuration);
   return new MessagingEngine(options);
@@ -66,7 +74,7 @@ class MessagingEngine implements Engine {
   readonly #receiver: DatagramReceiver;
   readonly #names: NameHolders;
   readonly #waitingForName: WaitingForName;
-  /** Whose members the names were noted of last. */
+  /** The last view whose members were recorded in `#names`. */
   #namedIn: View | undefined;
   readonly #savedRecord: SavedRecordTracker;
   readonly #quorum: QuorumTracker;
@@ -81,10 +89,10 @@ class MessagingEngine implements Engine {
   #lastStep: number;
   #wake: number;
   #mustFlush = true;
-  /** By the last step. */
+  /** The heartbeat prepared by the previous step. */
   #prepared: PreparedHeartbeat | undefined;
   #staleSince = never;
-  /** As told last. */
+  /** The reachable peers, as last reported to the host. */
   #heard: readonly NodeId[] = [];
   #staleLast = never;
 
@@ -228,7 +236,7 @@ class MessagingEngine implements Engine {
       case 'gone':
         if (this.#peers.gone(input.link, input.hosts)) {
           this.#membership.scheduleEvaluation();
-          this.#membership.wantHeartbeat = true; // the others are told of it too, and what we say confirms it
+          this.#membership.wantHeartbeat = true; // the other nodes got the same notification; our heartbeat confirms it
         }
         return;
       case 'clockStepped':
@@ -278,7 +286,7 @@ class MessagingEngine implements Engine {
     membership.wantAnother();
   }
 
-  /** The application's thread may be some views behind. */
+  /** Ignores reports about other views, because the application thread may be several views behind. */
   #remembers(number: number | undefined): void {
     const membership = this.#membership;
     const { tag } = membership.view;
@@ -287,7 +295,7 @@ class MessagingEngine implements Engine {
     this.#quorum.remembers(tag);
   }
 
-  /** The others hear of it with the next view. */
+  /** Applies an operator's change to the quorum memory. The other members learn of it through the next view change. */
   #operatorDecided(memory: QuorumMemory): void {
     const membership = this.#membership;
     const isForced = memory.base.generation > this.#quorum.memory.base.generation;
@@ -321,7 +329,7 @@ class MessagingEngine implements Engine {
     this.#phase = 'starting';
     if (this.#names.hasMoved) {
       this.#waitingForName.ask();
-      this.#outbox.newSession(); // the first one tells the incarnation, which a question must not (simulator, seed 907009)
+      this.#outbox.newSession(); // the first session would reveal the incarnation, which a name query must not do
     }
     this.#quorum.change(this.#quorum.memory, () => {
       if (this.#phase === 'left') return;
@@ -334,7 +342,10 @@ class MessagingEngine implements Engine {
 
   // ------------------------------------------------------------ pauses
 
-  /** A step that comes much later than asked for: this node was paused, and that time is not held against its peers. */
+  /**
+   * Detects a local pause from a step that runs much later than scheduled, so that peers are not suspected because of
+   * it.
+   */
   #notePause(): void {
     const late = this.#context.now - Math.max(this.#wake, this.#lastStep);
     if (late <= 0) return;
@@ -353,14 +364,14 @@ class MessagingEngine implements Engine {
     this.#membership.paused(gap);
     this.#membership.wantHeartbeat = true;
     this.#mustFlush = true;
-    this.#quorum.evaluate(); // before anything else of this step: after a long pause nothing is certain
+    this.#quorum.evaluate(); // must come first in this step: the lease may have expired during the pause
     if (gap > this.#context.timing.leaseMs) this.#context.report('paused', { gapMs: gap });
   }
 
   /**
-   * The wall clock has moved on without the monotonic one: the machine slept, or its clock was put forward. Which of
-   * the two cannot be told, so all that is young by the monotonic clock may be old: quorum has to be confirmed anew. No
-   * deadline moves, for by that clock nothing was missed.
+   * Handles a forward jump of the wall clock relative to the monotonic clock. A suspended machine cannot be
+   * distinguished from a clock adjustment, so anything that seems recent by the monotonic clock may be old, and quorum
+   * must be reconfirmed. Deadlines stay as they are, because none was missed by the monotonic clock.
    */
   #sleep(ms: number): void {
     this.#context.counters.add('pauses');
@@ -384,7 +395,7 @@ class MessagingEngine implements Engine {
     const { peer, session, restarted, isNew } = accepted;
     if (restarted) this.#membership.scheduleEvaluation();
     if (isNew) this.#membership.wantHeartbeat = true;
-    // After a pause of ours it may count as heard later than that.
+    // After a local pause, `lastHeard` may already have been moved past the arrival time.
     if (session.proven) peer.lastHeard = Math.max(peer.lastHeard, this.#context.arrivedAt);
     for (const frame of accepted.frames) {
       if (frame.type === 'heartbeat') {
@@ -400,23 +411,30 @@ class MessagingEngine implements Engine {
     if (!this.#outbox.isEmpty || (sequencer !== undefined && order.log.received > order.stable)) this.#mustFlush = true;
   }
 
-  /** In a view with others, or with quorum: it has its name, whatever it is told. */
+  /**
+   * Whether this node is in an active view with other members, or has quorum. If so, it ignores reports of a name
+   * conflict.
+   */
   get #isThere(): boolean {
     const { active, frozen, view } = this.#membership;
     return active && !frozen && (view.members.length > 1 || this.#quorum.isHeld);
   }
 
-  /** A machine that calls itself `by` has quorum, with another one of this node's name or as that. */
+  /**
+   * Handles evidence that the machine named `by` has quorum, and either uses this node's name or shares a view with a
+   * machine that does.
+   */
   #isElsewhere(by: NodeId): void {
     if (!this.#isThere) this.#waitingForName.heard(by);
   }
 
   /**
-   * A peer knows a later incarnation of this node: this one must end, and the next be later still. But not at once: if the
-   * later one is another machine running right now under our id, the others need the time to see which was there first.
+   * Handles a `staleIncarnation` frame. If the peer knows a higher incarnation of this node, the engine must restart
+   * with a still higher one. It waits first: the higher incarnation may be another machine that is running under our
+   * id, and the peers need time to determine which came first.
    *
-   * A peer that knows this very incarnation says so as well, to datagrams of an earlier one: those are late, or were
-   * recorded and are played in our name. One that goes by an earlier incarnation hears that one, on another machine.
+   * An equal incarnation is a reply to delayed or replayed datagrams from an earlier run, and is ignored. A lower one
+   * means that the peer is in contact with that incarnation on another machine.
    */
   #staleIncarnation(peer: Peer, mustExceed: number): void {
     const { now, incarnation, nameTakenUntil } = this.#context;
@@ -433,9 +451,9 @@ class MessagingEngine implements Engine {
     this.#context.emit({ type: 'restart', reason: 'staleIncarnation', record });
   }
 
-  /** This node begins to wait for its name, or has it now. What it sends is of another session. */
+  /** Called when this node starts or stops waiting for its name. Starts a new session. */
   #nameChanged(): void {
-    // Whoever has the name may be promised things in it that are not on this disk.
+    // The machine that holds the name may acknowledge state under it that is not on this disk.
     if (this.#context.nameTakenUntil !== undefined) this.#quorum.forgets();
     this.#outbox.newSession();
     this.#quorum.evaluate();
@@ -514,14 +532,14 @@ class MessagingEngine implements Engine {
     this.#periodicTasks.tick(this.#heartbeatSender.isDue);
     this.#heartbeatSender.sendIfDue(this.#stalls.announced(), this.#heartbeatReceiver.wallOffset);
     this.#tellHeard();
-    membership.tick(); // what the flush delivered may have changed the membership: a departure
+    membership.tick(); // the flush may have delivered a departure, which changes the membership
     this.#drainLoopback();
     this.#outbox.flush();
     if (this.#gracefulLeave.hasGone()) this.#phase = 'left';
     this.#mustFlush = false;
   }
 
-  /** Only what has changed since it was last told. */
+  /** Reports the set of reachable peers to the host if it has changed. */
   #tellHeard(): void {
     const nodes = this.#peers.all.filter((peer) => this.#peers.isHeard(peer)).map(({ node }) => node);
     if (nodes.length === this.#heard.length && nodes.every((node, index) => node === this.#heard[index])) return;

@@ -1,6 +1,6 @@
 /**
- * Which part a frame is for, and which frames of a view's order count at all. Heartbeats are taken in by
- * `heartbeat-receiver.ts`.
+ * Routes frames to components, and discards ordering frames that do not belong to the current view.
+ * `heartbeat-receiver.ts` handles heartbeats.
  */
 import type { NodeId } from '@systole/kernel';
 import type { EngineContext } from './context/engine-context.ts';
@@ -12,7 +12,7 @@ import type { Membership } from './membership/membership.ts';
 import type { Outbox } from './transport/outbox.ts';
 import { sameTag } from './view/view-tag.ts';
 
-/** Entries one recovery request is answered with. */
+/** Maximum number of entries in the reply to one recovery request. */
 const recoveryEntries = 128;
 
 export class FrameDispatcher {
@@ -28,7 +28,7 @@ export class FrameDispatcher {
     this.#membership = membership;
   }
 
-  /** A frame of a proven session, or of this node to itself (then nothing was admitted). */
+  /** Dispatches a frame from a proven session, or a loopback frame (for which `accepted` is undefined). */
   take(from: NodeId, incarnation: number, frame: Frame, accepted: AcceptedDatagram | undefined): void {
     const membership = this.#membership;
     switch (frame.type) {
@@ -72,11 +72,14 @@ export class FrameDispatcher {
         this.#context.emit({ type: 'unreliable', from, body: frame.bytes });
         return;
       default:
-        return; // heartbeats and staleIncarnation were taken before
+        return; // the engine handles heartbeats and staleIncarnation itself
     }
   }
 
-  /** While the ping waited here it was on no path: that counts as if it had been sent later. */
+  /**
+   * Adds the time that the ping was queued locally to its timestamp, so that the delay is not measured as network
+   * latency.
+   */
   #answerPing({ peer, linkId }: AcceptedDatagram, ping: PingFrame): void {
     const { now, arrivedAt } = this.#context;
     const pong = { ...ping, type: 'pong', sent: (ping.sent + now - arrivedAt) >>> 0 } as const;
@@ -84,12 +87,12 @@ export class FrameDispatcher {
   }
 
   #pong({ peer, linkId }: AcceptedDatagram, sent: number): void {
-    // Both clocks count whole milliseconds, so that a short trip may seem to have taken less than none.
+    // Both clocks have millisecond resolution, so a short round trip can come out negative.
     const rtt = Math.max(0, (this.#context.arrivedAt - sent) | 0);
     if (rtt < this.#context.timing.suspectMaxMs) this.#links.pongArrived(peer, linkId, rtt);
   }
 
-  /** Frames of a view's order: only from its members, in the incarnation in which they are members. */
+  /** Accepts ordering frames only for the current view, and only from the incarnations that are its members. */
   #orderFrame(
     from: NodeId,
     incarnation: number,
@@ -102,7 +105,7 @@ export class FrameDispatcher {
       return;
     }
     const { frozen } = membership;
-    // Only an active view has an order: a member that speaks of it proves that all have installed it.
+    // Only an active view orders messages, so either frame implies that all members have installed the view.
     if ((frame.type === 'ordered' || frame.type === 'tail') && !frozen) membership.activate();
     const { order, sequencer, active } = membership;
     switch (frame.type) {

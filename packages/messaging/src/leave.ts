@@ -1,9 +1,10 @@
 /**
- * How this node leaves the cluster in order: it says so, in the order of its view and in its heartbeats, and is let go.
+ * Graceful departure. The node announces that it is leaving, both in the total order and in its heartbeats, then waits
+ * for a view that excludes it.
  *
- * Heartbeats may overtake messages. Who hears from one that this node leaves makes a view without it at once, and without what
- * only this node holds by then: above all, that its services have stopped. (Simulator, seed 206378: it was fenced for them.) So
- * heartbeats wait until the others hold all that was delivered here.
+ * Heartbeats can overtake messages. A peer that sees the leaving flag forms a new view immediately, and any message
+ * that only this node has is lost. If that message reports that its resources have stopped, the node is fenced
+ * needlessly. The flag is therefore withheld until every message delivered here is stable.
  */
 import { type EngineContext, forever } from './context/engine-context.ts';
 import type { Membership } from './membership/membership.ts';
@@ -11,9 +12,9 @@ import type { Outbox } from './transport/outbox.ts';
 import type { Peers } from './peers/peers.ts';
 import type { HeartbeatSender } from './heartbeat/heartbeat-sender.ts';
 
-/** A node that leaves waits no longer than this for the others to let it go. */
+/** Maximum time that a leaving node waits for a view that excludes it. */
 const leaveWaitMs = 500;
-/** Heartbeats tell of the leave after so long at the latest: a member may be gone, and never say what it holds. */
+/** Maximum time that the leaving flag is withheld. A failed member would never acknowledge the outstanding messages. */
 const holdBackMs = 100;
 const lookEveryMs = 5;
 
@@ -60,7 +61,7 @@ export class GracefulLeave {
     this.#tell();
   }
 
-  /** In heartbeats, if it is time. */
+  /** Sets the leaving flag in heartbeats once that is safe, or once `holdBackMs` has passed. */
   #tell(): void {
     const membership = this.#membership;
     const { active, order, tellsLeave } = membership;
@@ -71,7 +72,7 @@ export class GracefulLeave {
     this.#heartbeatSender.announceLeave();
   }
 
-  /** A view without this node exists. */
+  /** Whether a member has moved to a newer view without this node. */
   get #isLetGo(): boolean {
     const membership = this.#membership;
     return this.#peers.all.some(
@@ -83,7 +84,10 @@ export class GracefulLeave {
     );
   }
 
-  /** Whether this node has gone: a view without it exists, or no other member is left to make one, or half a second is over. */
+  /**
+   * Whether the departure is complete: a view without this node exists, no other member remains to form one, or
+   * `leaveWaitMs` has passed.
+   */
   hasGone(): boolean {
     const membership = this.#membership;
     if (!membership.isLeaving) return false;

@@ -1,4 +1,7 @@
-/** What is done once a second, with a heartbeat if one leaves soon: round trips, probes of full size, changes of the base. */
+/**
+ * Tasks that run once a second, piggybacked on a heartbeat if possible: round-trip measurement, MTU probes and changes
+ * of the base.
+ */
 import type { Instant } from '@systole/kernel';
 import type { EngineContext } from './context/engine-context.ts';
 import type { Links } from './transport/links.ts';
@@ -8,7 +11,7 @@ import type { Peers } from './peers/peers.ts';
 import type { QuorumTracker } from './quorum/quorum-tracker.ts';
 
 const secondMs = 1000;
-/** It waits so long for a heartbeat to leave with: one that is not prepared. */
+/** How long the tasks wait for a regular (not prepared) heartbeat to share a datagram with. */
 const withHeartbeatMs = 150;
 
 export class PeriodicTasks {
@@ -37,7 +40,7 @@ export class PeriodicTasks {
     this.#next = context.now;
   }
 
-  /** `isWithHeartbeat`: one leaves with this tick. */
+  /** `isWithHeartbeat` is true if this tick sends a heartbeat. */
   tick(isWithHeartbeat: boolean): void {
     const { now } = this.#context;
     if (now >= this.#next && (isWithHeartbeat || now >= this.nextDeadline())) {
@@ -53,7 +56,7 @@ export class PeriodicTasks {
     return this.#next + withHeartbeatMs;
   }
 
-  /** Each waits no longer for an answer than it takes the peer to wake, and says for how long it has (`frame-dispatch.ts`). */
+  /** Sends pings. They may be deferred until the peer wakes; the peer subtracts that delay (`frame-dispatch.ts`). */
   #measure(): void {
     const canWait = this.#membership.readsPatience;
     for (const peer of this.#peers.all) {

@@ -1,9 +1,9 @@
 /**
- * What an engine was given, so that it can be given the same again. The engine is a function of its inputs, the opened
- * datagrams and the random numbers it drew; with those, and without any key, it does the same once more.
+ * Recording and replay of an engine. The engine is a deterministic function of its inputs, the decrypted datagrams and
+ * its random draws, so a recording of those reproduces its behaviour without any key.
  *
- * Kept in memory as references while the engine runs; text is made of it only when it is asked for. What
- * applications said to each other is blanked then: the protocol never looks into it, and it may hold secrets.
+ * While the engine runs, only references are kept in memory; they are serialized on request. Application payloads are
+ * zeroed at that point, because the protocol never inspects them and they may contain secrets.
  */
 import type { Epoch, Instant, Random } from '@systole/kernel';
 import type { Configuration } from './context/configuration.ts';
@@ -12,7 +12,7 @@ import { headerBytes, prefixBytes, tagBytes } from './wire/packet.ts';
 import type { Seal } from './wire/seal.ts';
 import type { EngineInput, SavedRecord } from './context/contract.ts';
 
-/** An input as it is kept: datagrams opened, bodies as long as they were. */
+/** A recorded input. Datagrams are decrypted, and message bodies are replaced by their length. */
 export type RecordedInput =
   | Exclude<EngineInput, { type: 'datagram' | 'submit' | 'unreliable' | 'reconfigure' }>
   | {
@@ -20,10 +20,10 @@ export type RecordedInput =
       readonly link: number;
       readonly via: 'multicast' | 'unicast';
       readonly from: { readonly host: string; readonly port: number };
-      /** Hexadecimal: the header, and what it sealed; without the latter it could not be opened, or was not tried. */
+      /** The header in hexadecimal. `plain` is the plaintext, absent if decryption failed or was not attempted. */
       readonly header: string;
       readonly plain?: string;
-      /** Of the whole datagram. */
+      /** Length of the whole datagram. */
       readonly length: number;
       readonly waitedMs?: number;
     }
@@ -33,16 +33,16 @@ export type RecordedInput =
 
 export interface RecordingStart {
   readonly format: 'systole-recording/1';
-  /** Without keys. */
+  /** The configuration with its key material removed. */
   readonly configuration: Configuration;
   readonly saved?: SavedRecord;
   readonly wall: Epoch;
   readonly now: Instant;
-  /** Drawn while the engine was made. */
+  /** Random values drawn while the engine was constructed. */
   readonly drawn: readonly (number | string)[];
 }
 
-/** Notes what passes through the ports of an engine. */
+/** Wraps an engine's seal and random source to capture plaintexts and random draws. */
 export class EngineRecording {
   #plain: Uint8Array | undefined;
   #drawn: (number | Uint8Array)[] = [];
@@ -78,7 +78,7 @@ export class EngineRecording {
     };
   }
 
-  /** What has passed since the last time. */
+  /** Returns and clears what has been captured since the last call. */
   take(): { readonly plain: Uint8Array | undefined; readonly drawn: readonly (number | Uint8Array)[] } {
     const taken = { plain: this.#plain, drawn: this.#drawn };
     this.#plain = undefined;
@@ -90,7 +90,7 @@ export class EngineRecording {
 export const randomDrawsText = (drawn: readonly (number | Uint8Array)[]): readonly (number | string)[] =>
   drawn.map((each) => (typeof each === 'number' ? each : Buffer.from(each).toString('hex')));
 
-/** As little of an input as is needed: of a datagram its header, of a body nothing. */
+/** Reduces an input to what a recording needs: only the header of a datagram, and no message body. */
 export function trimmed(input: EngineInput): EngineInput {
   if (input.type === 'datagram') return { ...input, bytes: input.bytes.slice(0, headerBytes) };
   return 'body' in input ? { ...input, body: nothing } : input;
@@ -98,11 +98,14 @@ export function trimmed(input: EngineInput): EngineInput {
 
 const nothing = new Uint8Array(0);
 
-/** Bytes of an input's datagram or body. */
+/** The length in bytes of an input's datagram or body. */
 export const lengthOf = (input: EngineInput): number =>
   input.type === 'datagram' ? input.bytes.length : 'body' in input ? input.body.length : 0;
 
-/** A trimmed input as text can hold it; `plain` is what its datagram held, if it was opened; `length` that of the whole. */
+/**
+ * Serializes a trimmed input. `length` is its original length, and `plain` the plaintext of a datagram that was
+ * decrypted.
+ */
 export function recorded(input: EngineInput, length: number, plain: Uint8Array | undefined): RecordedInput {
   switch (input.type) {
     case 'datagram': {
@@ -124,13 +127,13 @@ export function recorded(input: EngineInput, length: number, plain: Uint8Array |
   }
 }
 
-/** As many keys, with their ids, and nothing in them. */
+/** Removes the key material from a configuration, keeping the key ids. */
 export const withoutKeys = (configuration: Configuration): Configuration => ({
   ...configuration,
   keys: configuration.keys.map(({ id, primary }) => ({ id, primary, key: new Uint8Array(0) })),
 });
 
-/** A copy in which what applications said is zeros. */
+/** Returns a copy with all application payloads zeroed. */
 function blanked(plain: Uint8Array): Uint8Array {
   const copy = Uint8Array.from(plain);
   for (const frame of decodeFrames(copy, prefixBytes) ?? []) {
@@ -141,7 +144,7 @@ function blanked(plain: Uint8Array): Uint8Array {
   return copy;
 }
 
-/** The input again, for an engine whose seal is `openedSeal`. */
+/** Reconstructs an input for an engine that uses `openedSeal`. */
 export function replayed(input: RecordedInput): EngineInput {
   switch (input.type) {
     case 'datagram': {
@@ -166,10 +169,10 @@ export function replayed(input: RecordedInput): EngineInput {
   }
 }
 
-/** In the place of the tag: this datagram was authentic. */
+/** Stored in place of the authentication tag to mark a datagram that was authentic. */
 const isOpened = 1;
 
-/** Opens what was opened when it was recorded, and nothing else. Needs no key. */
+/** A keyless seal for replay. It accepts exactly the datagrams that were authentic when recorded. */
 export const openedSeal = (clusterTag: Seal['clusterTag']): Seal => ({
   clusterTag,
   cipher: () => ({
@@ -179,7 +182,10 @@ export const openedSeal = (clusterTag: Seal['clusterTag']): Seal => ({
   }),
 });
 
-/** Draws what was drawn; `want` is told of what there is none for: then the engine is not the one that was recorded. */
+/**
+ * Replays recorded random draws. `isShort` is set if a draw has no recorded value, which means that the replay has
+ * diverged.
+ */
 export class ReplayedRandom implements Random {
   #left: (number | string)[] = [];
   isShort = false;

@@ -1,4 +1,4 @@
-/** What an engine tells of itself to `systole messaging status` and the metrics. */
+/** Builds the engine's status for `systole net status` and the metrics. */
 import { type EngineContext, never } from './context/engine-context.ts';
 import type { Links } from './transport/links.ts';
 import type { Membership } from './membership/membership.ts';

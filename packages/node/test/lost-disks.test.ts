@@ -36,7 +36,7 @@ describe('two of three nodes that have lost their disks', () => {
     expect(change('n1', 'new')).toMatchObject({ ok: false, code: 'noQuorum' });
     expect(nodes.node('n2').controller.state).toMatchObject({
       quorum: 'lost',
-      quorumReason: expect.stringContaining('n1 and n2 no longer have all that they have acknowledged') as string,
+      quorumReason: expect.stringContaining('n1 and n2 no longer have acknowledged') as string,
       loss: expect.stringContaining('n1 and n2 have lost the configuration, and no member has it') as string,
     });
     nodes.start('n3');

@@ -1,4 +1,7 @@
-/** May this partition act? Votes against a named, remembered base of voters, ties, and the third site's vote. */
+/**
+ * Quorum: decides whether a partition may act. Covers the persistent set of voters, tie breaking, quorum devices, and
+ * tickets between sites.
+ */
 export { ArbiterClient, type ArbiterClientInput } from './arbiter/client.ts';
 export {
   type ArbiterReport,

@@ -220,7 +220,7 @@ describe('members that have forgotten what they acknowledged', () => {
 
     expect(mayKnowMore).toEqual([3]);
     expect(reason).toBe(
-      '2 of 3 votes would do, but n1 no longer has all that it has acknowledged, and the newest configuration may be on n3 alone: switch on n3; "systole quorum force" goes on without',
+      '2 of 3 votes would be enough, but n1 has lost acknowledged data, and the newest configuration may exist only on n3: start n3, or run "systole quorum force" to continue without it',
     );
   });
 

@@ -1,7 +1,7 @@
-# What systole's own fence agents share: reading options as fence agents do, and answering.
+# Common code of Systole's fence agents: option parsing and dispatch.
 #
-# Sourced, not run. Options come as name=value lines on standard input, or for people as --name=value and the usual
-# letters. An agent defines fence_metadata and fence_do ACTION (0 done; for status 0 on, 2 off), then calls: run "$@"
+# Sourced, not run. Options are name=value lines on standard input or, interactively, --name=value and the usual
+# short options. An agent defines fence_metadata and fence_do ACTION (0 done; for status 0 on, 2 off), then calls: run "$@"
 
 option_action=reboot
 option_plug=
@@ -40,7 +40,7 @@ read_options() {
 	done
 }
 
-# A node's name as it may stand in a question or a file name.
+# Whether a node name is safe to use in a request or a file name.
 is_plain_name() {
 	case $1 in
 	'' | *[!a-zA-Z0-9_.-]* | .*) return 1 ;;
@@ -55,14 +55,14 @@ run() {
 	metadata | meta-data) fence_metadata && exit 0 ;;
 	on | off | reboot | status)
 		if ! is_plain_name "$option_plug"; then
-			echo "which host? \"$option_plug\" is no plug" >&2
+			echo "invalid or missing plug name \"$option_plug\"" >&2
 			exit 1
 		fi
 		fence_do "$option_action"
 		;;
 	monitor | list | validate-all) fence_do "$option_action" ;;
 	*)
-		echo "cannot do \"$option_action\"" >&2
+		echo "unsupported action \"$option_action\"" >&2
 		exit 1
 		;;
 	esac

@@ -133,10 +133,10 @@ exit 0
     chmodSync(path, 0o755);
     const found = broken(await findings('fence_liar', {}, 'alpha', [agents]));
     expect(found).toContain(
-      'off of a plug that does not exist: it claims success: a node of that name would be taken for dead',
+      'off of a plug that does not exist: the agent reports success, so a node with that name would wrongly be considered fenced',
     );
     expect(found).toContain(
-      'status after off: off claims success, but status says on: what ran there would be started twice',
+      'status after off: off reports success, but status reports on: resources could be started twice',
     );
   });
 });

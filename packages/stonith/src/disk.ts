@@ -1,4 +1,7 @@
-/** Fencing by messages on shared disks, for programs that do nothing else: they start quickly without the rest of the fencer. */
+/**
+ * A separate entry point for fencing through shared disks, so that helper programs start quickly without loading the
+ * fencer.
+ */
 export * from './disk/disk-command.ts';
 export * from './disk/fence-by-disk.ts';
 export * from './disk/layout.ts';

@@ -1,12 +1,12 @@
 /**
- * The fencer of a node. The node that is asked becomes the originator of the fencing: it asks all members, itself
- * included, what they could do, chooses, has the chosen device run by the node that offered it, and tells all.
- * Any member can originate, run devices, and answer; so the loss of the DC in the middle is no special case.
+ * A node's fencer. The node that receives a request becomes the originator: it asks all members, including itself, for
+ * their devices, chooses one, has the offering node run it, and announces the result. Any member can originate, execute
+ * and answer, so losing the DC during a fencing is not a special case.
  *
- * Here inputs are handed to the part they are for: requests to this node go to `fencing/requests.ts`, what other fencers ask
- * of its devices to `devices/provider.ts`.
+ * This file routes inputs. Local requests go to `fencing/requests.ts`, and requests to use local devices to
+ * `devices/provider.ts`.
  *
- * Semantics: Pacemaker's fencer; `docs/reference/compatibility.md` has the differences.
+ * The semantics follow Pacemaker's fencer; `docs/reference/compatibility.md` lists the differences.
  */
 import type { FencingLevel } from '@systole/cib';
 import { type Instant, type Subsystem, unreachable } from '@systole/kernel';
@@ -109,7 +109,7 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
           this.#provider.timerExpired(id) ||
           this.#powerWatch.timerExpired(id) ||
           this.#requests.timerExpired(id);
-        if (!isKnown) this.#context.reject(`timer ${id} is not one of ours`);
+        if (!isKnown) this.#context.reject(`unknown timer ${id}`);
         break;
       }
       default:
@@ -119,12 +119,12 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
     return effects;
   }
 
-  /** What has been fenced, newest first. */
+  /** The fencing history, newest first. */
   history(): readonly FencingEvent[] {
     return this.#context.history.list();
   }
 
-  /** This very node is being fenced, and the device may be at work. */
+  /** Whether this node is the target of a fencing that may still be in progress. */
   get isTarget(): boolean {
     return this.#context.isTarget;
   }
@@ -142,7 +142,7 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
     }
     const message = checked.value;
     if (from === this.#context.self) {
-      // What this node has said to all comes back to it in the agreed order.
+      // This node's own broadcasts are delivered back to it in total order.
       if (message.kind === 'announcement') this.#requests.placed(message.event.id);
       return;
     }
@@ -204,7 +204,7 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
     const joined = members.filter((name) => !before.includes(name) && name !== self);
     this.#context.calledOff.membersChanged(members, joined, this.#context.now);
     this.#requests.membersChanged(members, joined);
-    // Both sides do so when they meet, so neither has to ask.
+    // Both sides send their history when they meet, so neither needs to request it.
     for (const peer of joined)
       this.#context.send(peer, { kind: 'history', wantsAnswer: false, events: this.history() });
   }
@@ -215,11 +215,14 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
       for (const id of this.#leftAtWork.takeAgainst(node))
         this.#context.emit({ type: 'killProcess', id, signal: 'SIGKILL' });
     if (calledOff.length === 0) return;
-    const reason = `called off: ${node} is a member again, and well`;
+    const reason = `cancelled: ${node} has rejoined and is healthy`;
     this.#provider.callOff(this.#requests.callOff(calledOff, reason), reason);
   }
 
-  /** Fencing of other nodes that was pending then is left out: those nodes know its end, if it has one. */
+  /**
+   * Restores the saved history, except pending operations of other originators. Those nodes know the outcome, if there
+   * is one.
+   */
   #restoreHistory(events: readonly FencingEvent[]): void {
     const { history, self } = this.#context;
     const known = events.filter(({ state, originator }) => state !== 'pending' || originator === self);
@@ -241,12 +244,12 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
 
   #checkLevel({ id, index, devices }: FencingLevel): void {
     if (index < 1 || index > levelIndexMax) {
-      const range = `levels go from 1 to ${levelIndexMax}`;
-      this.#context.reject(`fencing level ${id} has index ${index}; ${range}, it is left out`);
+      const range = `the index must be 1 to ${levelIndexMax}`;
+      this.#context.reject(`fencing level ${id} has index ${index} and is ignored: ${range}`);
     }
     for (const device of devices) {
       if (device !== watchdogDevice && this.#provider.catalog.get(device) === undefined) {
-        this.#context.reject(`fencing level ${id} names ${device}, which is no fence device`);
+        this.#context.reject(`fencing level ${id} refers to ${device}, which is not a fence device`);
       }
     }
   }

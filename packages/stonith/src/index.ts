@@ -1,4 +1,4 @@
-/** The fencer: makes sure that a node cannot act any more, with proof, through the devices the configuration names. */
+/** The fencer: uses the configured fence devices to stop a node from acting, and confirms the result. */
 export { checkFenceAgent, type FenceTrial } from './devices/compliance.ts';
 export * from './context/contract.ts';
 export { targetOf } from './devices/left-at-work.ts';

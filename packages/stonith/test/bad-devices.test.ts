@@ -80,7 +80,7 @@ describe('a device that', () => {
     all.giveAll({ type: 'optionsChanged', options: { watchdogTimeoutMs: 0, isConcurrent: true, goneTimeoutMs: 300 } });
     const ending = await all.fence('n1', off('n2'));
     expect(ending).toMatchObject({ outcome: 'failed' });
-    expect(ending.reason).toContain(`${liar}: claims success, but n2 still answers`);
+    expect(ending.reason).toContain(`${liar}: reported success, but n2 is still responding`);
     expect(actionsOf(honest)).toEqual(['off n2']);
   });
 
@@ -120,7 +120,7 @@ describe('a device that', () => {
     const ending = await fencers(['n1'], device(foreign, { pcmk_off_retries: '1' })).fence('n1', off('n3'));
     expect(ending).toMatchObject({ outcome: 'failed' });
     // A terminal that shows it is not cleared.
-    expect(ending.reason).toContain(String.raw`its agent ended with 42: \x1b[2J\x01no such \x07plug`);
+    expect(ending.reason).toContain(String.raw`the agent exited with code 42: \x1b[2J\x01no such \x07plug`);
   });
 
   test.for([

@@ -170,7 +170,7 @@ describe('a fencing', () => {
     fencers.levels(level('gamma', 1, 'gone'), level('gamma', 2, 'bad'), level('gamma', 3, 'good'));
     const setbacks = [
       'gone: no node can use it for gamma',
-      'bad on alpha: its agent ended with 1: no answer from the power switch',
+      'bad on alpha: the agent exited with code 1: no answer from the power switch',
     ];
     expect(fencers.fence('alpha', 'gamma')).toMatchObject({ outcome: 'ok', devices: ['good'], setbacks });
     fencers.run();
@@ -222,7 +222,7 @@ describe('proof', () => {
     fencers.devices(device('liar', 'fence_a', { pcmk_host_list: 'gamma' }));
     const ended = fencers.fence('alpha', 'gamma');
     expect(ended.outcome).toBe('failed');
-    expect(ended.reason).toContain('liar: claims success, but gamma still answers');
+    expect(ended.reason).toContain('liar: reported success, but gamma is still responding');
     expect(ended.devices).toEqual([]);
   });
 
@@ -233,7 +233,7 @@ describe('proof', () => {
     fencers.devices(device('liar', 'fence_a', { pcmk_host_list: 'gamma' }));
     const ended = fencers.fence('alpha', 'gamma');
     expect(ended.outcome).toBe('failed');
-    expect(ended.reason).toContain('liar: claims success, but gamma still answers');
+    expect(ended.reason).toContain('liar: reported success, but gamma is still responding');
     fencers.give('alpha', { type: 'confirmDown', requestId: 'c', target: 'gamma', by: 'root' });
     expect(fencers.answer('c')).toMatchObject({ outcome: 'refused' });
 
@@ -253,7 +253,7 @@ describe('proof', () => {
     fencers.give('beta', { ...request, requestId: 'joined' });
     const own = fencers.answer('own');
     expect(own.outcome).toBe('failed');
-    expect(own.reason).toContain('liar: claims success, but alpha still answers');
+    expect(own.reason).toContain('liar: reported success, but alpha is still responding');
     fencers.run();
     expect(fencers.answer('joined').outcome).toBe('failed');
     expect(
@@ -679,7 +679,7 @@ describe('the watchdog', () => {
     const fencers = cluster();
     fencers.options({ watchdogTimeoutMs: 10_000, watchdogNodes: ['delta', 'beta'] });
     expect(fencers.fence('alpha', 'gamma').outcome).toBe('noDevice');
-    expect(fencers.fence('alpha', 'beta')).toMatchObject({ outcome: 'failed', reason: 'watchdog: it still answers' });
+    expect(fencers.fence('alpha', 'beta')).toMatchObject({ outcome: 'failed', reason: 'watchdog: the target is still responding' });
     fencers.members(['alpha', 'beta'], false);
     expect(fencers.fence('alpha', 'delta').outcome).toBe('noDevice');
   });

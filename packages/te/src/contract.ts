@@ -2,27 +2,33 @@
 import type { StartTimer, StopTimer, TimerExpired } from '@systole/kernel';
 import type { Transition, TransitionAction } from '@systole/pe';
 
-/** What comes after an aborted transition. Of several aborts the strongest counts: `shutdown`, then `stop`. */
+/**
+ * What follows an aborted transition. If there are several aborts, `shutdown` takes precedence over `stop`, and `stop`
+ * over `restart`.
+ */
 export type AfterAbort = 'restart' | 'stop' | 'shutdown';
 
 export type TransitionInput =
-  /** Begins a transition. The previous one must have ended or been aborted. */
+  /** Starts a transition. The previous one must have ended or been aborted. */
   | { readonly type: 'start'; readonly transitionId: string; readonly transition: Transition }
-  /** What became of an action that was asked for. Late answers of earlier transitions are ignored. */
+  /** The result of a requested action. Results for transitions that have ended are ignored. */
   | {
       readonly type: 'actionEnded';
       readonly transitionId: string;
-      /** Its index in the transition's actions. */
+      /** The action's index in the transition. */
       readonly action: number;
       readonly outcome: 'done' | 'failed' | 'timedOut';
       readonly exitCode?: number;
     }
   /**
-   * An event that the current transition did not foresee. From now on it begins only notifications with at least `priority`.
-   * Its operations in flight continue, and the next transition may start meanwhile.
+   * An event that the current transition did not anticipate. From now on it starts only notifications with at least
+   * `priority`. Its operations in flight continue, and the next transition may start meanwhile.
    */
   | { readonly type: 'abort'; readonly reason: string; readonly priority: number; readonly then: AfterAbort }
-  /** It is not known yet whether news aborts: until `goOn` or `abort` only what an abort would let begin does. */
+  /**
+   * Pauses the transition until `resume` or `abort`, while the caller decides whether an event invalidates it. Only
+   * actions that would survive an abort start meanwhile.
+   */
   | { readonly type: 'hold' }
   | { readonly type: 'goOn' }
   | TimerExpired;
@@ -53,19 +59,19 @@ export interface TransitionEnded {
   readonly type: 'transitionEnded';
   readonly transitionId: string;
   readonly outcome:
-    /** Every action was done. */
+    /** Every action was executed. */
     | 'complete'
-    /** It was cut short, or an action failed: the present status needs a new transition. */
+    /** The transition was aborted or an action failed, so a new one must be planned. */
     | 'aborted'
-    /** As aborted, but no new transition is wanted now. */
+    /** Like `aborted`, but no new transition is wanted. */
     | 'stopped'
-    /** Nothing could go on though nothing had failed: the graph has a loop, which the policy engine must not make. */
+    /** No action failed but none could start: the graph has a cycle, which is a bug in the policy engine. */
     | 'failed';
   readonly then: AfterAbort;
-  /** Why it ended early; absent when complete. */
+  /** Why the transition was aborted or failed, if it was. */
   readonly reason?: string;
   readonly done: number;
   readonly failed: number;
-  /** Actions that were never begun. */
+  /** The number of actions that were never started. */
   readonly skipped: number;
 }

@@ -1,9 +1,11 @@
 /**
- * Executes transitions. An action begins when all that it waits for is done; pseudo-actions are done as soon as they begin.
- * The first failure, or any event that the transition did not foresee, aborts it. A transition never repairs itself.
+ * Executes transitions. An action starts when all its predecessors are done, and pseudo-actions complete immediately.
+ * The first failure, or any unanticipated event, aborts the transition. A transition is never repaired; a new one is
+ * planned instead.
  *
- * Only one transition is current. An aborted one stays until its operations in flight have finished and their notifications
- * are sent, but it does not delay the next. The caller must leave conflicting actions out of that next transition.
+ * Only one transition is current. An aborted one remains until its operations in flight have finished and their
+ * notifications are sent, but it does not delay the next. The caller must leave conflicting actions out of that next
+ * transition.
  */
 import { type Instant, invariant, type Subsystem, unreachable } from '@systole/kernel';
 import type { TransitionAction } from '@systole/pe';
@@ -12,13 +14,13 @@ import { Load } from './load.ts';
 import { Progress } from './progress.ts';
 
 /**
- * The highest priority that an action can have. Points such as "the clone is promoted" have it, and the notifications
- * after them: an agent that was promoted and writes that into the configuration aborts the transition, and the other
- * instances must be told of the promotion all the same.
+ * The highest action priority. Pseudo-actions such as "clone promoted" have it, as do the notifications after them. A
+ * promoted agent that updates the configuration aborts the transition, and the other instances must still be notified
+ * of the promotion.
  */
 export const abortAll = 1_000_000;
 
-/** Actions that set no timeout of their own get this long. The executor's own default is shorter, so it answers first. */
+/** The timeout for actions that specify none. The executor's default is shorter, so it answers first. */
 const timeoutDefaultMs = 60_000;
 
 const strength: Readonly<Record<AfterAbort, number>> = { restart: 0, stop: 1, shutdown: 2 };
@@ -36,7 +38,7 @@ interface Execution {
   isHeld: boolean;
 }
 
-/** An action that has not begun. Without `blocker`, it waits because of a concurrency limit. */
+/** An action that has not started. If `blocker` is absent, it is waiting for a concurrency limit. */
 export interface BlockedAction {
   readonly action: TransitionAction;
   readonly blocker?: TransitionAction;
@@ -53,7 +55,7 @@ export class TransitionEngine implements Subsystem<TransitionInput, TransitionEf
     return this.#current === undefined ? undefined : { id: this.#current.id, counts: this.#current.progress.counts };
   }
 
-  /** The actions of the current transition that have not begun. */
+  /** The actions of the current transition that have not started. */
   blocked(): readonly BlockedAction[] {
     if (this.#current === undefined) return [];
     const { progress } = this.#current;
@@ -94,10 +96,10 @@ export class TransitionEngine implements Subsystem<TransitionInput, TransitionEf
 
   #actionEnded(input: Extract<TransitionInput, { type: 'actionEnded' }>, effects: TransitionEffect[]): void {
     const execution = this.#executions.get(input.transitionId);
-    if (execution?.progress.isRunning(input.action) !== true) return; // it was given up before, or answered twice
+    if (execution?.progress.isRunning(input.action) !== true) return; // a late or duplicate result
     const { progress } = execution;
     const action = progress.transition.actions[input.action];
-    invariant(action !== undefined, 'an action under way is one of the transition');
+    invariant(action !== undefined, 'a running action belongs to the transition');
     effects.push({ type: 'stopTimer', id: timerOf(execution, input.action) });
     if (input.outcome === 'done' || action.canFail === true) {
       progress.done(input.action);
@@ -106,7 +108,7 @@ export class TransitionEngine implements Subsystem<TransitionInput, TransitionEf
     const what =
       input.outcome === 'timedOut'
         ? 'timed out'
-        : `failed${input.exitCode === undefined ? '' : ` with ${input.exitCode}`}`;
+        : `failed${input.exitCode === undefined ? '' : ` with exit code ${input.exitCode}`}`;
     this.#fail(execution, input.action, `${describe(action)} ${what}`, effects);
   }
 
@@ -117,7 +119,7 @@ export class TransitionEngine implements Subsystem<TransitionInput, TransitionEf
       const action = progress.transition.actions[index ?? -1];
       if (index === undefined || action === undefined) continue;
       effects.push({ type: 'actionOverdue', transitionId: execution.id, index });
-      this.#fail(execution, index, `no answer to ${describe(action)} in time`, effects);
+      this.#fail(execution, index, `timed out waiting for the result of ${describe(action)}`, effects);
     }
   }
 
@@ -141,14 +143,14 @@ export class TransitionEngine implements Subsystem<TransitionInput, TransitionEf
           };
   }
 
-  /** Begins all that may begin, and ends the transition when nothing is under way and nothing more may begin. */
+  /** Starts every action that is ready, and ends the transition when nothing is running and nothing more can start. */
   #goOn(execution: Execution, effects: TransitionEffect[]): void {
     const { id, progress, abort, isHeld } = execution;
     const floor = abort?.priority ?? (isHeld ? abortAll : undefined);
     const isAllowed = (action: TransitionAction): boolean => floor === undefined || survivesAbort(action, floor);
     for (let index = progress.begin(isAllowed); index !== undefined; index = progress.begin(isAllowed)) {
       const action = progress.transition.actions[index];
-      invariant(action !== undefined, 'an action that begins is one of the transition');
+      invariant(action !== undefined, 'a started action belongs to the transition');
       if (action.kind === 'pseudo') {
         progress.done(index);
       } else {
@@ -171,7 +173,10 @@ export class TransitionEngine implements Subsystem<TransitionInput, TransitionEf
   }
 }
 
-/** Only notifications: the next transition is planned without knowing what an aborted one would still begin. */
+/**
+ * Only notifications survive an abort, because the next transition is planned without knowing what the aborted one will
+ * still start.
+ */
 const survivesAbort = ({ kind, operation, priority = 0 }: TransitionAction, floor: number): boolean =>
   priority >= floor && (kind === 'pseudo' || operation === 'notify');
 
@@ -183,12 +188,12 @@ function ended({ id, progress, abort }: Execution): TransitionEnded {
     return { ...base, outcome, then: abort.then, reason: abort.reason };
   }
   if (waiting === 0) return { ...base, outcome: 'complete', then: 'restart' };
-  return { ...base, outcome: 'failed', then: 'restart', reason: `${waiting} actions wait for each other in a loop` };
+  return { ...base, outcome: 'failed', then: 'restart', reason: `${waiting} actions are blocked by a dependency cycle` };
 }
 
 const timerOf = (execution: Execution, index: number): string => `te.${execution.id}.${index}`;
 
-/** How long to wait for an answer: what the action may take, and the time messages may take both ways. */
+/** How long to wait for a result: the action's own timeout, plus `cluster-delay` for the round trip. */
 function answerTimeoutMs(execution: Execution, action: TransitionAction): number {
   const { clusterDelayMs, fencingTimeoutMs } = execution.progress.transition.settings;
   const own = action.timeoutMs ?? timeoutDefaultMs;

@@ -3,12 +3,12 @@ import type { Transition, TransitionAction } from '@systole/pe';
 
 export class Load {
   #total = 0;
-  /** Operations of agents, by node. */
+  /** Resource operations in flight, by node. */
   readonly #operations = new Map<string, number>();
-  /** Live migrations, by source and by target. */
+  /** Live migrations in flight, counted on both the source and the target. */
   readonly #migrations = new Map<string, number>();
 
-  /** No limit applies to fencing. */
+  /** Whether the limits allow the action to start. No limit applies to fencing. */
   admits(action: TransitionAction, settings: Transition['settings']): boolean {
     const { kind, node = '' } = action;
     if (kind === 'pseudo' || kind === 'fence') return true;
@@ -18,7 +18,7 @@ export class Load {
     return migrationLimit < 0 || endsOf(action).every((end) => (this.#migrations.get(end) ?? 0) < migrationLimit);
   }
 
-  /** `by`: 1 when the action begins, -1 when it ends. */
+  /** `by` is 1 when the action starts and -1 when it ends. */
   count(action: TransitionAction, by: number): void {
     const { kind, node = '' } = action;
     this.#total += by;
@@ -26,7 +26,7 @@ export class Load {
     for (const end of endsOf(action)) this.#migrations.set(end, (this.#migrations.get(end) ?? 0) + by);
   }
 
-  /** False if nothing is in flight, so that no limit can be freed by waiting. */
+  /** Whether any action is in flight. If not, waiting cannot free up a limit. */
   get isBusy(): boolean {
     return this.#total > 0;
   }

@@ -1,6 +1,6 @@
 /**
- * How far a transition has come: which actions are done, which may begin. Each action counts the predecessors it still
- * waits for, so the end of one costs only a look at its successors, however large the graph.
+ * Tracks which actions of a transition are done and which may start. Each action counts its unfinished predecessors, so
+ * completing one touches only its successors, however large the graph.
  */
 import { invariant } from '@systole/kernel';
 import type { Transition, TransitionAction } from '@systole/pe';
@@ -13,7 +13,7 @@ export class Progress {
   readonly #states: State[];
   readonly #waitsFor: Int32Array;
   readonly #successors: readonly (readonly number[])[];
-  /** Ready to begin, highest priority first; ties go to the lower index. */
+  /** The actions that are ready to start, highest priority first, then by index. */
   readonly #ready: number[];
   readonly #count = { waiting: 0, running: 0, done: 0, failed: 0 };
   readonly #load: Load;
@@ -45,17 +45,20 @@ export class Progress {
     return this.#states[index] === 'running';
   }
 
-  /** Indexes of the actions under way, in order. */
+  /** The indexes of the running actions, in ascending order. */
   running(): readonly number[] {
     return [...this.#states.entries()].filter(([, state]) => state === 'running').map(([index]) => index);
   }
 
-  /** True if an allowed action has all its predecessors done and has not begun. */
+  /** Whether any allowed action is ready to start. */
   hasReady(isAllowed: (action: TransitionAction) => boolean): boolean {
     return this.#ready.some((index) => isAllowed(this.#action(index)));
   }
 
-  /** For each action that has not begun, an action in flight that it waits for; undefined where only a limit holds it back. */
+  /**
+   * Maps each action that has not started to a running action that it depends on, or to undefined if only a limit holds
+   * it back.
+   */
   blockers(): ReadonlyMap<number, number | undefined> {
     const blockers = new Map<number, number | undefined>();
     const follow = (roots: readonly (readonly [number, number | undefined])[]): void => {
@@ -72,8 +75,8 @@ export class Progress {
   }
 
   /**
-   * Takes the next action that may begin, and counts it as running. Undefined if none may: all wait for others, or
-   * limits are reached, or `isAllowed` rejects all that are ready.
+   * Marks the next startable action as running, and returns its index. Returns undefined if every action is waiting for
+   * a predecessor or a limit, or is rejected by `isAllowed`.
    */
   begin(isAllowed: (action: TransitionAction) => boolean): number | undefined {
     const position = this.#ready.findIndex((index) => {
@@ -88,7 +91,7 @@ export class Progress {
     return index;
   }
 
-  /** An action under way was done, or failed in a way the transition can live with; its successors may become ready. */
+  /** Marks a running action as done (or as a tolerated failure), which may make its successors ready. */
   done(index: number): void {
     this.#leaveRunning(index, 'done');
     const before = this.#ready.length;
@@ -100,13 +103,13 @@ export class Progress {
     if (this.#ready.length > before) this.#sort();
   }
 
-  /** An action under way failed; what waits for it will not begin. */
+  /** Marks a running action as failed. Its successors will never start. */
   failed(index: number): void {
     this.#leaveRunning(index, 'failed');
   }
 
   #leaveRunning(index: number, state: 'done' | 'failed'): void {
-    invariant(this.isRunning(index), 'only an action under way can end');
+    invariant(this.isRunning(index), 'only a running action can end');
     this.#enter(index, state);
     this.#load.count(this.#action(index), -1);
   }

@@ -1,25 +1,27 @@
-/** What alerts may tell of. A failed fencing is not here: the fencers tell each other of it. */
+/** Events that can trigger alerts. Failed fencing is not included, because the fencers announce it to each other. */
 import type { OperationRecord } from '@systole/cib';
 
 export type AlertEvent = {
-  /** Tells this event from all others; the same at all members of the view in which it was seen. */
+  /** A unique id, identical on all members of the view in which the event occurred. */
   readonly id: string;
-  /** The node that it is about. */
+  /** The node that the event concerns. */
   readonly node: string;
 } &
-  /** `reason`: what was seen of a node that is lost. */
+  /** For a lost node, `reason` describes what was observed. */
   (
     | { readonly kind: 'node'; readonly state: 'member' | 'left' | 'lost'; readonly reason?: string }
     | {
         readonly kind: 'resource';
-        /** Its name in the history. */
+        /** The resource's name in the operation history. */
         readonly resource: string;
         readonly record: OperationRecord;
         readonly expectedExitCode: number;
         readonly hasSucceeded: boolean;
       }
-    /** A resource that should be running runs nowhere, or (`isOver`) runs again. `node` is the DC. */
+    /**
+     * A resource that should be running is not running anywhere or, if `isOver`, is running again. `node` is the DC.
+     */
     | { readonly kind: 'outage'; readonly resource: string; readonly isOver: boolean }
-    /** An attribute that lasts until the node leaves; null: it was removed. */
+    /** A transient node attribute has changed. `value` is null if it was deleted. */
     | { readonly kind: 'attribute'; readonly name: string; readonly value: string | null }
   );

@@ -1,8 +1,8 @@
 /**
  * Inputs, effects and options of the cluster resource manager.
  *
- * It knows nodes by name and messages as plain JSON, and knows nothing of datagrams, processes, fence devices or files:
- * `node/src/routing/crm-router.ts` turns these effects into inputs of the parts that do.
+ * It identifies nodes by name and treats messages as plain JSON. It knows nothing of datagrams, processes, fence
+ * devices or files: `crm-router.ts` in package `node` turns its effects into inputs for the subsystems that do.
  */
 import type { AgentName, Change, Cib, OperationResult, ReplicaState, ResourceHistory } from '@systole/cib';
 import type { Epoch, ErrorCode, Instant, Random, StartTimer, StopTimer, TimerExpired } from '@systole/kernel';
@@ -12,28 +12,31 @@ import type { Alerted, ControllerMessage, Position, Relayed } from './messages.t
 
 export interface ViewMember {
   readonly name: string;
-  /** Tells this run of the node's daemon from previous ones. */
+  /** Distinguishes this run of the node's daemon from earlier ones. */
   readonly incarnation: number;
 }
 
 export interface DepartedMember extends ViewMember {
-  /** Only `left` is clean; after anything else its services may still run. */
+  /** Only `left` is a clean departure. After any other, the node may still be running resources. */
   readonly cause: string;
-  /** So long this node had not heard it. */
+  /** The time since this node last heard from the departed node. */
   readonly silentMs?: number;
 }
 
 export type CrmInput =
-  /** Instead of `expectedNodes`: one of them is gone for good. */
+  /** Replaces `expectedNodes`, after a node has been removed permanently. */
   | { readonly type: 'expectNodes'; readonly nodes: readonly string[] }
-  /** The local resource manager knows what runs here. Until then this node takes part, but gets no resources. */
+  /**
+   * The local resource manager knows which resources are running here. Until then, this node is a member but is given
+   * no resources.
+   */
   | { readonly type: 'lrmReady'; readonly history: readonly ResourceHistory[] }
-  /** The view ends; what is delivered until `viewInstalled` is delivered to exactly these members. */
+  /** The view is ending. Messages delivered between now and `viewInstalled` reach exactly these members. */
   | { readonly type: 'viewEnding'; readonly survivors: readonly string[] }
   | {
       readonly type: 'viewInstalled';
       readonly number: number;
-      /** In order of rank. */
+      /** The members in rank order. */
       readonly members: readonly ViewMember[];
       readonly departed: readonly DepartedMember[];
     }
@@ -42,24 +45,26 @@ export type CrmInput =
       readonly type: 'quorum';
       readonly state: 'held' | 'uncertain' | 'lost';
       readonly reason: string;
-      /** From so long after the view's activation on, no other partition believes itself quorate. */
+      /** The delay after the view's activation from which no other partition can still consider itself quorate. */
       readonly exclusiveAfterMs?: number;
     }
-  /** A message in the agreed order. `message` is what came off the wire: checked here. */
+  /** A message delivered in total order. `message` is unvalidated wire data. */
   | {
       readonly type: 'delivered';
       readonly from: string;
       readonly position: Position;
       readonly isTransitional: boolean;
-      /** For a message of this node: the id it was sent with. */
+      /** For a message sent by this node: the id that it was sent with. */
       readonly messageId?: number;
       readonly message: unknown;
     }
-  /** A message of this node has no place in the order, and those who move on with this node never see it. */
+  /**
+   * A message from this node was never ordered. No node that moves to the next view together with this one delivers it.
+   */
   | { readonly type: 'rejected'; readonly messageId: number; readonly reason: string }
   /** The policy engine's answer to `schedule`. */
   | { readonly type: 'scheduled'; readonly scheduleId: number; readonly outcome: ScheduleOutcome }
-  /** An operation of the local resource manager has a result. */
+  /** The local resource manager has completed an operation. */
   | ({ readonly type: 'operationEnded' } & OperationResult)
   | {
       readonly type: 'operationCancelled';
@@ -81,50 +86,56 @@ export type CrmInput =
       readonly outcome: 'ok' | 'failed' | 'timedOut' | 'noDevice' | 'refused';
       readonly devices: readonly string[];
       readonly executor?: string;
-      /** As it was asked for. */
+      /** The incarnation given in the request. */
       readonly incarnation?: number;
       readonly reason: string;
     }
   /** These fence devices report a node in its grace period as powered off. */
   | { readonly type: 'poweredOff'; readonly target: string; readonly devices: readonly string[] }
   | { readonly type: 'request'; readonly requestId: string; readonly request: ClientRequest }
-  /** A remote node that this one holds has told something. */
+  /** A message from a remote node that this member holds. */
   | ({ readonly type: 'remoteTold' } & Omit<Relayed, 'type'>)
-  /** Whether this node can reach a remote node; `reason`: why not. */
+  /** Whether this node can reach a remote node. If not, `reason` explains why. */
   | { readonly type: 'remoteReached'; readonly node: string; readonly isReached: boolean; readonly reason: string }
-  /** An operator has the members go on, though they have lost their CIB and no other has one. */
+  /** The operator lets the members proceed although they have lost their CIB and no other member has one. */
   | { readonly type: 'acceptLoss' }
-  /** This node has told a recipient of alerts: the others need not. */
+  /** This node has notified an alert recipient, so the others need not. */
   | Alerted
-  /** Leave in order: resources first. */
+  /** Shut down gracefully: stop or move the resources, then leave. */
   | { readonly type: 'shutDown'; readonly reason: string }
   | TimerExpired;
 
 export type ScheduleOutcome =
   | { readonly type: 'transition'; readonly transition: Transition }
-  /** The policy engine could not make sense of the CIB. */
+  /** The policy engine could not process the CIB. */
   | { readonly type: 'failed'; readonly message: string };
 
-/** What an operator, a tool or an agent asks of this node. Exactly one `answer` each. */
+/** A request to this node from an operator, a tool or an agent. Each gets exactly one `answer`. */
 export type ClientRequest =
   | {
       readonly type: 'change';
       readonly change: Change;
       readonly user: string;
       readonly command?: string;
-      /** Refused unless the configuration is still of this epoch. */
+      /** The change is rejected unless the configuration still has this epoch. */
       readonly ifEpoch?: number;
     }
-  /** Sets (null: removes) transient attributes of a node; after `dampenMs` without another change of the same name. */
+  /**
+   * Sets transient node attributes, or deletes those that are null. With `dampenMs`, waits until the node's attributes
+   * have been unchanged for that long.
+   */
   | {
       readonly type: 'setAttributes';
       readonly node: string;
       readonly values: Readonly<Record<string, string | null>>;
-      /** Agents' notes to each other: no decision depends on them, so none is made again because of them. */
+      /**
+       * Private attributes are for communication between agents. No decision depends on them, so they trigger no new
+       * plan.
+       */
       readonly isPrivate?: true;
       readonly dampenMs?: number;
     }
-  /** Forgets failures (or, with `isWhole`, all that is known) of resources, so that they are looked at afresh. */
+  /** Clears the failures of resources or, with `isWhole`, their entire history, so that they are probed again. */
   | {
       readonly type: 'cleanUp';
       readonly resource?: string;
@@ -132,13 +143,15 @@ export type ClientRequest =
       readonly operation?: string;
       readonly intervalMs?: number;
       readonly isWhole: boolean;
-      /** What runs is another manager's from now on. */
+      /** The running resources are being handed over to another cluster manager. */
       readonly isGivenAway?: true;
     }
-  /** What runs there of a resource counts as failed, whatever its agent says. `resource` is its name in the history. */
+  /**
+   * Marks a resource as failed on a node, regardless of what its agent reports. `resource` is its name in the history.
+   */
   | { readonly type: 'markFailed'; readonly resource: string; readonly node: string }
   | { readonly type: 'fence'; readonly target: string; readonly action: 'off' | 'reboot' | 'on'; readonly user: string }
-  /** All members let the node in at once that they keep out, or another machine of its name. */
+  /** Makes all members readmit a flap-damped node immediately, or admit another machine under its name. */
   | { readonly type: 'readmit'; readonly node: string }
   /** An operator confirms that the node is down. */
   | { readonly type: 'confirmDown'; readonly target: string; readonly user: string };
@@ -153,20 +166,23 @@ export type Answer =
     };
 
 /**
- * What was asked with this `schedule` is carried out as a transition, or could not be decided: its input is worth keeping.
- * Nothing waits for it.
+ * Asks the host to save the input of a `schedule`, because it produced a transition or made the policy engine fail.
+ * Nothing waits for the save.
  */
 export interface KeepInput {
   readonly type: 'keepInput';
   readonly scheduleId: number;
   readonly transitionId: string;
-  /** 0: the policy engine failed, and there is no transition. */
+  /** The transition's number; 0 if the policy engine failed. */
   readonly number: number;
   readonly cause: string;
 }
 
 export type CrmEffect =
-  /** To all members, this node included, in the agreed order. `durable`: on a quorum's disks before it is delivered. */
+  /**
+   * Sends a message to all members, including this node, in total order. A `durable` message is stored by a quorum
+   * before delivery.
+   */
   | {
       readonly type: 'send';
       readonly messageId: number;
@@ -199,10 +215,10 @@ export type CrmEffect =
       readonly operation: string;
       readonly intervalMs: number;
     }
-  /** Reset this machine now, as `no-quorum-policy=fence` asks. */
+  /** Reset this machine immediately, as `no-quorum-policy=fence` requires. */
   | { readonly type: 'resetSelf'; readonly reason: string }
   | { readonly type: 'markFailed'; readonly resource: string }
-  /** Another node is ordered to migrate a resource to this one. */
+  /** Another node has been instructed to migrate a resource to this one. */
   | { readonly type: 'expectArrival'; readonly request: Extract<CrmEffect, { type: 'execute' }> }
   | { readonly type: 'readmit'; readonly node: string }
   | {
@@ -222,7 +238,7 @@ export type CrmEffect =
       readonly countsSilence?: boolean;
       readonly client: string;
       readonly isManual?: boolean;
-      /** The target's; it comes back with the result. */
+      /** The target's incarnation, which is returned with the result. */
       readonly incarnation?: number;
     }
   | {
@@ -232,19 +248,19 @@ export type CrmEffect =
       readonly by: string;
       readonly incarnation?: number;
     }
-  /** The fencer is to poll the power state of exactly these nodes. */
+  /** Replaces the set of nodes whose power state the fencer polls. */
   | { readonly type: 'watchPower'; readonly targets: readonly string[] }
   /** A lost node's grace period has begun: flap damping must not keep it out. */
   | { readonly type: 'expectReturn'; readonly node: string; readonly withinMs: number }
-  /** A node is a full member: what runs there is known. */
+  /** A node is a full member: it has reported which resources it is running. */
   | {
       readonly type: 'memberJoined';
       readonly node: string;
       readonly incarnation: number;
-      /** While it was away it has begun nothing that others may have begun as well. */
+      /** While disconnected, the node started nothing that the others may also have started. */
       readonly hasKeptRules: boolean;
     }
-  /** The CIB is another now. `isWhole`: taken over from another member, so the copy on disk is to be replaced. */
+  /** The CIB has changed. If `isWhole`, it was adopted from another member, and the copy on disk must be replaced. */
   | {
       readonly type: 'cibChanged';
       readonly before: Cib;
@@ -252,29 +268,29 @@ export type CrmEffect =
       readonly isConfiguration: boolean;
       readonly isWhole: boolean;
     }
-  /** This node's copy is that of the view: durable entries may now be stored on top of it. */
+  /** This node has the view's agreed CIB, so durable entries may now be stored on top of it. */
   | { readonly type: 'integrated'; readonly number: number; readonly dc: string }
-  /** This node's copy is that of a quorate view: nothing that was acknowledged is missing in it. */
+  /** This node has the CIB of a quorate view, so it contains every acknowledged change. */
   | { readonly type: 'confirmed' }
   | { readonly type: 'answer'; readonly requestId: string; readonly answer: Answer }
-  /** Leave the membership now: nothing runs here any more, or the wait for that is over. */
+  /** Leave the membership now, because all resources have stopped or the wait for them has timed out. */
   | { readonly type: 'leave'; readonly reason: string; readonly isClean: boolean }
-  /** For a remote node that this one holds. */
+  /** Forwards a command to a remote node that this member holds. */
   | { readonly type: 'relay'; readonly node: string; readonly term: string; readonly order: RemoteOrder }
-  /** Connections of this node to remote nodes end, all or that to `node`; whoever may connect makes them anew. */
+  /** Closes this node's connection to `node`, or to all remote nodes. Any eligible member may then reconnect. */
   | { readonly type: 'releaseRemotes'; readonly node?: string; readonly reason: string }
-  /** What a remote node has told up to this number is known to all members. */
+  /** All members have received the remote node's messages up to this number. */
   | { readonly type: 'acknowledge'; readonly node: string; readonly number: number }
-  /** Something that alerts may tell of: the same at all members of the view, in the same order. */
+  /** An event for alerts. All members of the view emit the same events in the same order. */
   | { readonly type: 'alert'; readonly event: AlertEvent }
-  /** A member has told a recipient of alerts. */
+  /** A member has notified an alert recipient. */
   | Alerted
-  /** Something for log, timeline and event stream; also everything that waits for a state looks again. */
+  /** An event for the log, the timeline and the event stream. It also wakes clients that are waiting for a state. */
   | Report
   | StartTimer
   | StopTimer;
 
-/** What a remote node's executor can be asked for. */
+/** The commands that a remote node's executor accepts. */
 export type RemoteOrder = Extract<
   CrmEffect,
   { type: 'execute' | 'cancel' | 'markFailed' | 'expectArrival' | 'forget' }
@@ -283,7 +299,7 @@ export type RemoteOrder = Extract<
 export interface Report {
   readonly type: 'report';
   readonly level: 'error' | 'warn' | 'info' | 'debug';
-  /** Stable: scripts rely on it. `node.lost`, `dc.elected`, `resource.failed`, … */
+  /** A stable event name on which scripts rely: `node.lost`, `dc.elected`, `resource.failed`, … */
   readonly event: string;
   readonly text: string;
   readonly fields: Readonly<Record<string, unknown>>;
@@ -300,24 +316,30 @@ export interface LastCommit {
 export interface CrmOptions {
   readonly self: string;
   readonly incarnation: number;
-  /** Nodes that the node's own file expects; each is entered into the CIB when the partition first has quorum. */
+  /** The nodes listed in the configuration file. Each is added to the CIB when the partition first has quorum. */
   readonly expectedNodes: readonly string[];
-  /** Entered as `fencing-grace` together with the first nodes of a new cluster. */
+  /** The `fencing-grace` value to set when the first nodes of a new cluster are added. */
   readonly initialGraceMs?: number | undefined;
   readonly random: Random;
   readonly wallClock: () => Epoch;
-  /** For dates in rules; absent: UTC. */
+  /** The time zone for dates in rules. Defaults to UTC. */
   readonly timeZone?: string;
-  /** Asked before anything is started or fenced: what was last said of quorum may be old news. Absent: it never is. */
+  /**
+   * Checked before anything is started or fenced, because the last `quorum` input may be outdated. If absent, that
+   * input is trusted.
+   */
   readonly isQuorumHeldNow?: () => boolean;
-  /** What survived of the CIB; absent at the first start. `hasLost`: it is an older one, or nothing, and the newest is gone. */
+  /**
+   * The CIB recovered from disk; absent on first start. `hasLost` means that the newest copy was lost, and this one is
+   * older or empty.
+   */
   readonly saved?: {
     readonly state: ReplicaState;
     readonly lineage: number;
     readonly hasLost?: boolean;
     readonly lastCommit?: LastCommit | undefined;
   };
-  /** After so long this node's watchdog resets it. 0: it has none; absent: that is not known. */
+  /** This node's watchdog timeout. 0 if it has no watchdog; absent if unknown. */
   readonly watchdogMs?: number;
   /** The node's disk was last used by another machine. */
   readonly isCopiedMachine?: boolean;

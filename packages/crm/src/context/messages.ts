@@ -1,29 +1,32 @@
 /**
- * What controllers say to each other, always to all members and in the agreed order. Every member applies the same
- * messages to the same CIB, so the replicas stay equal byte for byte.
+ * Messages between controllers. Each is sent to all members in total order. Every member applies the same messages to
+ * the same CIB, so the replicas stay byte-identical (state machine replication).
  *
- * | message | from | for |
+ * | message | sender | purpose |
  * |---|---|---|
- * | `hello` | every member of a new view that not all came to together | whose CIB is the newest |
- * | `state` | the member that has it | the whole CIB; from here on all are equal |
+ * | `hello` | each member of a merged view | finds the newest CIB |
+ * | `state` | the member with the newest CIB | the whole CIB, which makes all replicas equal |
  * | `statePart` | the same | a piece of a CIB that is too large for one message |
- * | `join` | a member that the CIB does not know as such | what runs on it |
- * | `change` | any member, for a client | a change of the configuration |
+ * | `join` | a member that the CIB does not list as one | the resources running on it |
+ * | `change` | any member, for a client | a configuration change |
  * | `perform` | the DC | an action of its transition, for one member |
- * | `result`, `cancelled`, `forgotten`, `refused` | the member that performed it | what became of it |
- * | `attributes` | any member | transient attributes of a node |
- * | `cleaned` | any member, for a client | failures or history that are to be forgotten |
- * | `markFailed` | any member, for a client | a resource that counts as failed on a node, whose own `result` follows |
- * | `readmit` | any member, for a client | a node that all let in at once |
- * | `fenced` | the member whose fencer was asked | a node that certainly does not run any more |
- * | `gaveWay` | a member that has taken over another's CIB | its own configuration, for the history |
- * | `alerted` | the member that has told a recipient | events that no other member has to tell any more |
- * | `relayed` | the holder of a remote node | what the node has told: one of the messages above |
- * | `maintained` | the DC | which remote nodes are in maintenance |
- * | `newRemotes` | the DC | remote nodes that this cluster begins to know: nothing of it has run there |
- * | `waiting` | the DC | what its actions wait for, for `status`. The DC has the lowest feature set, so all members know this message |
- * | `outages` | the DC | resources that should be running and run nowhere, for alerts |
- * | `settled` | the DC | the status as of a position is what the policy engine wants |
+ * | `migrating` | any member | repeats an open migration for a target that has joined |
+ * | `result`, `cancelled`, `forgotten`, `refused` | the member that ran the action | its outcome |
+ * | `attributes` | any member | a node's transient attributes |
+ * | `cleaned` | any member, for a client | clears failures or history |
+ * | `markFailed` | any member, for a client | marks a resource as failed; the node's `result` follows |
+ * | `readmit` | any member, for a client | readmits a node immediately |
+ * | `fenced` | the member that requested the fencing | confirms that a node is down |
+ * | `gaveWay` | a member that adopted another CIB | its superseded configuration, for the history |
+ * | `alerted` | the member that notified a recipient | events that no other member needs to deliver |
+ * | `relayed` | the holder of a remote node | one of the messages above, on that node's behalf |
+ * | `maintained` | the DC | the remote nodes that are in maintenance |
+ * | `newRemotes` | the DC | new remote nodes, on which nothing has run yet |
+ * | `waiting` | the DC | what its actions are waiting for, for `status` |
+ * | `outages` | the DC | resources that should be running but are not, for alerts |
+ * | `settled` | the DC | nothing is left to do as of a given position |
+ *
+ * The DC has the lowest feature set, so all members understand every message that it sends.
  */
 import type { Change, CibVersion, Configuration, OperationResult, ReplicaState, ResourceHistory } from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
@@ -31,7 +34,7 @@ import type { TransitionAction } from '@systole/pe';
 import { Ajv } from 'ajv';
 import { Type } from 'typebox';
 
-/** A place in the agreed order: comparable within a view and across the views of a quorate lineage. */
+/** A position in the total order. Comparable within a view, and across the views of a quorate lineage. */
 export interface Position {
   readonly view: number;
   readonly sequence: number;
@@ -40,22 +43,22 @@ export interface Position {
 export interface Hello {
   readonly type: 'hello';
   readonly incarnation: number;
-  /** Number of the last quorate view in which this node's CIB was that of the view; the higher has the newer CIB. */
+  /** The number of the last quorate view whose CIB this node had. A higher lineage means a newer CIB. */
   readonly lineage: number;
   readonly version: CibVersion;
-  /** Of this node's CIB. A member whose digest differs from that of the newest CIB must join again. */
+  /** The digest of this node's CIB. A member whose digest differs from that of the newest CIB must join again. */
   readonly digest: string;
-  /** What this node's program can do. A member with the lowest one becomes DC, so that all understand its orders. */
+  /** This node's feature set. A member with the lowest one becomes DC, so that all members understand its commands. */
   readonly featureSet: number;
-  /** This node had a CIB and has lost it. `lineage` and `version` are 0: it counts for nothing where the newest is chosen. */
+  /** This node had a CIB and has lost it. `lineage` and `version` are 0, so it is not chosen as the newest. */
   readonly hasLost?: boolean;
-  /** Of the record before the one that it has lost, where that is whole: the last resort. */
+  /** The age of the copy before the lost one, if that is intact. Used only as a last resort. */
   readonly previous?: CibAge;
-  /** An operator has the members go on with what they have. */
+  /** The operator has let the members proceed with whatever CIB they have. */
   readonly isForced?: boolean;
 }
 
-/** Tells the newer of two CIBs. */
+/** The fields that determine which of two CIBs is newer. */
 export interface CibAge {
   readonly lineage: number;
   readonly version: CibVersion;
@@ -79,15 +82,15 @@ export interface Join {
   readonly incarnation: number;
   readonly history: readonly ResourceHistory[];
   readonly attributes: Readonly<Record<string, string>>;
-  /** What it began while others were lost to it. */
+  /** The operations that the node started while other nodes were lost to it. */
   readonly begunAlone?: readonly Begun[];
-  /** After so long without its daemon its watchdog resets it. 0: it has none; absent: that is not known. */
+  /** The node's watchdog timeout. 0 if it has no watchdog; absent if unknown. */
   readonly watchdogMs?: number;
 }
 
-/** An operation that a node has begun while others were lost to it. */
+/** An operation that a node started while other nodes were lost to it. */
 export interface Begun {
-  /** Its name in the history. */
+  /** The resource's name in the operation history. */
   readonly resource: string;
   readonly operation: string;
 }
@@ -100,7 +103,7 @@ export interface ChangeMessage {
   readonly change: Change;
   readonly user: string;
   readonly command?: string;
-  /** Seconds since 1970 at the sender. */
+  /** The sender's time, in seconds since the Unix epoch. */
   readonly at: number;
   readonly ifEpoch?: number;
 }
@@ -113,7 +116,7 @@ export interface Perform {
   readonly action: TransitionAction;
 }
 
-/** An order to migrate, once more, for its target. Nobody carries it out. */
+/** A copy of a migration command, for the information of its target. No node executes it. */
 interface Migrating extends Omit<Perform, 'type'> {
   readonly type: 'migrating';
 }
@@ -136,7 +139,7 @@ interface Forgotten {
   readonly records?: readonly string[];
 }
 
-/** The node did not begin what it was asked for: nothing has happened. */
+/** The node did not start the requested operation, so nothing has changed. */
 export interface Refused {
   readonly type: 'refused';
   readonly operationId: string;
@@ -147,13 +150,16 @@ export interface Refused {
 export interface Attributes {
   readonly type: 'attributes';
   readonly node: string;
-  /** Null removes. */
+  /** A null value deletes the attribute. */
   readonly values: Readonly<Record<string, string | null>>;
-  /** No decision depends on them. */
+  /** No decision depends on private attributes. */
   readonly isPrivate?: true;
-  /** Set for a transition's action: its end. */
+  /** Set if this message completes an action of a transition. */
   readonly operationId?: string;
-  /** A resource whose failures these were: the record of the last one goes too, where later ones tell how it is. */
+  /**
+   * The resource whose fail counts are being cleared. Its last failure record is removed too, if later records
+   * supersede it.
+   */
   readonly failuresOf?: string;
 }
 
@@ -164,7 +170,7 @@ export interface Cleaned {
   readonly operation?: string;
   readonly intervalMs?: number;
   readonly isWhole: boolean;
-  /** What runs is another manager's from now on: nodes do not look for it any more. */
+  /** The running resources are being handed over to another cluster manager, so nodes no longer probe for them. */
   readonly isGivenAway?: true;
 }
 
@@ -174,7 +180,7 @@ interface MarkFailed {
   readonly node: string;
 }
 
-/** An operator lets a node in that members keep out. */
+/** An operator readmits a node that the members are keeping out. */
 interface Readmit {
   readonly type: 'readmit';
   readonly node: string;
@@ -187,44 +193,44 @@ export interface Fenced {
   readonly action: 'off' | 'reboot' | 'on';
   readonly devices: readonly string[];
   readonly executor?: string;
-  /** The target's, when the fencing was ordered; 0: none was known. */
+  /** The target's incarnation when the fencing was requested; 0 if unknown. */
   readonly incarnation?: number;
-  /** Seconds since 1970 at the sender. */
+  /** The sender's time, in seconds since the Unix epoch. */
   readonly at: number;
 }
 
-/** A configuration that another one has replaced when two parts of the cluster met: it is kept in the history. */
+/** A configuration that was superseded when two partitions merged. It is kept in the history. */
 export interface GaveWay {
   readonly type: 'gaveWay';
   readonly configuration: Configuration;
-  /** Says what it is, alike at all members that had it: it is kept once. */
+  /** A description, identical on all members that had the configuration, so that it is kept only once. */
   readonly what: string;
-  /** Seconds since 1970, of its last change. */
+  /** The time of its last change, in seconds since the Unix epoch. */
   readonly at: number;
 }
 
-/** A recipient of alerts has been told of these events, or never will be. */
+/** These events have been delivered to an alert recipient, or have been given up on. */
 export interface Alerted {
   readonly type: 'alerted';
   readonly recipient: string;
   readonly events: readonly string[];
 }
 
-/** What a remote node has told, or its holder says of it. It counts if its sender is the holder, under the present term. */
+/** A message from, or about, a remote node. It is valid only if sent by the node's holder under the current term. */
 export interface Relayed {
   readonly type: 'relayed';
   readonly node: string;
   readonly term: string;
-  /** Of the last thing that the node's executor has told, in its count; absent: the holder itself says it. */
+  /** The sequence number of the remote executor's latest message. Absent if the message originates with the holder. */
   readonly number?: number;
   readonly message: Join | ResultMessage | Cancelled | Forgotten | Refused;
-  /** With a join: what the node had told before it, and may not be known. */
+  /** With a join: earlier messages from the node that the cluster may have missed. */
   readonly missed?: readonly { readonly number: number; readonly message: ResultMessage | Cancelled | Forgotten }[];
 }
 
 interface Maintained {
   readonly type: 'maintained';
-  /** Remote nodes by id. */
+  /** The maintenance state of remote nodes, by id. */
   readonly nodes: Readonly<Record<string, boolean>>;
 }
 
@@ -233,14 +239,14 @@ interface NewRemotes {
   readonly nodes: readonly string[];
 }
 
-/** An operation of a resource on a node. Without `resource`: the fencing or the shutdown of the node. */
+/** An operation on a resource or, if `resource` is absent, the fencing or shutdown of a node. */
 export interface NamedOperation {
   readonly operation: string;
   readonly resource?: string;
   readonly node: string;
 }
 
-/** An action that has not begun. It waits either for an operation in flight, or because of a cluster property. */
+/** An action that has not started. It is waiting for an operation in flight, or because of a cluster property. */
 export interface WaitingAction extends NamedOperation {
   readonly waitsFor?: NamedOperation;
   readonly cause?: 'limit' | 'transition-delay';
@@ -248,7 +254,7 @@ export interface WaitingAction extends NamedOperation {
 
 export interface WaitingActions {
   readonly actions: readonly WaitingAction[];
-  /** How many more there are. */
+  /** The number of further actions that are not listed. */
   readonly unlisted: number;
 }
 
@@ -258,9 +264,9 @@ interface Waiting extends WaitingActions {
 
 export interface Outages {
   readonly type: 'outages';
-  /** All resources that should be running and run nowhere. */
+  /** All resources that should be running but are not running anywhere. */
   readonly down: readonly string[];
-  /** Those that are new among them, and those that run again. */
+  /** The outages that have just begun and, below, those that have just ended. */
   readonly begun: readonly string[];
   readonly ended: readonly string[];
 }
@@ -297,8 +303,8 @@ export type ControllerMessage =
   | Outages
   | Settled;
 
-// Peers are authenticated and run this program, perhaps of another version: what is checked here is that a message has
-// the shape its handler relies on. What is inside a CIB was checked where it entered the cluster.
+// Peers are authenticated and run Systole, though possibly another version. These schemas check only that a message has
+// the shape that its handler relies on. The contents of a CIB were validated when they entered the cluster.
 const text = Type.String({ maxLength: 4096 });
 const free = Type.Optional(Type.String());
 const record = Type.Object({
@@ -441,7 +447,7 @@ const shapes: Readonly<Record<ControllerMessage['type'], ReturnType<typeof Type.
 const ajv = new Ajv({ allErrors: false });
 const validators = new Map(Object.entries(shapes).map(([type, shape]) => [type, ajv.compile(shape)]));
 
-/** Fails with a sentence when `message` is none that a controller of this version understands. */
+/** Validates a message. Fails with a description if this version does not understand it. */
 export function checkMessage(message: unknown): Result<ControllerMessage, string> {
   const type = typeof message === 'object' && message !== null && 'type' in message ? message.type : undefined;
   const validate = typeof type === 'string' ? validators.get(type) : undefined;
@@ -457,7 +463,7 @@ const mayBeRelayed: ReadonlySet<string> = new Set(['join', 'result', 'cancelled'
 
 function checkRelayed(relayed: Relayed): Result<ControllerMessage, string> {
   for (const { type, ...rest } of [relayed.message, ...(relayed.missed ?? []).map(({ message }) => message)]) {
-    if (!mayBeRelayed.has(type)) return fail(`relayed: a remote node tells no ${type}`);
+    if (!mayBeRelayed.has(type)) return fail(`relayed: a remote node cannot send ${type}`);
     const inner = checkMessage({ type, ...rest });
     if (!inner.ok) return fail(`relayed: ${inner.error}`);
   }

@@ -7,11 +7,14 @@ import { sharesOptionReader } from './feature-set.ts';
 
 type ReplicatedOption = 'fencing-enabled' | 'start-failure-is-fatal';
 
-/** `features` is the feature set that all members have. */
+/** `features` is the feature set common to all members. */
 export const replicatedOption = (cib: Cib, name: ReplicatedOption, features: number): boolean =>
   features >= sharesOptionReader ? clusterOption(cib.configuration, name) : asOlderReleases(cib, name);
 
-/** Sets without a rule by descending score, the earlier one first. An invalid value is false. */
+/**
+ * Reads an option as older releases do: from sets without a rule, by descending score and then in order. An invalid
+ * value is false.
+ */
 function asOlderReleases({ configuration }: Cib, name: ReplicatedOption): boolean {
   const pairs = configuration.options
     .filter(({ rule }) => rule === undefined)

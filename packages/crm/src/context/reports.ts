@@ -1,4 +1,4 @@
-/** Events for log and timeline: what happened, as a sentence with its fields. */
+/** Events for the log and the timeline, each with a human-readable text and structured fields. */
 import { type Cib, formatVersion } from '@systole/cib';
 import { outcomeInWords } from '@systole/kernel';
 import type { DepartedMember, Report } from './contract.ts';
@@ -11,7 +11,7 @@ export const report = (
   fields: Readonly<Record<string, unknown>> = {},
 ): Report => ({ type: 'report', level, event, text, fields });
 
-/** An operation in words: `monitor (every 10 s) of www on n1`. */
+/** Describes an operation, such as `monitor (every 10 s) of www on n1`. */
 export function operationName(from: string, { resource, record }: ResultMessage): string {
   const { operation, intervalMs } = record;
   const name = intervalMs > 0 ? `${operation} (every ${intervalMs / 1000} s)` : operation;
@@ -19,13 +19,13 @@ export function operationName(from: string, { resource, record }: ResultMessage)
 }
 
 const causes: Readonly<Record<string, string>> = {
-  lost: 'not heard any more',
-  partial: 'not all members hear it, or it does not hear them',
-  restarted: 'its daemon was started anew',
-  laggard: 'it did not keep up with the messages',
+  lost: 'heartbeat timeout',
+  partial: 'partial network failure: it cannot exchange heartbeats with all members',
+  restarted: 'its daemon restarted',
+  laggard: 'too slow to acknowledge messages',
 };
 
-/** What messaging saw of a member that is out of the view without having left. */
+/** Describes messaging's cause for an unclean departure. */
 export const causeOfLoss = (cause: string): string => causes[cause] ?? cause;
 
 export function memberDeparted({ name, cause, silentMs }: DepartedMember): Report {
@@ -47,7 +47,7 @@ export function operationEnded(from: string, message: ResultMessage): Report {
     return report(level, 'operation.done', `${name} done`, fields);
   }
   if (isProbe) {
-    return report('info', 'resource.found', `${resource} on ${from}: the probe says ${outcomeInWords(record)}`, fields);
+    return report('info', 'resource.found', `${resource} on ${from}: the probe returned ${outcomeInWords(record)}`, fields);
   }
   if (operation === 'asyncmon') {
     return report('warn', 'resource.failed', `${resource} on ${from} was marked as failed`, fields);
@@ -62,7 +62,7 @@ export function ranTwice({
   readonly resource: string;
   readonly nodes: readonly string[];
 }): Report {
-  const text = `${resource} runs on ${nodes.join(' and ')} at once: what it writes may be damaged`;
+  const text = `${resource} is running on ${nodes.join(' and ')} at the same time: its data may be corrupted`;
   return report('error', 'resource.twice', text, { resource, nodes });
 }
 
@@ -72,7 +72,7 @@ export function nodeFenced({ target, action, devices, executor }: Fenced): Repor
   return report('warn', 'node.fenced', text, { node: target, action, devices });
 }
 
-/** A ticket is renewed every few seconds or minutes: nobody looks for that in the log. */
+/** Ticket renewals occur every few seconds or minutes, so they are logged only at debug level. */
 export function configurationChanged(
   from: string,
   { user, command, change }: ChangeMessage,

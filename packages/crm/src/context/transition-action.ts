@@ -1,11 +1,11 @@
-/** An action of a transition as the parts that carry it out need it. */
+/** Accessors for the transition actions that the controller executes. */
 import type { AgentName } from '@systole/cib';
 import type { TransitionAction } from '@systole/pe';
 
 /**
- * The name that an action's resource has in the history and towards its agent: the configured one for all anonymous
- * instances of a clone (one a node, whatever its number this time), the instance's own where instances differ.
- * With the number in it a failure counted on one instance was cleared on another, for ever (simulator, seed 72).
+ * The name of an action's resource in the history and towards its agent. All instances of an anonymous clone use the
+ * configured name, since there is one per node and its number may vary; unique instances keep their number. With a
+ * number in an anonymous clone's name, a failure counted on one instance would be cleared on another, endlessly.
  */
 export const historyName = ({ key, operation, resource }: TransitionAction): string => {
   if (resource !== undefined) return resource;
@@ -13,7 +13,7 @@ export const historyName = ({ key, operation, resource }: TransitionAction): str
   return head.endsWith(`_${operation}`) ? head.slice(0, -operation.length - 1) : head;
 };
 
-/** `class:provider:type`, taken apart. */
+/** Parses the action's `class:provider:type`. */
 export function agentName({ agent }: TransitionAction): AgentName | undefined {
   const parts = agent?.split(':') ?? [];
   const [agentClass, second, third] = parts;
@@ -25,7 +25,7 @@ export function agentName({ agent }: TransitionAction): AgentName | undefined {
 
 const interval = /_(\d+)$/;
 
-/** What a `cancel` takes back. */
+/** The operation that a `cancel` action refers to. */
 export function cancelled(action: TransitionAction): {
   readonly resource: string;
   readonly operation: string;

@@ -1,16 +1,17 @@
 /**
- * The states of a controller: in no active view (`pending`), finding out who is the DC (`electing`), `following` it, or
+ * The controller's states: outside an active view (`pending`), determining the DC (`electing`), `following` the DC, or
  * being the `dc`.
  *
- * There is no vote. Every member ranks all members by the same facts (whose program all others understand, then the rank
- * in the view), and so each knows the DC without asking. Where all members came from one view together, the facts are
- * known before the new view begins, and `electing` takes no time: that is the failover path.
+ * There is no vote. Every member ranks all members by the same facts (lowest feature set, then rank in the view), so
+ * each knows the DC without asking. If all members came from the same view, the facts are known in advance and
+ * `electing` takes no time. That is the failover path.
  *
- * The DC's loop: `integrating` until the partition is fit to be planned for; then `scheduling`, `executing`, and again
- * until nothing is left to do; `unplanned` while the policy engine fails, until it is asked again. News during scheduling
- * makes its answer stale; news during executing aborts, but for settings with which the same had been planned. An abort does
- * not wait for operations in flight. `waiting`: nothing can begin now, but the cluster is not idle, because operations are in
- * flight or `transition-delay` applies.
+ * The DC stays in `integrating` until the partition is ready for planning. It then alternates between `scheduling` and
+ * `executing` until it is `idle`. It is `unplanned` after a policy engine failure, until the next attempt. It is
+ * `waiting` if nothing can start but operations are in flight or `transition-delay` applies.
+ *
+ * A state change during scheduling makes the result stale. During execution it aborts the transition, unless it changes
+ * only settings that would have produced the same plan. An abort does not wait for operations in flight.
  */
 import { effect } from '@systole/kernel';
 import { assign, setup } from 'xstate';
@@ -20,18 +21,18 @@ export type ControllerEvent =
   | { readonly type: 'viewActivated' }
   /** All members have the same CIB. */
   | { readonly type: 'agreed'; readonly dc: string }
-  /** The partition can be planned for: quorum is decided, and no member is still joining. */
+  /** The partition is ready for planning: quorum is decided, and no member is still joining. */
   | { readonly type: 'fit' }
-  /** It cannot any more: quorum is uncertain. */
+  /** The partition is no longer ready, because quorum is uncertain. */
   | { readonly type: 'unfit' }
-  /** The status or configuration is another than the one that was planned for. */
+  /** The status or configuration has changed since it was planned for. */
   | { readonly type: 'news'; readonly reason: string }
-  /** The transition under way may go on; but another one may be needed after it. */
+  /** The current transition may continue, but another may be needed after it. */
   | { readonly type: 'outdated' }
   | { readonly type: 'scheduled'; readonly next: 'executing' | 'waiting' | 'idle' }
-  /** The policy engine has no answer for this CIB: it is not known whether anything is left to do. */
+  /** The policy engine failed on this CIB, so it is unknown whether anything is left to do. */
   | { readonly type: 'planFailed' }
-  /** It has ended or was aborted. `isWaiting`: results of operations are still expected. */
+  /** The transition has ended or was aborted. `isWaiting` is true if operation results are still expected. */
   | { readonly type: 'transitionEnded'; readonly isDone: boolean; readonly isWaiting: boolean }
   | { readonly type: 'recheck' };
 
@@ -41,7 +42,7 @@ interface ControllerInput {
 
 interface ControllerContext extends ControllerInput {
   readonly dc: string | undefined;
-  /** News came since the CIB was handed to the policy engine. */
+  /** Whether the state has changed since the CIB was passed to the policy engine. */
   readonly isStale: boolean;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Runs the state machine of `controller.machine.ts`: gives it the events, and carries out its actions with
- * `dc-transitions.ts`, `planning-readiness.ts`, and the agreement on a CIB.
+ * Drives the state machine in `controller.machine.ts`: feeds it events, and executes its actions through
+ * `dc-transitions.ts`, `planning-readiness.ts` and the CIB agreement.
  */
 import type { TransitionAction } from '@systole/pe';
 import { elapsed, type Instant, later, start, stateName, step, unreachable } from '@systole/kernel';
@@ -17,7 +17,7 @@ import type { LocalQuorum } from '../member/local-quorum.ts';
 import type { View } from '../replication/view.ts';
 import type { Position, WaitingActions } from '../context/messages.ts';
 
-/** After so long a policy engine that failed is asked again, if nothing has changed before: its thread may run again by then. */
+/** Retry delay after a policy engine failure, if nothing changes sooner. Its thread may have been restarted by then. */
 const planRetryMs = 10_000;
 const timerMaxMs = 2 ** 31 - 1;
 const readinessTimer = 'crm.readiness';
@@ -26,7 +26,10 @@ const replanTimer = 'crm.replan';
 const progressTimer = 'crm.progress';
 /** How often a busy DC reports what its actions wait for, and checks whether its transition has stalled. */
 const progressIntervalMs = 1000;
-/** Results may arrive by the thousand. After each plan the DC waits this many times the planning time before it follows them up. */
+/**
+ * Results may arrive by the thousand, so after each plan the DC waits this multiple of the planning time before
+ * replanning for them.
+ */
 const replanPauseFactor = 4;
 
 export interface DcLoopParts {
@@ -37,7 +40,7 @@ export interface DcLoopParts {
   readonly grace: FencingGrace;
   readonly view: () => View | undefined;
   readonly context: CrmContext;
-  /** Of the last message that was delivered. */
+  /** The position of the last delivered message. */
   readonly position: () => Position;
   readonly compareCibs: () => void;
 }
@@ -53,7 +56,7 @@ export class DcLoop {
   #waiting: PlanningWait | undefined;
   /** The actions of the last plan, while `transition-delay` postpones them. */
   #delayed: { readonly actions: readonly TransitionAction[]; readonly until: Instant } | undefined;
-  /** As the DC has reported them; known on every member. */
+  /** The DC's last report, which every member keeps. */
   #waitingActions = noWaitingActions;
   #askedAt: Instant | undefined;
   /** The earliest time to plan again because operations have finished. */
@@ -74,7 +77,7 @@ export class DcLoop {
     return stateName(this.#machine);
   }
 
-  /** What keeps the DC from planning, until then at most. */
+  /** Why the DC is not planning yet, and the latest time at which it will. */
   get waiting(): PlanningWait | undefined {
     return this.state === 'dc.integrating' ? this.#waiting : undefined;
   }
@@ -83,7 +86,7 @@ export class DcLoop {
     return this.#waitingActions;
   }
 
-  /** The DC's report has been delivered; without one, the cluster is idle. */
+  /** Stores the DC's report of waiting actions. Called without a report when the cluster becomes idle. */
   waitingDelivered(from: string, { actions, unlisted }: WaitingActions = noWaitingActions): void {
     if (from === this.dcName) this.#waitingActions = { actions, unlisted };
   }
@@ -92,7 +95,7 @@ export class DcLoop {
     return this.#machine.context.dc;
   }
 
-  /** The status is another now: what was planned may not be right any more. */
+  /** Handles a status change, which may invalidate the current plan. */
   news(reason: string): void {
     this.#delay.noteEvent();
     this.#replan(reason);
@@ -103,7 +106,10 @@ export class DcLoop {
     if (this.#machine.matches('dc')) this.take({ type: 'news', reason }); // only the DC plans
   }
 
-  /** The configuration or an attribute is another now: a transition under way goes on if it would have been planned the same. */
+  /**
+   * Handles a change to the configuration or an attribute. A running transition continues if it would have been planned
+   * the same.
+   */
   newsOfSettings(reason: string): void {
     const { dc } = this.#parts;
     if (this.state !== 'dc.executing') {
@@ -115,7 +121,7 @@ export class DcLoop {
     dc.reconsider(reason);
   }
 
-  /** The transition under way goes on, but more may be to do after it than it knows. */
+  /** Lets the current transition continue, and plans again when it ends. */
   planAgainAfterwards(reason: string): void {
     this.#parts.dc.noteCause(reason);
     // In any other state the action belonged to an aborted transition, and a plan may have been requested before its result.
@@ -178,7 +184,7 @@ export class DcLoop {
     }
   }
 
-  /** Tells the machine `fit` if there is no barrier to planning. Otherwise it is checked again, after a time or by an input. */
+  /** Sends `ready` to the machine if nothing blocks planning. Otherwise a timer or a later input repeats the check. */
   checkReadiness(): void {
     if (this.state !== 'dc.integrating') return;
     const { dc, readiness, quorum, view, context } = this.#parts;
@@ -214,7 +220,7 @@ export class DcLoop {
     const { dc, context } = this.#parts;
     if (dc.takeReconsidered(scheduleId, outcome.type === 'failed' ? undefined : outcome.transition)) return;
     if (outcome.type === 'failed') {
-      const text = `nothing is planned: the policy engine failed: ${outcome.message}`;
+      const text = `no transition was planned because the policy engine failed: ${outcome.message}`;
       const isAwaited = dc.takePlan(scheduleId, emptyTransition) !== undefined;
       const kept = isAwaited ? dc.keepFailure() : undefined;
       context.emit(report('error', 'schedule.failed', text, kept === undefined ? {} : { transition: kept }));
@@ -232,7 +238,10 @@ export class DcLoop {
     this.take({ type: 'scheduled', next });
   }
 
-  /** After each step: follows up the end of the current transition, and of operations that the last plan was made around. */
+  /**
+   * Called after each step. Handles the end of the current transition, and of operations that were in flight when it
+   * was planned.
+   */
   takeTransitionEnd(): void {
     const { dc } = this.#parts;
     do {
@@ -245,14 +254,14 @@ export class DcLoop {
     } while (this.#followResults());
   }
 
-  /** Plans again if operations have finished that actions may be waiting for. True if it did. */
+  /** Replans if operations have finished that actions may be waiting for. Returns true if it did. */
   #followResults(): boolean {
     const { dc, context } = this.#parts;
     const { state } = this;
     if (this.#isReplanTimerRunning || (state !== 'dc.executing' && state !== 'dc.waiting')) return false;
     const finished = dc.pending.finished();
     if (finished === undefined) return false;
-    // Notifications leave no record. A transition that is aborted between them and their action would repeat them.
+    // Notifications leave no record, so aborting between them and their action would repeat them.
     if (state === 'dc.executing' && (!finished.isUrgent || dc.isExecuting(isNotification))) return false;
     const delayMs = elapsed(context.now, this.#replanAt ?? context.now);
     if (delayMs > 0 && dc.pending.inFlight().length > 0) {
@@ -265,13 +274,13 @@ export class DcLoop {
     return true;
   }
 
-  /** True if the timer was one of the DC's loop. */
+  /** Returns true if the timer belongs to the DC loop. */
   timerExpired(id: string): boolean {
     if (id === readinessTimer) this.checkReadiness();
     else if (id === replanTimer) this.#isReplanTimerRunning = false;
     else if (id === progressTimer) this.#checkProgress();
     else if (id === recheckTimer) {
-      this.#parts.dc.noteCause('time to look again');
+      this.#parts.dc.noteCause('the recheck timer');
       this.take({ type: 'recheck' });
     } else return false;
     return true;
@@ -297,7 +306,7 @@ export class DcLoop {
     this.#replanIfStalled();
   }
 
-  /** Work that was left for after the transition must not wait for a long operation in it. */
+  /** Work that was deferred until after the transition must not wait for a long operation in it. */
   #replanIfStalled(): void {
     const { dc } = this.#parts;
     const progress = JSON.stringify(dc.progress ?? null);
@@ -309,7 +318,7 @@ export class DcLoop {
     this.#replan('further work is due while a long operation is in flight');
   }
 
-  /** Nothing is executed now: sets the time for the next plan. */
+  /** Schedules the next plan while nothing is being executed. */
   #rest(): void {
     const { dc, context } = this.#parts;
     const delayedMs = this.#delayed === undefined ? timerMaxMs : elapsed(context.now, this.#delayed.until);
@@ -320,7 +329,7 @@ export class DcLoop {
   #settle(): void {
     const { dc, context, position } = this.#parts;
     this.#rest();
-    if (this.#parts.grace.forPlanning().length > 0) return; // the end of a grace period is news
+    if (this.#parts.grace.forPlanning().length > 0) return; // not idle yet: the end of a grace period triggers a new plan
     const last = dc.records.at(-1)?.id;
     context.post({ type: 'settled', asOf: position(), ...(last === undefined ? {} : { transitionId: last }) });
   }

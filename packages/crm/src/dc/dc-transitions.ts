@@ -1,9 +1,9 @@
 /**
- * What a controller does while it is the DC: hands the CIB to the policy engine, gives the transition to the transition
- * engine, turns its actions into orders for members and requests to the fencer, and tells it what became of them.
+ * The DC's work on transitions. It passes the CIB to the policy engine and the resulting transition to the transition
+ * engine, turns actions into commands for members and requests to the fencer, and feeds their results back.
  *
- * Carries out what `controller.machine.ts` decides. This state is dropped when the node stops being DC; what members are
- * still doing then is in the status as pending.
+ * It executes what `controller.machine.ts` decides. Its state is discarded when the node stops being DC; operations
+ * still running by then are recorded as pending in the status.
  */
 import { type Cib, clusterOption, watchdogTimeoutMs, withClusterFacts } from '@systole/cib';
 import { elapsed, idMaker, type Instant, later, unreachable } from '@systole/kernel';
@@ -30,17 +30,17 @@ import { holderOf } from '../status/remote-nodes.ts';
 interface Running extends Ordered {
   readonly transitionId: string;
   readonly index: number;
-  /** Set while its order may still be rejected. */
+  /** The id of the command's message, which messaging may still reject. */
   readonly messageId?: number;
 }
 
-/** One transition, as `systole history` shows it. Times are seconds since 1970. */
+/** One transition, as `systole history` shows it. Times are in seconds since the Unix epoch. */
 export interface TransitionRecord {
   readonly id: string;
   readonly number: number;
   readonly startedAt: number;
   readonly endedAt?: number;
-  /** What had changed and made it necessary. */
+  /** The change that made the transition necessary. */
   readonly cause: string;
   readonly actions: number;
   readonly outcome?: string;
@@ -50,22 +50,25 @@ export interface TransitionRecord {
   readonly skipped?: number;
 }
 
-/** So many transitions are kept for the history. */
+/** Maximum number of transitions kept for the history. */
 const transitionsMax = 100;
 
-/** After so many transitions without idling in between the DC pauses: something fails as fast as it is repaired. */
+/**
+ * The DC pauses after this many transitions without becoming idle, which indicates that something fails as fast as it
+ * is recovered.
+ */
 const transitionsWithoutIdleMax = 30;
 /**
- * From so many of them on in which an action failed it pauses after each such one. An action that fails at once (a fence
- * device's monitor on a lone node) would otherwise be tried every 50 ms.
+ * After this many transitions with a failed action, the DC pauses after each further one. An action that fails
+ * immediately, such as a fence device monitor on an isolated node, would otherwise be retried every 50 ms.
  */
 const failingMax = 3;
 const backoffMs = 1000;
 
-/** Causes of a transition that only follows up what the one before it has cleared. */
+/** The causes of a transition that only follows up on what the previous one cleared. */
 export const clearedCauses = { failures: 'cleared failures', history: 'a deleted history' } as const;
 
-/** Causes that tell an operator little: the next one that is noted takes their place. */
+/** Uninformative causes, which the next recorded cause replaces. */
 const weakCauses: ReadonlySet<string> = new Set([
   '',
   'start',
@@ -76,13 +79,13 @@ const weakCauses: ReadonlySet<string> = new Set([
   ...Object.values(clearedCauses),
 ]);
 
-const retryMs = 60_000; // a fence device that was given up is tried again after so long
+const retryMs = 60_000; // retry delay after fencing has been given up
 
 export class DcTransitions {
   readonly #options: CrmOptions;
   readonly #context: CrmContext;
   readonly #grace: FencingGrace;
-  /** The lost nodes that the policy engine was last told are present. */
+  /** The lost nodes that were presented as online in the policy engine's last input. */
   #absent: readonly GracePeriod[] = [];
   readonly #makeId: (prefix: string) => string;
   #engine = new TransitionEngine();
@@ -90,13 +93,13 @@ export class DcTransitions {
   #planned: Transition | undefined;
   /** The part of the plan that does not wait for operations in flight. */
   #executable: Transition | undefined;
-  /** The `scheduleId` that the plan answers. */
+  /** The `scheduleId` that produced the plan. */
   #plannedBy = 0;
-  /** What the policy engine was last asked to plan for. */
+  /** The CIB of the last scheduling request. */
   #asked: Cib | undefined;
-  /** The question whether the present transition would be the same with the settings of now. */
+  /** The pending check of whether the current transition would be the same with the new settings. */
   #reconsidered: { readonly scheduleId: number; readonly reason: string; hasMoreNews: boolean } | undefined;
-  /** The policy engine could not plan when it was last asked. */
+  /** Whether the policy engine's last run failed. */
   #isFailing = false;
   #number = 0;
   #scheduleId = 0;
@@ -127,7 +130,7 @@ export class DcTransitions {
     return this.#records;
   }
 
-  /** The transition under way, if one is. */
+  /** The transition in progress, if any. */
   get current(): TransitionRecord | undefined {
     return this.#engine.current === undefined ? undefined : this.#records.at(-1);
   }
@@ -140,18 +143,18 @@ export class DcTransitions {
     return this.#engine.blocked();
   }
 
-  /** True if an action of the current transition that matches is in flight. */
+  /** Whether a matching action of the current transition is in flight. */
   isExecuting(matches: (action: TransitionAction) => boolean): boolean {
     const id = this.#engine.current?.id;
     return this.#running.values().some(({ transitionId, action }) => transitionId === id && matches(action));
   }
 
-  /** The time has come at which the policy engine expected something to change by itself. */
+  /** Whether the time has passed at which the policy engine expected a rule or timeout to change the outcome. */
   get isRecheckDue(): boolean {
     return (this.#planned?.settings.recheckBy ?? Number.POSITIVE_INFINITY) * 1000 < this.#options.wallClock();
   }
 
-  /** What is being done now, as this DC has ordered it. */
+  /** The operations in flight that this DC has requested. */
   get running(): readonly { readonly operation: string; readonly resource?: string; readonly node?: string }[] {
     return [...this.#running.values()].map(({ action: { operation, resource, node } }) => ({
       operation,
@@ -164,18 +167,18 @@ export class DcTransitions {
     return this.#running.has(operationId);
   }
 
-  /** The operation is one that ends with a result: not a `cancel`, nor a `delete`. */
+  /** Whether the operation is awaited and ends with a result, which `cancel` and `delete` do not. */
   awaitsResult(operationId: string): boolean {
     const operation = this.#running.get(operationId)?.action.operation;
     return operation !== undefined && !endsOthers.has(operation);
   }
 
-  /** Why the next transition will be needed, for the history. The first cause since the last transition counts. */
+  /** Records why the next transition is needed, for the history. The first informative cause wins. */
   noteCause(reason: string): void {
     if (weakCauses.has(this.#cause)) this.#cause = reason;
   }
 
-  /** Another member is the DC, and plans for what has happened. */
+  /** Discards the cause, because another member is the DC and plans for it. */
   forgetCause(): void {
     this.#cause = '';
   }
@@ -189,9 +192,9 @@ export class DcTransitions {
   }
 
   /**
-   * Settings have changed. The policy engine is asked whether it would have planned the same with them; then the transition
-   * goes on. Agents write attributes and options while they start, promote and are notified: if each of these ended the
-   * transition, a database's failover would wait for the slowest agent and notify all of them once more, again and again.
+   * After a settings change, asks the policy engine whether it would have produced the same plan, and continues the
+   * transition if so. Agents write attributes and options during start, promote and notify. If each write aborted the
+   * transition, a database failover would repeatedly wait for the slowest agent and notify all instances again.
    */
   reconsider(reason: string): void {
     if (this.#reconsidered !== undefined) {
@@ -210,7 +213,10 @@ export class DcTransitions {
     this.#context.emit({ type: 'schedule', scheduleId: this.#scheduleId, cib, at: this.#options.wallClock() });
   }
 
-  /** Takes the answer if it is that of `reconsider`; without a transition the engine had failed. */
+  /**
+   * Consumes the answer to `reconsider`, and returns false for any other. `transition` is undefined if the policy
+   * engine failed.
+   */
   takeReconsidered(scheduleId: number, transition: Transition | undefined): boolean {
     const question = this.#reconsidered;
     if (question?.scheduleId !== scheduleId) return false;
@@ -222,7 +228,10 @@ export class DcTransitions {
     return true;
   }
 
-  /** Takes the answer of the policy engine, and returns what can be executed now. Undefined if it is not the awaited answer. */
+  /**
+   * Accepts the policy engine's answer, and returns the part that can be executed now. Returns undefined for a stale
+   * answer.
+   */
   takePlan(scheduleId: number, transition: Transition): Transition | undefined {
     if (scheduleId !== this.#scheduleId) return undefined;
     this.#planned = transition;
@@ -236,7 +245,10 @@ export class DcTransitions {
     return this.#executable;
   }
 
-  /** Keeps the input of the first failure in a row. Further ones come every ten seconds, and would push out all other inputs. */
+  /**
+   * Saves the input of the first failure in a series. Further failures occur every ten seconds, and would evict all
+   * other saved inputs.
+   */
   keepFailure(): string | undefined {
     if (this.#isFailing) return undefined;
     this.#isFailing = true;
@@ -254,7 +266,7 @@ export class DcTransitions {
     this.#scheduleId += 1;
   }
 
-  /** Begins the planned transition. */
+  /** Starts the planned transition. */
   carryOut(): void {
     const transition = this.#executable;
     if (transition === undefined) return;
@@ -296,7 +308,7 @@ export class DcTransitions {
     this.#feed(this.#engine.step({ type: 'abort', reason, priority: abortAll, then: 'restart' }, this.#context.now));
   }
 
-  /** The next transition only continues the work of earlier ones, so it does not count towards a pause. */
+  /** Marks the next transition as a continuation of earlier ones, so that it does not count towards a pause. */
   noteContinuation(): void {
     this.#isContinuation = true;
   }
@@ -306,7 +318,7 @@ export class DcTransitions {
     this.#feed(this.#engine.step({ type: 'timerExpired', id }, this.#context.now));
   }
 
-  /** True if the operation was this transition's and the result is what it foresaw. */
+  /** Reports an action's result. Returns true if this DC requested the action and it had the expected result. */
   actionEnded(operationId: string, isDone: boolean, exitCode: number | undefined): boolean {
     const running = this.#running.get(operationId);
     if (running === undefined) return false;
@@ -323,9 +335,9 @@ export class DcTransitions {
   }
 
   /**
-   * A node was fenced or unfenced; true if this transition wanted that. An unfenced node gets a note of it, with the
-   * digests of the devices' parameters, until it leaves: without it the policy engine would ask for the same again and
-   * again.
+   * Handles a fencing or unfencing, and returns true if this DC requested it. An unfenced node gets transient
+   * attributes with the digests of the devices' parameters. Without them the policy engine would request unfencing
+   * again and again.
    */
   fenced({ requestId, target, action }: Fenced): boolean {
     const running = this.#running.get(requestId);
@@ -337,15 +349,15 @@ export class DcTransitions {
     return true;
   }
 
-  /** The view ended before an order was delivered. */
+  /** Fails an action whose command was not delivered before the view ended. */
   orderRejected(messageId: number): void {
     const lost = [...this.#running].find(([, running]) => running.messageId === messageId);
     if (lost !== undefined) this.actionEnded(lost[0], false, undefined);
   }
 
-  /** A node has left the view, for good or for a moment: results of what it was doing may never come. */
+  /** Fails the actions of a node that has left the view, even briefly, because their results may never arrive. */
   nodeGone(node: string): void {
-    // An end may begin further actions. They are added to the map, and this loop goes through them too.
+    // Ending an action may start others. They are added to the map, so this loop visits them too.
     for (const [operationId, { action }] of this.#running) {
       if (action.kind !== 'fence' && action.node === node) this.actionEnded(operationId, false, undefined);
     }
@@ -362,31 +374,34 @@ export class DcTransitions {
     if (outcome === 'noDevice' || attempts >= max) this.#hasGivenUp = true;
   }
 
-  /** Something has changed that may make a device work again. */
+  /** Resets the fencing attempt counters, after a change that may have fixed a device. */
   resetAttempts(): void {
     this.#fenceFailures.clear();
   }
 
-  /** How long to wait before the next transition; 0 nearly always. */
+  /** How long to wait before the next transition. Almost always 0. */
   backoffLeftMs(): number {
     return this.#backoffUntil === undefined ? 0 : Math.max(0, elapsed(this.#context.now, this.#backoffUntil));
   }
 
-  /** This node is the DC of a new view, for which it plans at once. */
+  /** Called when this node becomes the DC of a new view. Clears any backoff, so that it plans immediately. */
   lead(): void {
     this.noteCause('a new view');
     this.#failing = 0;
     this.#backoffUntil = undefined;
   }
 
-  /** A transition has ended: decides whether the next one waits. */
+  /** Decides at the end of a transition whether to back off before the next. */
   #noteEnd(failed: number): void {
     if (failed > 0) this.#failing += 1;
     const needsBackoff = this.#isPauseDue || (failed > 0 && this.#failing >= failingMax);
     this.#backoffUntil = needsBackoff ? later(this.#context.now, backoffMs) : undefined;
   }
 
-  /** Nothing is executed now. Returns after how long to plan again all the same. `keepsCause`: its plan is only postponed. */
+  /**
+   * Called when nothing is being executed. Returns the delay until the next recheck. `keepsCause` is true if a plan is
+   * only postponed.
+   */
   rest(keepsCause: boolean): number {
     this.#transitionsWithoutIdle = 0;
     this.#isContinuation = false;
@@ -401,7 +416,7 @@ export class DcTransitions {
     return Math.min(own > 0 ? own : planned, planned, this.#hasGivenUp ? retryMs : Number.POSITIVE_INFINITY);
   }
 
-  /** Forgets everything: this node is DC no more. */
+  /** Discards all state when this node stops being the DC. */
   stepDown(): void {
     for (const [operationId, { transitionId, index }] of this.#running) {
       this.#context.emit({ type: 'stopTimer', id: `te.${transitionId}.${index}` });
@@ -421,9 +436,9 @@ export class DcTransitions {
     this.#cause = 'a new DC';
   }
 
-  /** Set when the current transition has ended or was aborted; the controller takes it. */
+  /** Set when the current transition has ended or was aborted, until the DC loop consumes it. */
   #ended: { readonly isDone: boolean } | undefined;
-  /** Set when an action of an earlier transition has failed; the controller takes it. */
+  /** Set when an action of an earlier transition has failed, until the DC loop consumes it. */
   #lateFailure: string | undefined;
 
   takeEnd(): { readonly isDone: boolean } | undefined {
@@ -468,7 +483,7 @@ export class DcTransitions {
           break;
         case 'transitionEnded':
           this.#record(effect);
-          // A loop in the graph counts as done, since the same would be planned again at once.
+          // A cycle in the graph counts as done, because replanning would produce the same graph.
           if (!this.#aborted.delete(effect.transitionId))
             this.#currentEnded(effect, effect.outcome === 'complete' || effect.outcome === 'failed');
           break;
@@ -482,7 +497,7 @@ export class DcTransitions {
     if (reason !== undefined) this.noteCause(reason);
     this.#reconsidered = undefined;
     this.#noteEnd(failed);
-    // A fencing that was given up would also be planned again at once.
+    // Fencing that was given up also counts as done, or it would be planned again immediately.
     this.#ended = { isDone: isDone || this.#hasGivenUp };
   }
 
@@ -515,7 +530,7 @@ export class DcTransitions {
       return;
     }
     if (action.kind === 'cluster' && action.operation !== 'do_shutdown' && action.operation !== 'lrm_delete') {
-      // `maintenance_nodes` and the like are for remote nodes, which are told with their next operation.
+      // Actions such as `maintenance_nodes` concern remote nodes, which learn of them with their next operation.
       this.actionEnded(operationId, true, undefined);
       return;
     }
@@ -529,7 +544,7 @@ export class DcTransitions {
       action.via !== action.node &&
       holderOf(this.#context.cib(), action.node ?? '') === undefined
     ) {
-      this.#refuse(operationId, action, 'it is no member, and cannot be reached');
+      this.#refuse(operationId, action, 'the node is not connected and cannot be reached');
       return;
     }
     if (begins.has(action.operation) && this.#context.quorum() === 'lost' && this.#hasWatchdog(action.node ?? '')) {
@@ -552,11 +567,11 @@ export class DcTransitions {
     return (reportedMs ?? 0) > 0 || watchdogTimeoutMs(cib.configuration, this.#options.watchdogMs) > 0;
   }
 
-  /** What is not ordered has failed at once. */
+  /** Fails an action without sending it. */
   #refuse(operationId: string, action: TransitionAction, why: string): void {
     const { operation, node } = action;
     const resource = historyName(action);
-    const text = `no ${operation} of ${resource} on ${node}: ${why}`;
+    const text = `skipped ${operation} of ${resource} on ${node}: ${why}`;
     this.#context.emit(report('warn', 'operation.refused', text, { node, resource }));
     this.#hasGivenUp = true;
     this.actionEnded(operationId, false, undefined);
@@ -565,7 +580,7 @@ export class DcTransitions {
   #fence(operationId: string, action: TransitionAction): void {
     const { node = '', operation, timeoutMs, meta } = action;
     if (action.isImplied === true) {
-      // What it ran in is stopped, or its host is fenced: all members are to know that nothing runs there.
+      // The guest's machine is stopped or its host is fenced, so inform all members that nothing runs there.
       const at = Math.floor(this.#options.wallClock() / 1000);
       const incarnation = targetIncarnation(this.#context.cib(), node);
       const how = operation === 'off' ? 'off' : 'reboot';
@@ -580,7 +595,7 @@ export class DcTransitions {
       });
       return;
     }
-    // Without quorum at this moment nothing is fenced, whatever the plan says.
+    // Never fence without quorum at this instant, whatever the plan says.
     const mayFence =
       this.#context.isQuorumHeldNow() ||
       clusterOption(this.#context.cib().configuration, 'no-quorum-policy') === 'ignore';
@@ -621,8 +636,8 @@ export class DcTransitions {
   }
 }
 
-/** Their end is reported by `cancelled` or `forgotten`, without a result. */
+/** Operations that are reported by `cancelled` or `forgotten` instead of a result. */
 const endsOthers: ReadonlySet<string> = new Set(['cancel', 'delete', 'lrm_delete']);
 
-/** What may make a resource active where it was not. */
+/** Operations that may activate a resource on a node. */
 const begins: ReadonlySet<string> = new Set(['start', 'promote', 'migrate_to', 'migrate_from']);

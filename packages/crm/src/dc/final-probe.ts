@@ -3,9 +3,9 @@ import type { Transition } from '@systole/pe';
 import { nodeState, transientAttributes } from '../status/node-state.ts';
 
 /**
- * Lets a node go only after it has been looked at. A clean-up forgets what runs on a node, so nothing need be stopped there
- * before it leaves, and what then runs on is started elsewhere (simulator, seed 10198). Pacemaker orders a probe before the
- * node's shutdown only where something waits for the resource's stop.
+ * Orders a node's probes before its shutdown. A cleanup erases what is known to run on the node, so it could otherwise
+ * leave without stopping anything, and resources still running there would be started elsewhere too. Pacemaker orders a
+ * probe before the shutdown only if something waits for the resource's stop.
  */
 export function withFinalProbe(transition: Transition): Transition {
   const { actions, orderings } = transition;
@@ -20,9 +20,9 @@ export function withFinalProbe(transition: Transition): Transition {
 }
 
 /**
- * Lets members go only after what is to be stopped on remote nodes. When all are told to leave, the first to go would take the
- * quorum with them, and nobody could give those orders any more (simulator, with remote nodes, seed 45). While a
- * majority of the members stays, a shutdown does not wait for these stops, which may take long.
+ * Orders stops on remote nodes before the shutdown of members. When the whole cluster shuts down, the first members to
+ * leave would otherwise take quorum with them, and no member could issue those stops. If a majority of the members
+ * stays, shutdowns do not wait for these stops, which may take long.
  */
 export function withRemoteStopsFirst(transition: Transition, cib: Cib): Transition {
   const { actions, orderings } = transition;

@@ -32,8 +32,9 @@ const asMember = (state: NodeState, attributes: NodeState['transientAttributes']
 });
 
 /**
- * A remote node is fenced when its connection is banned from every member. The bans are therefore replaced by a preference for
- * the other members: one that can reach the node still takes over, and otherwise the connection is retried.
+ * A remote node is fenced when its connection is banned from every member. The bans are therefore replaced by a
+ * preference for the other members: one that can reach the node still takes over, and otherwise the connection is
+ * retried.
  */
 function asIfReachable(cib: Cib, remote: string): Cib {
   const mark = unreachableMark(remote);
@@ -60,7 +61,7 @@ function asIfReachable(cib: Cib, remote: string): Cib {
   };
 }
 
-/** Nodes that the plan fences although it takes them to be present, for example after a failed stop. */
+/** The nodes that the plan fences even though it assumes that they are present, for example after a failed stop. */
 export const fencedAnyway = ({ actions }: Transition, periods: readonly GracePeriod[]): readonly string[] =>
   periods.map(({ node }) => node).filter((node) => actions.some((action) => isFencing(action) && action.node === node));
 

@@ -1,7 +1,7 @@
 /**
- * A guest node is fenced by what else the transition does: the stop of the machine that it is, or the fencing of its host. For the
- * policy engine that leaves nothing to do. But the status still has what ran there, and would be believed: so it becomes an
- * action of the DC, which tells all members.
+ * A guest node is fenced implicitly, by the stop of its machine or the fencing of its host, so the policy engine emits
+ * only a pseudo-action. But the status would still list the guest's resources as running. The pseudo-action is
+ * therefore turned into a fencing action, which the DC reports to all members.
  */
 import type { Transition } from '@systole/pe';
 

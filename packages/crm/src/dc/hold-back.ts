@@ -12,12 +12,12 @@ import { withoutActions } from './without-actions.ts';
 
 export interface HeldAction {
   readonly action: TransitionAction;
-  /** One of the operations that it waits for. */
+  /** One of the operations that the action is waiting for. */
   readonly blocker: InFlight;
 }
 
 export interface HeldBack {
-  /** What can be executed now. */
+  /** The part that can be executed now. */
   readonly transition: Transition;
   readonly held: readonly HeldAction[];
 }
@@ -36,7 +36,7 @@ export function holdBack(planned: Transition, inFlight: readonly InFlight[], cib
 function directBlockers({ actions, pending }: Transition, inFlight: readonly InFlight[], cib: Cib): Blockers {
   const byResource = Map.groupBy(inFlight, ({ resource }) => resource);
   const orphanedProbe = probeOfRemoved(actions, inFlight);
-  // What arrives on a remote node can be stopped only while its connection and the quorum last.
+  // A resource that migrates to a remote node can be stopped only while the connection and quorum last.
   const toRemote = inFlight.filter(
     ({ operation, target = '' }) => isMigration(operation) && nodeState(cib, target)?.isRemote === true,
   );
@@ -83,7 +83,10 @@ function heldActions({ actions, orderings }: Transition, rest: Transition, direc
   });
 }
 
-/** A probe that the new plan does not repeat is of a resource that was removed. It may find a service that any new resource manages. */
+/**
+ * Finds a probe in flight that the new plan does not repeat, meaning that its resource was removed. It may find a
+ * service that any new resource manages.
+ */
 function probeOfRemoved(actions: Transition['actions'], inFlight: readonly InFlight[]): InFlight | undefined {
   const probes = inFlight.filter(({ isProbe }) => isProbe === true);
   if (probes.length === 0) return undefined;
@@ -91,7 +94,7 @@ function probeOfRemoved(actions: Transition['actions'], inFlight: readonly InFli
   return probes.find(({ resource = '' }) => !monitored.has(resource));
 }
 
-/** Nothing is ordered on a node that is being fenced, and no second fencing action targets it. */
+/** No action runs on a node that is being fenced, and no second fencing action targets it. */
 const waitsForFencing = ({ kind, node }: TransitionAction, fence: InFlight): boolean =>
   node === fence.node && (kind === 'fence' || fence.operation !== 'on');
 
@@ -99,8 +102,8 @@ const involves = ({ node, source, target, notifier }: InFlight, name: string | u
   name !== undefined && [node, source, target, notifier].includes(name);
 
 /**
- * For two operations of one resource. Monitors and probes on other nodes may run, except during a live migration, when their
- * results would be outdated at once.
+ * Whether two operations on the same resource conflict. Monitors and probes on other nodes may run, except during a
+ * live migration, when their results would be outdated immediately.
  */
 const conflicts = ({ operation, node }: TransitionAction, running: InFlight): boolean =>
   node === running.node ||

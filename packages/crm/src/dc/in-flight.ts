@@ -1,4 +1,4 @@
-/** Operations in flight: those that this DC has ordered, and those that the status records as pending. */
+/** Operations in flight: those that this DC has requested, and those that the status records as pending. */
 import { type Cib, parseBoolean } from '@systole/cib';
 import type { TransitionAction } from '@systole/pe';
 import { historyName } from '../context/transition-action.ts';
@@ -6,24 +6,24 @@ import { isPending } from '../status/may-run.ts';
 import { changesState, pendingOperationOf, withPendingRecord } from '../status/operations.ts';
 
 export interface InFlight {
-  /** The same for an order and for its pending record. */
+  /** An id shared by a command and its pending record. */
   readonly id: string;
   readonly operation: string;
-  /** Where it runs; for fencing, the target. */
+  /** The node on which the operation runs or, for fencing, the target. */
   readonly node: string;
-  /** The name in the history; absent for fencing. */
+  /** The resource's name in the history. Absent for fencing. */
   readonly resource?: string;
   /** The two nodes of a live migration. */
   readonly source?: string | undefined;
   readonly target?: string | undefined;
   readonly isProbe?: boolean;
-  /** The DC that still has to send the notifications that follow it. */
+  /** The DC that still has to send the notifications that follow the operation. */
   readonly notifier?: string | undefined;
   /** Known only from the status, so the transition engine has no timer for it. */
   readonly isInherited?: true;
 }
 
-/** An action that this DC has ordered and whose result has not arrived. */
+/** An action that this DC has requested and whose result has not arrived. */
 export interface Ordered {
   readonly action: TransitionAction;
   readonly transitionKey: string;
@@ -81,14 +81,14 @@ const recorded = ({ status }: Cib): readonly InFlight[] =>
     return found;
   });
 
-/** True for operations whose effect reaches beyond the resource's history on one node. */
+/** Whether an operation affects more than the resource's history on one node. */
 export const affectsOthers = (operation: string): boolean => changesState(operation) || operation === 'notify';
 
 export const isMigration = (operation: string): boolean => operation === 'migrate_to' || operation === 'migrate_from';
 
 /**
- * The CIB for the policy engine, with a pending record for each order of this DC that affects other resources. The status
- * lacks that record while the order is being delivered, after a cleanup, and for notifications.
+ * The CIB for the policy engine, with a pending record for each of this DC's commands that affects other resources. The
+ * status lacks that record while the command is being delivered, after a cleanup, and for notifications.
  */
 export function withOrdersPending(cib: Cib, ordered: readonly Ordered[]): Cib {
   const online = onlineNodes(cib);

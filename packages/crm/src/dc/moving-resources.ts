@@ -7,11 +7,11 @@ export interface MovingResource {
   readonly resource: string;
   readonly from: string;
   readonly to: string;
-  /** The DC whose order it was. */
+  /** The DC that requested the migration. */
   readonly orderedBy?: string;
 }
 
-/** Migrations under way on members. A node that is no member will not report the end of one. */
+/** The migrations in progress on members. A non-member will never report the end of one. */
 export const movingResources = (cib: Cib): readonly MovingResource[] =>
   cib.status.nodes.filter(({ inCluster }) => inCluster === 'true').flatMap(({ history }) => history.flatMap(movesOf));
 

@@ -1,7 +1,7 @@
 /**
- * When the DC looks for resources that run nowhere: whenever the cluster has become idle, so that a failover that succeeds raises
- * nothing, and now and then while it is busy, so that a long operation does not delay an alert. A look reads the whole CIB, so
- * there is none without an alert to raise.
+ * Decides when the DC checks for resources that are not running anywhere. It checks whenever the cluster becomes idle,
+ * so that a successful failover raises no alert, and periodically while busy, so that a long operation does not delay
+ * one. A check reads the whole CIB, so it is skipped if no alert is configured.
  */
 import type { CrmOptions } from '../context/contract.ts';
 import type { CrmContext } from '../context/crm-context.ts';
@@ -15,9 +15,12 @@ export class OutageWatch {
   readonly #options: CrmOptions;
   readonly #context: CrmContext;
   readonly #isDc: () => boolean;
-  /** As a DC reported last. */
+  /** The resources that are down, as last reported by a DC. */
   #down: readonly string[] = [];
-  /** Down at the previous look of this busy period. One look alone may hit the middle of a restart. */
+  /**
+   * The resources that were down at the previous check of this busy period. A single check may catch one in
+   * mid-restart.
+   */
   #suspects: readonly string[] = [];
   #isTimerSet = false;
 
@@ -35,7 +38,7 @@ export class OutageWatch {
     this.#down = down;
   }
 
-  /** After each step. */
+  /** Called after each step. */
   watch(isIdle: boolean): void {
     const needsTimer = !isIdle && this.#isWatching;
     if (needsTimer === this.#isTimerSet) return;
@@ -51,7 +54,7 @@ export class OutageWatch {
     if (outages !== undefined) this.#context.post(outages);
   }
 
-  /** True if the timer was this one's. */
+  /** Returns true if the timer belongs to this watch. */
   timerExpired(id: string): boolean {
     if (id !== timer) return false;
     this.#isTimerSet = false;

@@ -1,6 +1,6 @@
 /**
- * Tracks the operations that were in flight when the DC last asked for a plan: which actions wait for them, whether any has
- * finished since, and the timeouts of those that another DC ordered.
+ * Tracks the operations that were in flight when the DC last asked for a plan: which actions wait for them, whether any
+ * has finished since, and the timeouts of those that another DC requested.
  */
 import type { Cib } from '@systole/cib';
 import type { Transition } from '@systole/pe';
@@ -18,18 +18,23 @@ import {
 } from './in-flight.ts';
 
 const timerPrefix = 'te.inherited.';
-/** For an inherited operation of a resource that the policy engine does not know. */
+/** The timeout for an inherited operation on a resource that the policy engine does not know. */
 const timeoutDefaultMs = 60_000;
 const timerMaxMs = 2 ** 31 - 1;
 
-/** An operation that the plan was made around has finished. `isUrgent`: more than monitors may be waiting for a new plan. */
+/**
+ * An operation that was in flight during planning has finished. `isUrgent` is true if more than monitors may be waiting
+ * for a new plan.
+ */
 export interface Finished {
   readonly reason: string;
   readonly isUrgent: boolean;
 }
 
 export interface PendingWorkSources {
-  /** As the policy engine sees it: a node in its grace period is present, and its operations may still finish. */
+  /**
+   * The CIB as the policy engine sees it: a node in its grace period is present, and its operations may still finish.
+   */
   readonly cib: () => Cib;
   readonly ordered: () => readonly Ordered[];
 }
@@ -37,9 +42,9 @@ export interface PendingWorkSources {
 export class PendingWork {
   readonly #context: CrmContext;
   readonly #sources: PendingWorkSources;
-  /** In flight when the plan was requested, and not seen to finish yet. */
+  /** The operations that were in flight when the plan was requested and have not finished yet. */
   #watched: readonly InFlight[] = [];
-  /** All that were in flight when the plan was requested. */
+  /** All operations that were in flight when the plan was requested. */
   #plannedAround: readonly InFlight[] = [];
   #held: readonly HeldAction[] = [];
   #finished: readonly InFlight[] = [];
@@ -57,14 +62,17 @@ export class PendingWork {
     return this.#held;
   }
 
-  /** What is in flight now. A live migration is never given up: while its source is a member, the resource may move. */
+  /**
+   * The operations in flight. A live migration is never given up, because the resource may move as long as its source
+   * is a member.
+   */
   inFlight(): readonly InFlight[] {
     return operationsInFlight(this.#sources.cib(), this.#sources.ordered()).filter(
       ({ id, operation }) => !this.#overdue.has(id) || isMigration(operation),
     );
   }
 
-  /** Notes what is in flight, and returns the CIB to plan for. */
+  /** Records the operations in flight, and returns the CIB to plan for. */
   beginPlan(): Cib {
     const cib = this.#sources.cib();
     const present = new Set(operationsInFlight(cib, this.#sources.ordered()).map(({ id }) => id));
@@ -84,14 +92,17 @@ export class PendingWork {
     return transition;
   }
 
-  /** The DC has nothing to execute. True if it must plan again when operations finish, so that it is not idle. */
+  /**
+   * Called when the DC has nothing to execute. Returns true if it must plan again when operations finish, and so is not
+   * idle.
+   */
   awaitsResults(): boolean {
     this.finished();
     this.#watched = this.inFlight();
     return this.#watched.length > 0 || this.#finished.length > 0;
   }
 
-  /** Undefined while the last plan is up to date. */
+  /** Returns the reason to plan again, or undefined while the last plan is up to date. */
   finished(): Finished | undefined {
     if (this.#watched.length > 0) {
       const present = new Set(this.inFlight().map(({ id }) => id));
@@ -108,12 +119,15 @@ export class PendingWork {
     return { reason: `the end of ${nameOf(first)}`, isUrgent };
   }
 
-  /** The transition engine has given up on an order of this DC. Its pending record must not be taken for an inherited one. */
+  /**
+   * Records that the transition engine has given up on a command, so that its pending record is not mistaken for an
+   * inherited one.
+   */
   giveUp(ordered: Ordered): void {
     this.#overdue.add(asInFlight(ordered).id);
   }
 
-  /** True if it was the timer of an inherited operation. */
+  /** Returns true if the timer belongs to an inherited operation. */
   timerExpired(timer: string): boolean {
     if (!timer.startsWith(timerPrefix)) return false;
     const operation = this.#timed.get(timer.slice(timerPrefix.length));
@@ -127,7 +141,7 @@ export class PendingWork {
     return true;
   }
 
-  /** This node is no longer the DC. */
+  /** Discards all state when this node stops being the DC. */
   clear(): void {
     for (const id of this.#timed.keys()) this.#stopTimer(id);
     this.#overdue.clear();

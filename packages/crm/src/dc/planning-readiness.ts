@@ -1,9 +1,9 @@
 /**
- * Decides whether the DC may ask the policy engine now, or what it waits for.
+ * Decides whether the DC may run the policy engine now, and if not, what it is waiting for.
  *
- * A plan from incomplete facts does harm: a node that is only booting is fenced, or a service is started a second time since
- * the member that runs it has not told yet. So the DC waits, but not without end: each barrier either ends with an input,
- * which leads here again, or counts no longer after a certain time.
+ * Planning with incomplete information is harmful: a node that is merely booting gets fenced, or a resource is started
+ * a second time because the member running it has not reported yet. The DC therefore waits, but never indefinitely.
+ * Each barrier either ends with an input, which repeats this check, or expires.
  */
 import { type Change, type Cib, clusterOption, diff, fencingGraceMs, withDefaultGrace } from '@systole/cib';
 import { elapsed, type Instant } from '@systole/kernel';
@@ -15,25 +15,28 @@ import { isJoined, nodeState } from '../status/node-state.ts';
 import { type StoppingTime, stoppingTime } from '../status/stopping-time.ts';
 import type { View } from '../replication/view.ts';
 
-const joinPatienceMs = 1000; // a member that has not said what runs on it delays planning no longer than this
+const joinPatienceMs = 1000; // maximum wait for a member to report its resources
 
-/** The partition as its DC sees it at one instant. */
+/** A snapshot of the partition as its DC sees it. */
 export interface PartitionState {
   readonly cib: Cib;
   readonly view: View | undefined;
   readonly quorum: QuorumState;
-  /** When this run of the daemon was in a quorate partition for the first time. */
+  /** When this run of the daemon was first in a quorate partition. */
   readonly firstQuorateAt: Instant | undefined;
-  /** From then on no other partition believes itself quorate. */
+  /** The time from which no other partition can still consider itself quorate. */
   readonly exclusiveAt: Instant | undefined;
-  /** Without quorum, the partition waits until then before it applies `no-quorum-policy`. */
+  /** How long a partition without quorum waits before it applies `no-quorum-policy`. */
   readonly quorumWait?: QuorumWait | undefined;
-  /** So long the DC still pauses after transitions that failed. */
+  /** The remaining backoff after failed transitions. */
   readonly backoffLeftMs: number;
   readonly now: Instant;
 }
 
-/** `clear`: plan. `wait`: look again after so long. `announced`: the end of it will be an input. */
+/**
+ * `clear`: plan now. `wait`: check again after `delayMs`. `announced`: an input will end the wait; send `ask` first if
+ * present.
+ */
 export type PlanningBarrier =
   | { readonly type: 'clear' }
   | { readonly type: 'wait'; readonly delayMs: number; readonly reason: string }
@@ -45,7 +48,7 @@ const announced: PlanningBarrier = { type: 'announced' };
 export class PlanningReadiness {
   readonly #options: Pick<CrmOptions, 'self' | 'wallClock' | 'initialGraceMs'>;
   #expected: readonly string[];
-  /** The view in which unknown nodes are being entered into the configuration. */
+  /** The view in which unknown nodes are being added to the configuration. */
   #registeringIn: number | undefined;
 
   constructor(options: Pick<CrmOptions, 'self' | 'expectedNodes' | 'wallClock' | 'initialGraceMs'>) {
@@ -53,14 +56,14 @@ export class PlanningReadiness {
     this.#expected = options.expectedNodes;
   }
 
-  /** A node that is not among them is not entered again after an operator has removed it from the configuration. */
+  /** Sets the expected nodes. Any other node is not added again after an operator removes it from the configuration. */
   expect(nodes: readonly string[]): void {
     this.#expected = nodes;
   }
 
   /**
-   * The nodes have been entered, or a change was refused: from now on what is missing is entered again. So a member that an
-   * operator removes from the configuration comes back before the next plan (simulator, seed 30290).
+   * Called when the nodes have been added, or a change was rejected. Missing nodes may then be added again, so a member
+   * that an operator removes from the configuration is restored before the next plan.
    */
   registrationEnded(): void {
     this.#registeringIn = undefined;
@@ -70,7 +73,7 @@ export class PlanningReadiness {
     const { cib, view, quorum, now } = partition;
     if (view?.agreedAt === undefined || quorum === 'unknown' || quorum === 'uncertain') return announced;
     if (partition.backoffLeftMs > 0) {
-      return { type: 'wait', delayMs: partition.backoffLeftMs, reason: 'something fails as fast as it is tried again' };
+      return { type: 'wait', delayMs: partition.backoffLeftMs, reason: 'backing off because an action keeps failing' };
     }
     const joining = view.members.filter(({ name, incarnation }) => !isJoined(cib, name, incarnation));
     // Other members that join late are covered by their grace periods. The DC keeps none for itself, and would fence itself.
@@ -79,22 +82,24 @@ export class PlanningReadiness {
     const joinMs = joinTimeoutMs - elapsed(view.agreedAt, now);
     if (joining.length > 0 && joinMs > 0) {
       const names = joining.map(({ name }) => name).join(', ');
-      return { type: 'wait', delayMs: joinMs, reason: `${names} has to tell first what runs there` };
+      return { type: 'wait', delayMs: joinMs, reason: `waiting for ${names} to report running resources` };
     }
     if (quorum === 'lost' && partition.quorumWait !== undefined) {
       const { reason: why, until } = partition.quorumWait;
       const reason = `no-quorum-policy is postponed, because ${why} (fencing-grace)`;
       return { type: 'wait', delayMs: elapsed(now, until), reason };
     }
-    // Nodes can be entered only with quorum. Where services may be started without it, those of a member that is not in the
-    // configuration would be started a second time. The next quorum, view or change leads here again.
+    // Nodes can be added only with quorum. If resources may start without it, those of a member that is missing from
+    // the configuration would be started a second time. The next quorum change, view or CIB change repeats this check.
     if (quorum !== 'held') return isQuorumIgnored(cib) && unknownOf(cib, namesIn(view)).length > 0 ? announced : clear;
     const missing = unknownOf(cib, [...this.#expected, ...namesIn(view)]);
     if (missing.length > 0) return this.#register(missing, cib, view);
     return unseenPatience(partition) ?? exclusivePatience(partition) ?? clear;
   }
 
-  /** Asks for them to be entered, once until that is decided; the change, when it is delivered, leads here again. */
+  /**
+   * Requests a change that adds the missing nodes, once per view until it is decided. Its delivery repeats this check.
+   */
   #register(missing: readonly string[], cib: Cib, view: View): PlanningBarrier {
     if (this.#registeringIn === view.number) return announced;
     this.#registeringIn = view.number;
@@ -112,7 +117,10 @@ export class PlanningReadiness {
     return { type: 'announced', ask };
   }
 
-  /** Only a cluster that has no nodes yet is new. Later, the settings are the operator's. */
+  /**
+   * The initial settings of a new cluster, which is one without any nodes. After that, the settings belong to the
+   * operator.
+   */
   #initialSettings(cib: Cib): Change['edits'] {
     const { initialGraceMs } = this.#options;
     if (initialGraceMs === undefined || cib.configuration.nodes.length > 0) return [];
@@ -124,15 +132,16 @@ const isQuorumIgnored = (cib: Cib): boolean => clusterOption(cib.configuration, 
 
 const namesIn = ({ members }: View): readonly string[] => members.map(({ name }) => name);
 
-/** Those of the nodes that the configuration does not know, each once. */
+/** The distinct names that are not in the configuration. */
 function unknownOf({ configuration }: Cib, names: readonly string[]): readonly string[] {
   const known = new Set(configuration.nodes.map(({ name }) => name));
   return [...new Set(names)].filter((name) => !known.has(name));
 }
 
 /**
- * Nodes never seen since the cluster started may be booting; only after a while are they taken for lost. A state that only
- * holds the mark of `status/unguarded.ts` comes from the disk, and does not mean that the node was seen.
+ * Waits up to `dc-deadtime` for nodes that have not been seen since the cluster started and may still be booting. A
+ * node state that holds only the mark of `status/unguarded.ts` comes from disk, and does not mean that the node was
+ * seen.
  */
 function unseenPatience({ cib, firstQuorateAt, now }: PartitionState): PlanningBarrier | undefined {
   const unseen = cib.configuration.nodes.filter(
@@ -142,18 +151,18 @@ function unseenPatience({ cib, firstQuorateAt, now }: PartitionState): PlanningB
   const delayMs = clusterOption(cib.configuration, 'dc-deadtime') - elapsed(firstQuorateAt, now);
   if (delayMs <= 0) return undefined;
   const names = unseen.map(({ name }) => name).join(', ');
-  return { type: 'wait', delayMs, reason: `${names} may still be booting, and is taken for lost only then` };
+  return { type: 'wait', delayMs, reason: `${names} may still be booting (dc-deadtime)` };
 }
 
-/** Without fencing, only time proves that a lost node has stopped its services: it must have noticed that it has no quorum. */
+/** Without fencing, waits until a lost node must have noticed its loss of quorum and stopped its resources. */
 function exclusivePatience({ cib, exclusiveAt, now }: PartitionState): PlanningBarrier | undefined {
   if (exclusiveAt === undefined || clusterOption(cib.configuration, 'fencing-enabled')) return undefined;
   const last = stoppingTime(cib);
   const delayMs = elapsed(now, exclusiveAt) + (last?.ms ?? 0);
   if (delayMs <= 0) return undefined;
-  const what = last === undefined ? 'a node that is cut off may still run its services' : whatMayRun(last);
-  return { type: 'wait', delayMs, reason: `fencing is off, and ${what}` };
+  const what = last === undefined ? 'a disconnected node may still be running resources' : whatMayRun(last);
+  return { type: 'wait', delayMs, reason: `fencing is disabled, and ${what}` };
 }
 
 const whatMayRun = ({ node, resource }: StoppingTime): string =>
-  `${node} may need so long to stop ${resource}; if it is certainly off: systole node clearstate ${node}`;
+  `${node} may still be stopping ${resource}; if you are sure that it is off, run: systole node clearstate ${node}`;

@@ -6,13 +6,13 @@ import { nodeState, transientAttributes } from '../status/node-state.ts';
 import { lastFailureId, mayActivate } from '../status/operations.ts';
 import { withoutActions } from './without-actions.ts';
 
-/** `allowed` is the part of `whole` that could be executed now. */
+/** Removes premature actions from `allowed`, which is the part of `whole` that could be executed now. */
 export const withoutPremature = (allowed: Transition, whole: Transition, cib: Cib): Transition =>
   withoutEarlyNotifications(withoutHalfMoves(allowed, whole, cib), whole);
 
 /**
- * A healthy resource is not stopped or demoted for a move or restart whose second half has to wait. It is if it has failed,
- * if its node is shutting down, or if such a stop or a fencing waits for it.
+ * A healthy resource is not stopped or demoted for a move or restart whose second half has to wait. The stop does
+ * proceed if the resource has failed, if its node is shutting down, or if such a stop or a fencing depends on it.
  */
 function withoutHalfMoves(allowed: Transition, whole: Transition, cib: Cib): Transition {
   const reversed = { ...allowed, orderings: allowed.orderings.map(([first, then]) => [then, first] as const) };
@@ -54,6 +54,6 @@ function isUrgent(action: TransitionAction, cib: Cib): boolean {
 export const isEnding = ({ kind, operation }: TransitionAction): boolean =>
   kind === 'rsc' && (operation === 'stop' || operation === 'demote');
 
-/** The same for the stop and the start of an instance, and for its demotion and promotion. */
+/** A key shared by the stop and start of an instance, and another shared by its demotion and promotion. */
 export const roleKey = (action: TransitionAction): string =>
   `${action.operation === 'promote' || action.operation === 'demote' ? 'promoted' : 'started'} ${action.instance ?? historyName(action)}`;

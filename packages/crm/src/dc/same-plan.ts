@@ -1,8 +1,8 @@
-/** Whether a transition would have been planned the same with the settings that there are now. */
+/** Checks whether a transition would have been planned the same with the current settings. */
 import type { Cib } from '@systole/cib';
 import type { Transition } from '@systole/pe';
 
-/** What the policy engine was asked, with the configuration, the tickets and the transient attributes that there are now. */
+/** The policy engine's earlier input, updated with the current configuration, tickets and transient attributes. */
 export function withSettingsOf(asked: Cib, now: Cib): Cib {
   const states = new Map(now.status.nodes.map((state) => [state.id, state]));
   const nodes = asked.status.nodes.map((state) => {
@@ -12,7 +12,7 @@ export function withSettingsOf(asked: Cib, now: Cib): Cib {
   return { ...asked, configuration: now.configuration, status: { ...now.status, nodes } };
 }
 
-/** The engine gives the same answer, in the same order, for the same question; so the first difference decides. */
+/** The policy engine is deterministic, including the order of actions, so plans can be compared element by element. */
 export function isSamePlan(one: Transition, other: Transition): boolean {
   return (
     one.actions.length === other.actions.length &&

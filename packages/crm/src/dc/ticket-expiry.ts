@@ -1,6 +1,6 @@
 /**
- * Tickets that are lent for a time. Their manager renews them, and writes the new time into the status each time; where
- * it does not the policy engine is asked again at that moment, also while a transition is carried out.
+ * Watches the expiry of leased tickets. The ticket manager writes a new expiry time to the status on each renewal. If
+ * it fails to, the policy engine is run again at the moment of expiry, even during a transition.
  */
 import { type Cib, isTicketHeld, ticketExpiry, type TicketState } from '@systole/cib';
 import type { Epoch } from '@systole/kernel';
@@ -13,7 +13,7 @@ export class TicketExpiry {
   readonly #context: CrmContext;
   readonly #wallClock: () => Epoch;
   #seen: readonly TicketState[] = [];
-  /** When the timer that runs is to say something; infinity without one. */
+  /** The expiry time for which the timer is set; infinity if none. */
   #nextAt = Number.POSITIVE_INFINITY;
 
   constructor(context: CrmContext, wallClock: () => Epoch) {
@@ -21,7 +21,7 @@ export class TicketExpiry {
     this.#wallClock = wallClock;
   }
 
-  /** After each step: costs nothing where tickets are as they were. */
+  /** Called after each step. Does nothing if the tickets are unchanged. */
   watch(): void {
     const { tickets } = this.#context.cib().status;
     if (tickets === this.#seen) return;
@@ -29,7 +29,7 @@ export class TicketExpiry {
     this.#startTimer();
   }
 
-  /** Which tickets have come to their end; nothing if the timer is another's. */
+  /** Returns the tickets that have expired, or undefined if the timer belongs to something else. */
   expired(id: string): readonly string[] | undefined {
     if (id !== timer) return undefined;
     const at = this.#nextAt;
@@ -50,9 +50,9 @@ export class TicketExpiry {
 }
 
 /**
- * Whether a change leaves the policy engine with the tickets that it knows: their time was lengthened, or something was
- * noted beside them. `at` is in seconds since 1970. It is not asked again then: renewals come every few seconds, and a cluster
- * that has nothing to do would never say so.
+ * Whether a change only extends or annotates tickets, leaving them the same for the policy engine. Such a change
+ * triggers no new plan: renewals arrive every few seconds, and the cluster would never report itself idle. `at` is in
+ * seconds since the Unix epoch.
  */
 export function isTicketRenewal(before: Cib, after: Cib, at: number): boolean {
   if (after.configuration !== before.configuration || after.status.nodes !== before.status.nodes) return false;
@@ -64,7 +64,7 @@ export function isTicketRenewal(before: Cib, after: Cib, at: number): boolean {
 const whatCounts = (ticket: TicketState, now: number): string =>
   JSON.stringify([ticket.id, isTicketHeld(ticket, now), ticket.isStandby === true]);
 
-/** Milliseconds since 1970. */
+/** When a ticket expires, in milliseconds since the Unix epoch. */
 function endOf(ticket: TicketState): number {
   const expiry = ticket.isGranted === true ? ticketExpiry(ticket) : undefined;
   return expiry === undefined ? Number.POSITIVE_INFINITY : expiry * 1000;

@@ -1,7 +1,7 @@
 /**
- * The cluster property `transition-delay`: after an event, the DC waits for related events before it acts. The plan itself is
- * made at once, because a plan that fences a node, or that must stop resources within a deadline, is never delayed. Further
- * events do not extend the delay.
+ * The cluster property `transition-delay`: after an event, the DC waits for related events before it acts. The plan
+ * itself is made immediately, because a plan that fences a node, or that must stop resources within a deadline, is
+ * never delayed. Further events do not extend the delay.
  */
 import { type Cib, clusterOption, isRemoteAgent, isTicketHeld } from '@systole/cib';
 import { elapsed, type Epoch, type Instant, later } from '@systole/kernel';
@@ -21,12 +21,12 @@ export class TransitionDelay {
     this.#wallClock = wallClock;
   }
 
-  /** Plans that only continue earlier work, without an event, are not delayed. */
+  /** Records an event. Plans that only continue earlier work, without an event, are not delayed. */
   noteEvent(): void {
     this.#hasEvent = true;
   }
 
-  /** Until when this plan is delayed; undefined if it is executed now, which ends the delay. */
+  /** Returns the time until which this plan is delayed, or undefined if it runs now, which ends the delay. */
   delayOf(transition: Transition): Instant | undefined {
     const { now, cib } = this.#context;
     const delayMs = this.#hasEvent ? clusterOption(cib().configuration, 'transition-delay') : 0;

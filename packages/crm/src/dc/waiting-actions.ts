@@ -1,21 +1,21 @@
-/** What `status` shows of the actions that have not begun: what each of them waits for. */
+/** Builds the list that `status` shows of actions that have not started, and what each is waiting for. */
 import type { TransitionAction } from '@systole/pe';
 import type { BlockedAction } from '@systole/te';
 import type { NamedOperation, WaitingAction, WaitingActions } from '../context/messages.ts';
 import { historyName } from '../context/transition-action.ts';
 import type { HeldAction } from './hold-back.ts';
 
-/** The list is sent to all members, so it stays small. */
+/** Limits the list, which is sent to all members. */
 const listedMax = 50;
 
 export const noWaitingActions: WaitingActions = { actions: [], unlisted: 0 };
 
 export interface WaitingSources {
-  /** Left out of the current transition. */
+  /** Actions left out of the current transition. */
   readonly held: readonly HeldAction[];
-  /** Part of the current transition. */
+  /** Actions in the current transition that cannot start yet. */
   readonly blocked: readonly BlockedAction[];
-  /** Postponed by `transition-delay`. */
+  /** Actions postponed by `transition-delay`. */
   readonly delayed: readonly TransitionAction[];
 }
 
@@ -50,6 +50,6 @@ function named(action: TransitionAction): NamedOperation {
   return kind === 'fence' ? { operation, node } : { operation, resource: historyName(action), node };
 }
 
-/** The policy engine plans an operation again until it has a result; that does not wait for itself. */
+/** The policy engine plans an operation again until it has a result. That copy is not shown as waiting for itself. */
 const isSame = (one: NamedOperation, other: NamedOperation): boolean =>
   one.operation === other.operation && one.resource === other.resource && one.node === other.node;

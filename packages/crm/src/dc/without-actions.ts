@@ -1,12 +1,12 @@
 import type { Transition, TransitionAction } from '@systole/pe';
 
-/** The transition without these actions, and without all that wait for one of them. */
+/** Removes the matching actions from a transition, together with all actions that depend on them. */
 export function withoutActions(transition: Transition, isHeld: (action: TransitionAction) => boolean): Transition {
   const { settings, actions, orderings } = transition;
   const held = new Set([...actions.entries()].flatMap(([index, action]) => (isHeld(action) ? [index] : [])));
   if (held.size === 0) return transition;
   const next = Map.groupBy(orderings, ([first]) => first);
-  for (const first of held) for (const [, then] of next.get(first) ?? []) held.add(then); // the loop goes through what is added, too
+  for (const first of held) for (const [, then] of next.get(first) ?? []) held.add(then); // the loop also visits the entries that it adds
   const kept = [...actions.keys()].filter((index) => !held.has(index));
   const place = new Map(kept.map((index, position) => [index, position]));
   return {

@@ -1,9 +1,11 @@
 /**
- * Requests of this node's clients, each answered once. A change is answered when it is safe: delivered as `durable`, so
- * that it is on the disks of a quorum. If the view ended while it was delivered, it is applied, but it is not known on
- * whose disks it is. Then an empty durable change of the next view must be delivered before the client hears of success.
+ * Handles the requests of this node's clients, and answers each exactly once. A change is acknowledged once it has been
+ * delivered as `durable`, meaning that a quorum has stored it. If the view ended during its delivery, the change is
+ * applied but may not be stored by a quorum. An empty durable change must then be delivered in the next view before the
+ * client is acknowledged.
  *
- * A request that has left this node is never answered with "nothing was changed": other members may have applied it.
+ * A request that has left this node is never answered with "nothing was changed", because other members may have
+ * applied it.
  */
 import { type Conflict, formatVersion, type ReplicaState } from '@systole/cib';
 import { unreachable } from '@systole/kernel';
@@ -16,29 +18,29 @@ import { outcomeIn } from './request-outcome.ts';
 interface Waiting {
   readonly requestId: string;
   readonly message: ControllerMessage;
-  /** It was sent in a view that ended before delivering it here. */
+  /** The request was sent in a view that ended before delivering it here. */
   readonly wasInterrupted?: true;
 }
 
-/** After so long a client is told that the outcome is unknown. */
+/** After this long, the client is informed that the outcome is unknown. */
 const requestPatienceMs = 30_000;
 
-/** At most so many clients are served at a time; more are refused. */
+/** Maximum number of pending requests. Further ones are refused. */
 export const requestsMax = 1000;
 
 export class ClientRequests {
   readonly #options: CrmOptions;
   readonly #context: CrmContext;
-  /** By the id of the message that will answer them. */
+  /** Pending requests, by the id of their message. */
   readonly #waiting = new Map<number, Waiting>();
 
   get waitingCount(): number {
     return this.#waiting.size;
   }
 
-  /** Applied in a view that ended: to be confirmed in the next. */
+  /** Requests that were applied as a view ended, and must be confirmed in the next. */
   #unconfirmed: readonly string[] = [];
-  /** Confirmations under way, and whom they answer. */
+  /** Confirmation messages in flight, each with the requests that it answers. */
   readonly #barriers = new Map<number, readonly string[]>();
   readonly #fencings = new Set<string>();
   readonly #dampened = new Map<string, { readonly node: string; values: Record<string, string | null> }>();
@@ -50,7 +52,7 @@ export class ClientRequests {
 
   take(requestId: string, request: ClientRequest): void {
     if (this.#waiting.size >= requestsMax) {
-      this.#refuse(requestId, 'unavailable', `${requestsMax} requests wait already; try again later`);
+      this.#refuse(requestId, 'unavailable', `too many pending requests (${requestsMax}); try again later`);
       return;
     }
     switch (request.type) {
@@ -78,7 +80,7 @@ export class ClientRequests {
           this.#refuse(
             requestId,
             'noQuorum',
-            `no quorum here (${this.#context.quorumReason()}): fencing is not allowed`,
+            `this partition has no quorum (${this.#context.quorumReason()}): fencing is not allowed`,
           );
           return;
         }
@@ -111,7 +113,7 @@ export class ClientRequests {
     }
   }
 
-  /** A message of this node has been applied: if it was a client's request, that is answered. */
+  /** Answers the client's request, if any, for a message from this node that has been applied. */
   delivered(
     messageId: number,
     how: { readonly isTransitional: boolean; readonly conflict?: readonly Conflict[] },
@@ -128,7 +130,7 @@ export class ClientRequests {
     this.#forget(messageId);
     const [first] = how.conflict ?? [];
     if (first !== undefined) {
-      const text = `the configuration has changed since: ${first.path} is not what the change expects`;
+      const text = `the configuration was changed concurrently: ${first.path} does not have the expected value`;
       // A member on the other side of the membership change may have applied the first attempt, and its CIB may yet prevail.
       if (waiting.wasInterrupted === true)
         this.#refuse(
@@ -144,21 +146,21 @@ export class ClientRequests {
     }
   }
 
-  /** The view ended before it delivered this message here. */
+  /** Records that the view ended before delivering this message here. */
   interrupted(messageId: number): void {
     const waiting = this.#waiting.get(messageId);
     if (waiting !== undefined) this.#waiting.set(messageId, { ...waiting, wasInterrupted: true });
   }
 
-  /** The members of a new view have one CIB: what the end of the last one left open can be settled. */
+  /** Settles the requests left open by the previous view, once the new view has agreed on a CIB. */
   agreed(): void {
     this.quorumChanged();
   }
 
   /**
-   * A different CIB has replaced this node's. Changes that the end of the last view left open were applied to this
-   * node's; whether they are in the other is unknown, unless both configurations are equal. (Simulator, seed 67: a
-   * minority's last change was confirmed by an empty change on top of a CIB that never had it.)
+   * Handles the replacement of this node's CIB by a different one. Changes left open by the previous view were applied
+   * to this node's CIB; whether the other has them is unknown unless the configurations are equal. Otherwise a
+   * minority's last change could be confirmed by an empty change on top of a CIB that never contained it.
    */
   replaced(ours: ReplicaState, theirs: ReplicaState): void {
     this.#dropUnconfirmed(ours, theirs);
@@ -169,7 +171,7 @@ export class ClientRequests {
       this.#forget(messageId);
       if (outcome === 'applied') this.#unconfirmed = [...this.#unconfirmed, requestId];
       else
-        this.#refuse(requestId, 'timedOut', 'this node was cut off after sending the request; the outcome is unknown');
+        this.#refuse(requestId, 'timedOut', 'this node was disconnected after sending the request; the outcome is unknown');
     }
   }
 
@@ -180,7 +182,7 @@ export class ClientRequests {
       this.#refuse(
         requestId,
         'timedOut',
-        'the members went on from another copy of the CIB; look whether the change is in it',
+        'the cluster continued from another copy of the CIB; check whether it contains the change',
       );
     }
     this.#unconfirmed = [];
@@ -208,10 +210,10 @@ export class ClientRequests {
       this.#forget(messageId);
       if (wasSent)
         this.#refuse(requestId, 'timedOut', 'quorum was lost after the change was sent; the outcome is unknown');
-      else this.#refuse(requestId, 'noQuorum', `no quorum here (${this.#context.quorumReason()}): nothing was changed`);
+      else this.#refuse(requestId, 'noQuorum', `this partition has no quorum (${this.#context.quorumReason()}): nothing was changed`);
     }
     for (const requestId of this.#unconfirmed) {
-      this.#refuse(requestId, 'timedOut', 'quorum was lost while the change was being stored; it may or may not last');
+      this.#refuse(requestId, 'timedOut', 'quorum was lost while the change was being stored; it may or may not persist');
     }
     this.#unconfirmed = [];
   }
@@ -229,13 +231,13 @@ export class ClientRequests {
     }
   }
 
-  /** Messaging refuses a message of this size. */
+  /** Fails a request whose message exceeds messaging's size limit. */
   tooLarge(messageId: number): void {
     const waiting = this.#waiting.get(messageId);
     if (waiting === undefined) return;
     this.#forget(messageId);
     const text =
-      'the request is larger than a cluster message may be, and nothing was changed; split it into smaller ones';
+      'the request exceeds the maximum cluster message size, and nothing was changed; split it into smaller ones';
     this.#refuse(waiting.requestId, 'invalid', text);
   }
 
@@ -251,7 +253,7 @@ export class ClientRequests {
     if (waiting === undefined) return;
     this.#waiting.delete(messageId);
     this.#context.withdraw(messageId);
-    this.#refuse(waiting.requestId, 'timedOut', 'no agreement in time; whether it will come about is unknown');
+    this.#refuse(waiting.requestId, 'timedOut', 'timed out waiting for the cluster to agree; the outcome is unknown');
   }
 
   #change(requestId: string, request: Extract<ClientRequest, { type: 'change' }>): void {
@@ -259,12 +261,12 @@ export class ClientRequests {
       this.#refuse(
         requestId,
         'noQuorum',
-        `no quorum here (${this.#context.quorumReason()}): the configuration cannot be changed`,
+        `this partition has no quorum (${this.#context.quorumReason()}): the configuration cannot be changed`,
       );
       return;
     }
-    // A change without edits takes its place in the order as well. When it is answered, all that this node sent before is in
-    // its CIB, or will never be.
+    // A change without edits is ordered too, and acts as a barrier. Once it is answered, everything that this node sent
+    // earlier is either in its CIB or never will be.
     const { change, user, command, ifEpoch } = request;
     const message: ChangeMessage = {
       type: 'change',
@@ -283,7 +285,7 @@ export class ClientRequests {
       this.#refuse(
         requestId,
         'notFound',
-        `${node} is not a member now, so it has no attributes that last until it leaves`,
+        `${node} is not currently a member, so it cannot have transient attributes`,
       );
       return;
     }
@@ -291,7 +293,7 @@ export class ClientRequests {
       this.#post(requestId, { type: 'attributes', node, values, ...(isPrivate && { isPrivate }) });
       return;
     }
-    // Values that come in quick succession (ping results, say) are sent together, once no other has come for `dampenMs`.
+    // Values that change rapidly, such as ping results, are sent together once none has arrived for `dampenMs`.
     const id = `crm.request.dampen.${node}`;
     const waiting = this.#dampened.get(id) ?? { node, values: {} };
     waiting.values = { ...waiting.values, ...values };

@@ -13,7 +13,7 @@ import type { CrmContext } from '../context/crm-context.ts';
 import { report } from '../context/reports.ts';
 import { isLost, nodeState, toldWatchdogMs, transientAttributes } from '../status/node-state.ts';
 
-/** Its expiry needs no handler: deadlines are checked at the end of every step. */
+/** This timer needs no handler, because deadlines are checked at the end of every step. */
 const graceTimer = 'crm.grace';
 
 /** A lost node that is not fenced yet. */
@@ -42,7 +42,7 @@ interface Absence {
 export interface FencingGraceParts {
   readonly options: Pick<CrmOptions, 'self' | 'watchdogMs'>;
   readonly context: CrmContext;
-  /** All members run a release that supports the grace period. */
+  /** Whether all members run a release that supports the grace period. */
   readonly isSupported: () => boolean;
   readonly isDc: () => boolean;
 }
@@ -55,7 +55,10 @@ export class FencingGrace {
   #seen: Cib | undefined;
   /** The CIB when quorum was last held; undefined once it has been lost. */
   #quorateCib: Cib | undefined;
-  /** When quorum was lost although no member had gone: a quorum device's lease expired, for example during a pause. */
+  /**
+   * When quorum was lost although no member had left, because a quorum device's lease expired (during a pause, for
+   * example).
+   */
   #voteLostAt: Instant | undefined;
   /** Why periods have ended since `takeEnded` was last called. */
   #ended: string[] = [];
@@ -66,7 +69,7 @@ export class FencingGrace {
     this.#parts = parts;
   }
 
-  /** The periods that are running. */
+  /** The grace periods that are running. */
   get periods(): readonly GracePeriod[] {
     return [...this.#absences.values()].flatMap(({ period }) => period ?? []);
   }
@@ -120,7 +123,7 @@ export class FencingGrace {
     this.#end(absence, `${node} is powered off according to ${devices.join(', ')}`);
   }
 
-  /** The node must be fenced for a reason other than its absence. */
+  /** Ends the grace period of a node that must be fenced for a reason other than its absence. */
   cancel(node: string): void {
     const absence = this.#absences.get(node);
     if (absence !== undefined) this.#end(absence, `${node} must be fenced even if it returns`);
@@ -222,7 +225,7 @@ export class FencingGrace {
     else context.emit({ type: 'startTimer', id: graceTimer, delayMs: elapsed(context.now, next) });
   }
 
-  /** Only the DC polls the fence devices. */
+  /** Updates the nodes whose power state is polled. Only the DC polls. */
   #watchPower(): void {
     const { isDc, isSupported, context } = this.#parts;
     const targets = isDc() && isSupported() ? this.periods.map(({ node }) => node) : [];

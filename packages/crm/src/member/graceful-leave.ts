@@ -1,9 +1,9 @@
 /**
- * The shutdown of this node: it asks the DC to plan without it, waits until its resources are stopped or moved, and
- * leaves the membership.
+ * Graceful shutdown of this node: it asks the DC to plan without it, waits until its resources have stopped or moved,
+ * and leaves the membership.
  *
- * A node that leaves cleanly needs no fencing, and what ran on it may be started elsewhere at once. So it may leave as
- * clean only if none of the cluster's resources run on it, or if the DC, which has seen them stop, told it to go.
+ * A node that leaves cleanly is not fenced, and its resources may be started elsewhere immediately. It may therefore
+ * leave cleanly only if it runs no cluster resources, or if the DC has seen them stop and instructed it to leave.
  */
 import { clusterOption } from '@systole/cib';
 import type { CrmOptions } from '../context/contract.ts';
@@ -49,14 +49,14 @@ export class GracefulLeave {
     this.#context.emit({ type: 'startTimer', id: firstViewTimer, delayMs: firstViewTimeoutMs });
   }
 
-  /** Asks the DC to plan without this node; the attribute is the one that the policy engine reads. */
+  /** Asks the DC to plan without this node, by setting the `shutdown` attribute that the policy engine reads. */
   ask(): void {
     const cib = this.#context.cib();
     const { self, wallClock } = this.#options;
     if (this.#reason === undefined || this.#hasLeft) return;
     if (!this.#localState.isMember(cib)) {
-      // The CIB does not count this node as a member. If nothing runs here it may go; otherwise it joins first, with what
-      // runs here, and then asks (simulator, seed 6003: it left as if clean, and its services ran on).
+      // The CIB does not list this node as a member. It may leave if nothing runs here. Otherwise it must first join
+      // and report its resources, or it would count as cleanly stopped while they keep running.
       if (this.#localState.isEmpty) this.go(this.#reason, true);
       return;
     }
@@ -76,8 +76,8 @@ export class GracefulLeave {
   }
 
   escalate(): void {
-    const text = 'leaving although resources may still run here: the wait for them is over';
+    const text = 'leaving although resources may still be running on this node: shutdown-escalation has expired';
     this.#context.emit(report('error', 'node.leftBehind', text));
-    this.go('waited too long for its resources to stop', false);
+    this.go('timed out waiting for its resources to stop', false);
   }
 }

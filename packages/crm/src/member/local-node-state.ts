@@ -1,9 +1,9 @@
 /**
- * What this node knows of itself and the cluster's CIB may not: what its local resource manager found running, what its
- * agents reported meanwhile, and what the last CIB that counted it as a member said of it.
+ * What this node knows about itself that the cluster's CIB may not: the resources that its local resource manager found
+ * running, the attributes that its agents have set since, and its entry in the last CIB that listed it as a member.
  *
- * A node that the cluster's CIB does not count as a member sends all that once in each view (`join`). Only then does the
- * DC plan for it.
+ * A node that the CIB does not list as a member sends all this once per view, in a `join`. Only then does the DC plan
+ * for it.
  */
 import type { Cib, ResourceHistory } from '@systole/cib';
 import type { Join, Begun } from '../context/messages.ts';
@@ -14,15 +14,15 @@ export class LocalNodeState {
   readonly #incarnation: number;
   readonly #watchdogMs: number | undefined;
   #found: readonly ResourceHistory[] | undefined;
-  /** What the CIB last said of this node while it counted it as a member: the truth about what runs here. */
+  /** This node's entry in the last CIB that listed it as a member. It is the authoritative record of what runs here. */
   #own:
     | { readonly history: readonly ResourceHistory[]; readonly attributes: Readonly<Record<string, string>> }
     | undefined;
-  /** Attributes that agents set while this node was still finding out what its previous run had left running. */
+  /** Attributes that agents set while this node was still probing the resources of its previous run. */
   readonly #early = new Map<string, string>();
-  /** What was begun here while others were lost to this node, by resource. */
+  /** Operations started here while other nodes were lost, by resource. */
   readonly #begunAlone = new Map<string, Begun>();
-  /** The view in which this node has asked to be counted as a member. */
+  /** The view in which this node has sent its join. */
   #joiningIn: number | undefined;
 
   constructor(self: string, incarnation: number, watchdogMs?: number) {
@@ -31,7 +31,7 @@ export class LocalNodeState {
     this.#watchdogMs = watchdogMs;
   }
 
-  /** The local resource manager knows what runs here. */
+  /** Records the resources that the local resource manager found. */
   found(history: readonly ResourceHistory[]): void {
     this.#found = history;
   }
@@ -40,7 +40,7 @@ export class LocalNodeState {
     return this.#found !== undefined;
   }
 
-  /** It is certain that nothing runs here, neither from this run of the daemon nor from a previous one. */
+  /** Whether it is certain that nothing runs here, from either this run of the daemon or an earlier one. */
   get isEmpty(): boolean {
     return (this.#own?.history ?? this.#found)?.length === 0;
   }
@@ -49,14 +49,14 @@ export class LocalNodeState {
     return isJoined(cib, this.#self, this.#incarnation);
   }
 
-  /** Another CIB is about to replace `cib`: what it says of this node is kept, if it counts it as a member. */
+  /** Saves this node's entry from a CIB that is about to be replaced, if that CIB lists it as a member. */
   remember(cib: Cib): void {
     const state = nodeState(cib, this.#self);
     if (state === undefined || !this.isMember(cib)) return;
     this.#own = { history: state.history, attributes: Object.fromEntries(transientAttributes(state)) };
   }
 
-  /** Kept for the join: without its promotion score a promoted instance would be demoted. */
+  /** Keeps attributes for the join. Without its promotion score, a promoted instance would be demoted. */
   keepAttributes(values: Readonly<Record<string, string | null>>): void {
     for (const [name, value] of Object.entries(values)) {
       if (value === null) this.#early.delete(name);
@@ -64,7 +64,7 @@ export class LocalNodeState {
     }
   }
 
-  /** What to tell the members of an agreed view whose CIB is `cib`, if anything; at most once a view. */
+  /** Returns the join to send in an agreed view whose CIB is `cib`, if one is needed. At most one per view. */
   join(cib: Cib, viewNumber: number): Join | undefined {
     if (this.#found === undefined || this.#joiningIn === viewNumber || this.isMember(cib)) return undefined;
     this.#joiningIn = viewNumber;
@@ -85,7 +85,7 @@ export class LocalNodeState {
     this.#begunAlone.set(begun.resource, begun);
   }
 
-  /** The others know what was begun here. */
+  /** Called when the join has been delivered, so that the other members know what was started here. */
   joined(): void {
     this.#begunAlone.clear();
   }

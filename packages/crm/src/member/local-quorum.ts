@@ -1,6 +1,6 @@
 /**
- * Whether this node may act, as messaging has said last; until when another partition may still believe itself quorate;
- * and what `no-quorum-policy` means for the services here.
+ * This node's quorum state as last reported by messaging, the time from which it is exclusive, and what
+ * `no-quorum-policy` means for local resources.
  */
 import { type Cib, clusterOption } from '@systole/cib';
 import { type Instant, later } from '@systole/kernel';
@@ -26,17 +26,17 @@ export class LocalQuorum {
     return this.#reason;
   }
 
-  /** From then on no other partition believes itself quorate. */
+  /** The time from which no other partition can still consider itself quorate. */
   get exclusiveAt(): Instant | undefined {
     return this.#exclusiveAt;
   }
 
-  /** When this run of the daemon held quorum for the first time. */
+  /** When this run of the daemon first held quorum. */
   get firstHeldAt(): Instant | undefined {
     return this.#firstHeldAt;
   }
 
-  /** At this very moment, not as of the last news. */
+  /** Whether quorum is held at this instant, as opposed to at the last `quorum` input. */
   get isHeldNow(): boolean {
     return this.#state === 'held' && (this.#options.isQuorumHeldNow?.() ?? true);
   }
@@ -45,7 +45,7 @@ export class LocalQuorum {
     if (this.#state !== 'unknown') this.#state = 'uncertain';
   }
 
-  /** Returns what it was. */
+  /** Updates the state, and returns the previous one. */
   changed({ state, reason, exclusiveAfterMs }: Extract<CrmInput, { type: 'quorum' }>, now: Instant): QuorumState {
     const before = this.#state;
     this.#state = state;
@@ -57,7 +57,7 @@ export class LocalQuorum {
     return before;
   }
 
-  /** True if an operation that makes something run may begin on this node now. */
+  /** Whether an operation that activates a resource may start on this node now. */
   mayStart(cib: Cib, operation: string): boolean {
     if (this.#state === 'held') return this.isHeldNow;
     const policy = clusterOption(cib.configuration, 'no-quorum-policy');
@@ -66,8 +66,9 @@ export class LocalQuorum {
   }
 
   /**
-   * `no-quorum-policy=fence` (`suicide`): in a partition that had quorum and lost it, each node resets itself. They cannot
-   * fence each other, since that needs quorum. Returns the reason, or undefined if this node is not to reset itself.
+   * Implements `no-quorum-policy=fence` (`suicide`): each node in a partition that has lost quorum resets itself. The
+   * nodes cannot fence each other, since that requires quorum. Returns the reason, or undefined if this node must not
+   * reset.
    */
   resetReason(cib: Cib): string | undefined {
     const policy = clusterOption(cib.configuration, 'no-quorum-policy');

@@ -1,7 +1,8 @@
 /**
- * The orders of migrations that are open. A target learns from the order what the resource runs with, which may not be what is
- * configured when it arrives; an agent that is asked with other values says "not running", and a second copy is started. A target
- * that has missed the order, or whose daemon was started anew since, is told again when it joins (simulator, seed 1605078).
+ * The commands of open migrations. The command gives the target the parameters that the resource is running with, which
+ * may differ from the configuration by the time it arrives. With other values the agent would report "not running", and
+ * a second copy would be started. A target that missed the command, or whose daemon has restarted since, is sent it
+ * again when it joins.
  */
 import type { Cib } from '@systole/cib';
 import type { Perform } from '../context/messages.ts';
@@ -10,12 +11,12 @@ import { isOpenMigration } from '../status/open-migrations.ts';
 export class MigrationOrders {
   #orders: readonly Perform[] = [];
 
-  /** An order to migrate was delivered, and is in this CIB. */
+  /** Records a migration command that has been delivered and applied to `cib`. */
   keep(order: Perform, cib: Cib): void {
     this.#orders = [...this.#open(cib), order];
   }
 
-  /** Those that may still bring something to the node. */
+  /** The commands of the open migrations whose target is `node`. */
   towards(node: string, cib: Cib): readonly Perform[] {
     return this.#open(cib).filter(({ action }) => action.target === node);
   }

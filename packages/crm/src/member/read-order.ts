@@ -1,13 +1,13 @@
-/** Reads an order of the DC for this node: what is to be done here, or why it is refused. */
+/** Translates a DC's command into the local action to take, or a refusal. */
 import { executorMeta } from '@systole/pe';
 import { agentName, cancelled, historyName } from '../context/transition-action.ts';
 import type { CrmEffect } from '../context/contract.ts';
 import type { Perform, Refused } from '../context/messages.ts';
 
-/** The feature set of Pacemaker whose environment agents get. */
+/** The Pacemaker feature set whose environment is presented to agents. */
 const agentFeatureSet = '3.20.0';
 
-/** For actions that come without one; what Pacemaker takes as well. */
+/** The timeout for actions that specify none, as in Pacemaker. */
 const timeoutDefaultMs = 20_000;
 
 export type Order =
@@ -15,7 +15,7 @@ export type Order =
   | Extract<CrmEffect, { type: 'execute' | 'cancel' | 'forget' }>
   | Refused;
 
-/** `refusal`: why that may not begin here now; undefined if it may. */
+/** `refusal` is the reason, if any, why the operation must not start on this node now. */
 export function readOrder({ operationId, transitionKey, action }: Perform, refusal: string | undefined): Order {
   if (action.kind === 'cluster' && action.operation === 'do_shutdown') return { type: 'leave' };
   const resource = historyName(action);
@@ -25,7 +25,7 @@ export function readOrder({ operationId, transitionKey, action }: Perform, refus
   if (action.operation === 'cancel') return { type: 'cancel', operationId, ...cancelled(action) };
   const agent = agentName(action);
   if (agent === undefined) {
-    return { type: 'refused', operationId, resource, reason: `"${action.agent ?? ''}" names no agent` };
+    return { type: 'refused', operationId, resource, reason: `"${action.agent ?? ''}" is not a valid agent name` };
   }
   if (refusal !== undefined) return { type: 'refused', operationId, resource, reason: refusal };
   const startDelayMs = Number(action.meta['start_delay'] ?? 0);

@@ -1,6 +1,7 @@
 /**
- * What became of a request that left this node in a view that ended before delivering it here. Members on the other side of a
- * partition may have applied it. When this node takes over their CIB, the request may be sent again only if it is provably absent.
+ * Determines the outcome of a request that left this node in a view that ended before delivering it here. Members on
+ * the other side of a partition may have applied it. When this node adopts their CIB, the request may be sent again
+ * only if it is provably absent.
  */
 import {
   changesMissingIn,
@@ -11,7 +12,7 @@ import {
 } from '@systole/cib';
 import { type ChangeMessage, type ControllerMessage } from '../context/messages.ts';
 
-/** `resend`: it was not applied, or applying it twice does no harm. */
+/** `resend` means that the request was not applied, or that applying it twice is harmless. */
 export type RequestOutcome = 'applied' | 'resend' | 'unknown';
 
 /** `ours` does not contain the request; `theirs` differs from it and replaces it. */

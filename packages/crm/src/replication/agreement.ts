@@ -1,15 +1,15 @@
 /**
- * Brings all members of a new view to one CIB, and to a DC that each of them knows.
+ * State transfer: brings all members of a new view to the same CIB, and to a DC that each of them knows.
  *
- *   viewInstalled   departures enter the status (all survivors do the same)
- *   viewActive      all came from one view together → agreed at once; else `hello`, then the newest CIB as `state`
- *   agreed          one CIB everywhere; what was delivered meanwhile is applied now; the DC is known to all
+ *     viewInstalled   all survivors apply the same departures to the status
+ *     viewActive      if all came from the same view, agreement is immediate; otherwise `hello`, then `state`
+ *     agreed          all have the same CIB and know the DC; messages delivered meanwhile are applied now
  *
- * While a view is not agreed nothing is applied: messages wait, in their order. So a `state` is at its delivery what it
- * was at its sending, and no member applies a change to a CIB that others do not have.
+ * Invariant: no message is applied until the view is agreed; messages are buffered in order. A `state` is therefore
+ * still current when it is delivered, and no member applies a change to a CIB that the others do not have.
  *
- * Where members have lost their CIB and no other has one, no `state` is sent: nothing is started or stopped in this view,
- * until a member comes that has one, or an operator has them go on without.
+ * If members have lost their CIB and no other member has one, no `state` is sent. Nothing is started or stopped until a
+ * member with a CIB joins, or an operator forces the cluster to proceed.
  */
 import { type CibVersion, compareVersions, formatVersion, type Replica, type ReplicaState } from '@systole/cib';
 import type { QueueUsage } from '@systole/kernel';
@@ -28,7 +28,7 @@ import { candidates, type View } from './view.ts';
 
 const noVersion: CibVersion = { adminEpoch: 0, epoch: 0, updates: 0 };
 
-/** At most so many messages wait for the agreement; further ones are dropped and reported. */
+/** Maximum number of messages buffered before agreement. Further ones are dropped and reported. */
 const bufferedMax = 16_384;
 
 export interface Delivered {
@@ -45,23 +45,23 @@ export interface AgreementParts {
   readonly replica: Replica;
   readonly messageQueue: MessageQueue;
   readonly localState: LocalNodeState;
-  /** A different CIB has replaced that of this node. */
+  /** Called when a different CIB has replaced this node's. */
   readonly replaced: (ours: ReplicaState, theirs: ReplicaState) => void;
-  /** The members of this view have one CIB. */
+  /** Called when the members of this view have agreed on one CIB. */
   readonly agreed: (view: View) => void;
 }
 
 export class Agreement {
   readonly #parts: AgreementParts;
   #view: View | undefined;
-  /** Members that came with this node from the last view, if this node had the CIB of that view. */
+  /** The members that came from the last view together with this node, provided that this node had that view's CIB. */
   #companions: readonly string[] = [];
   #lineage: number;
   #features: ReadonlyMap<string, number>;
   #buffered: Delivered[] = [];
   /** The parts of this view's CIB that have been delivered so far. */
   #stateParts: string[] = [];
-  /** This node had a CIB that is gone; what it has instead is older, or nothing. */
+  /** This node has lost its CIB, and has only an older or empty one. */
   #hasLost: boolean;
   #isForced = false;
   #lastCommit: LastCommit | undefined;
@@ -83,7 +83,7 @@ export class Agreement {
     return this.#view?.agreedAt !== undefined;
   }
 
-  /** What all members can do: they must make the same of each message. */
+  /** The lowest feature set among the members. All must apply each message identically. */
   get commonFeatureSet(): number {
     return Math.min(...(this.#view?.members ?? []).map(({ name }) => this.#featuresOf(name)), featureSet);
   }
@@ -101,13 +101,13 @@ export class Agreement {
     return this.#lastCommit;
   }
 
-  /** The present configuration is that of a stable, quorate view. */
+  /** Records that the current configuration belongs to a stable, quorate view. */
   changeCommitted(): void {
     const members = this.#view?.members.map(({ name }) => name) ?? [];
     this.#lastCommit = { epoch: this.#parts.replica.cib.version.epoch, members };
   }
 
-  /** Members have lost the CIB, and none has one: a sentence for an operator. */
+  /** An explanation for the operator if members have lost the CIB and none has one. */
   get loss(): string | undefined {
     const view = this.#view;
     if (view === undefined || view.agreedAt !== undefined) return undefined;
@@ -116,11 +116,11 @@ export class Agreement {
     if (losers.length === 0) return undefined;
     const who = `${losers.join(' and ')} ${losers.length === 1 ? 'has' : 'have'} lost the configuration`;
     const { previous } = newestCibHolderOf(heard);
-    const rest = previous === undefined ? 'an empty one' : `an older one, ${formatVersion(previous.version)}`;
-    return `${who}, and no member has it: switch on a node that has; "systole quorum force" goes on with ${rest}`;
+    const rest = previous === undefined ? 'an empty configuration' : `an older configuration (${formatVersion(previous.version)})`;
+    return `${who}, and no member has a copy: start a node that has one, or run "systole quorum force" to continue with ${rest}`;
   }
 
-  /** An operator has the members go on with what they have: told with the next view. */
+  /** Lets the members proceed with whatever CIB they have. The others learn of it from the next view's `hello`. */
   acceptLoss(): void {
     this.#isForced = true;
   }
@@ -131,15 +131,15 @@ export class Agreement {
 
   viewEnding(survivors: readonly string[]): void {
     const view = this.#view;
-    // A view that never became active here may have been so elsewhere, and agreed on at once by those who had come into it
-    // together. Nothing was said in it, else it would have become active here too: they have one CIB still. (Simulator,
-    // seed 2888: one of them waited in the next view for hellos that the others saw no need for.)
+    // A view that never became active here may have done so elsewhere, and been agreed immediately by members that
+    // entered it together. No message was delivered in it, or it would have become active here too, so they still share
+    // one CIB. Otherwise this node would wait in the next view for hellos that the others see no need to send.
     const isOne = view?.agreedAt !== undefined || (view?.isActive === false && this.#cameTogether(view));
     this.#companions = isOne ? survivors : [];
   }
 
   viewInstalled({ number, members }: Extract<CrmInput, { type: 'viewInstalled' }>): void {
-    // Messages that came before the agreement were applied by no member: their senders send them again.
+    // No member applied the messages delivered before agreement, so their senders send them again.
     for (const { message, messageId } of this.#buffered.splice(0)) {
       if (messageId !== undefined) this.#parts.messageQueue.again(messageId, message);
     }
@@ -147,7 +147,7 @@ export class Agreement {
     this.#view = { number, members, isActive: false, hellos: new Map() };
   }
 
-  /** True if it was not active before. */
+  /** Marks the view as active. Returns true if it was not already. */
   viewActive(): boolean {
     const view = this.#view;
     if (view === undefined || view.isActive) return false;
@@ -155,7 +155,7 @@ export class Agreement {
     return true;
   }
 
-  /** Are the CIBs known to be equal, or must they be compared first? */
+  /** Reaches agreement immediately if the CIBs are known to be equal, and otherwise sends `hello` to compare them. */
   compareCibs(): void {
     const view = this.#view;
     if (view === undefined) return;
@@ -184,7 +184,7 @@ export class Agreement {
     return { hasLost: true, ...(hasPrevious ? { previous: { lineage: saved.lineage, version } } : {}) };
   }
 
-  /** All of them were in one view before this one, and had its CIB. */
+  /** Whether all members came from the same previous view, and had its CIB. */
   #cameTogether({ members }: View): boolean {
     return members.every(({ name }) => this.#companions.includes(name));
   }
@@ -206,7 +206,7 @@ export class Agreement {
     }
   }
 
-  /** Messaging has refused this node's `state`. */
+  /** Handles the rejection of this node's `state` for exceeding the message size limit. */
   stateTooLarge(): void {
     const { context, replica, messageQueue } = this.#parts;
     if (this.commonFeatureSet >= sendsStateInParts) {
@@ -229,7 +229,7 @@ export class Agreement {
       );
   }
 
-  /** The newest CIB is here: all members go on from it, the one that sent it too. */
+  /** Adopts the newest CIB. All members do so, including the one that sent it. */
   stateDelivered(from: string, { replica: theirs }: Extract<ControllerMessage, { type: 'state' }>): void {
     const view = this.#view;
     if (view === undefined || view.agreedAt !== undefined) return;
@@ -242,17 +242,17 @@ export class Agreement {
       compareVersions(theirs.cib.version, before.version) !== 0 ||
       heard.some(({ lineage }) => lineage !== this.#lineage);
     if (from !== options.self && isAnother) {
-      const text = `taking over CIB ${formatVersion(theirs.cib.version)} from ${from}; ours was ${formatVersion(before.version)}`;
+      const text = `adopting CIB ${formatVersion(theirs.cib.version)} from ${from}; this node had ${formatVersion(before.version)}`;
       this.#parts.context.emit(report('info', 'cib.takenOver', text, { from }));
     }
     const { previous } = this.#hasLost ? this.#whatIsLeft() : {};
     if (from !== options.self && previous !== undefined && previous.version.epoch > theirs.cib.version.epoch) {
       const [had, taken] = [previous.version, theirs.cib.version].map(formatVersion);
-      const text = `this node had lost CIB ${had} or a later one, and the newest of the members is ${taken}: changes may be missing`;
+      const text = `this node has lost CIB ${had} or later, and the newest CIB among the members is ${taken}: changes may be missing`;
       this.#parts.context.emit(report('error', 'cib.older', text, { from }));
     }
-    // What a member did while it had another CIB is not in this one: until its join tells, what it runs is unknown.
-    // (Simulator, seed 1778: a minority had stopped its services, and the CIB it came back to said that they ran.)
+    // This CIB does not record what a member did while it had a different one, so its resources are unknown until it
+    // joins again. A minority may have stopped resources that this CIB lists as running.
     const digest = heard.find(({ name }) => name === from)?.digest;
     const together = heard.filter((candidate) => candidate.digest === digest).map(({ name }) => name);
     const cib = reconciled(
@@ -266,7 +266,8 @@ export class Agreement {
     const isRolledBack = lost !== undefined && wasInterrupted(ours, theirs, this.#lastCommit, successors);
     if (isDifferent) this.#lastCommit = undefined;
     replica.install({ cib, records: theirs.records }, { force: true });
-    // Also without quorum: this copy may become the last one, and must not give way to an older CIB (simulator, seed 620187).
+    // Adopt the lineage even without quorum. This may become the last surviving copy, and must not lose to an older
+    // CIB.
     this.#lineage = newestCibHolderOf(heard).lineage;
     if (isRolledBack) {
       const text = 'rolled back a configuration change that a membership change interrupted before it was acknowledged';
@@ -277,13 +278,13 @@ export class Agreement {
     agreed(view);
   }
 
-  /** Sends the replaced configuration to all, so that it becomes one of the earlier configurations. */
+  /** Broadcasts the superseded configuration, so that it is kept in the history of earlier configurations. */
   #keep(lost: GaveWay): void {
-    this.#parts.context.emit(report('warn', 'cib.gaveWay', `this node had ${lost.what}`, {}));
+    this.#parts.context.emit(report('warn', 'cib.gaveWay', `split brain: this node had ${lost.what}`, {}));
     if (this.commonFeatureSet >= keepsWhatGaveWay) this.#parts.messageQueue.post(lost);
   }
 
-  /** Notes that the view is agreed; returns its DC. */
+  /** Marks the view as agreed, and returns its DC. */
   reached(view: View, isQuorate: boolean): string {
     view.agreedAt = this.#parts.context.now;
     this.#hasLost = false;
@@ -293,23 +294,23 @@ export class Agreement {
     return dcOf(ranked) ?? this.#parts.options.self;
   }
 
-  /** An agreed view's CIB is the newest from the moment that the view holds quorum. */
+  /** Advances the lineage. An agreed view's CIB is the newest from the moment that the view holds quorum. */
   quorumHeld(): void {
     if (this.#view?.agreedAt === undefined) return;
     if (this.#lineage !== this.#view.number) this.changeCommitted();
     this.#lineage = this.#view.number;
   }
 
-  /** Keeps a message until the view is agreed. */
+  /** Buffers a message until the view is agreed. */
   hold(delivered: Delivered): void {
     if (this.#buffered.length < bufferedMax) this.#buffered.push(delivered);
     else {
-      const text = 'too many messages wait for the members to agree on a CIB';
+      const text = 'dropped a message: too many are waiting for the members to agree on a CIB';
       this.#parts.context.emit(report('error', 'message.dropped', text, {}));
     }
   }
 
-  /** What waited for agreement, in its order. */
+  /** Returns and clears the buffered messages, in delivery order. */
   takeHeld(): readonly Delivered[] {
     return this.#buffered.splice(0);
   }

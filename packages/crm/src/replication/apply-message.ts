@@ -1,6 +1,7 @@
 /**
- * Applies a delivered message to the CIB. Every member calls this with the same arguments in the same order, so that all
- * copies stay equal. So nothing may depend on this node: its name, its clock, whether it sent the message.
+ * Applies a delivered message to the CIB. Every member calls this with the same arguments in the same order, which
+ * keeps all replicas equal. The result must therefore not depend on the local node: not on its name, its clock or
+ * whether it sent the message.
  */
 import { afterStatusChange, applyChange, type Cib, type Conflict, isRemoteAgent } from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
@@ -76,15 +77,15 @@ interface Forgettable {
 
 export interface Applied {
   readonly cib: Cib;
-  /** Histories that are void, for the nodes that must forget them as well: by `cleaned`, or since a migration was lost. */
+  /** Histories invalidated by a cleanup or a lost migration. The nodes concerned must clear their local copies too. */
   readonly forgotten: readonly Forgettable[];
-  /** Where a resource may have arrived by a migration whose record is lost. */
+  /** The nodes at which a resource may have arrived through a migration whose record was lost. */
   readonly arrivals: readonly Arrival[];
 }
 
 /**
- * Fails only for a `change` that does not fit any more; then nothing has changed. `features`: what all members can do.
- * `position`: of the message, in the agreed order.
+ * Fails only for a `change` that conflicts, in which case nothing is modified. `features` is the feature set common to
+ * all members, and `position` the message's position in the total order.
  */
 export function applyMessage(
   cib: Cib,
@@ -177,7 +178,7 @@ function effectOf(cib: Cib, from: string, message: ControllerMessage, how: How):
       return status(cib, message.action === 'on' || isOutlived(cib, message) ? cib : fenced(cib, message.target));
     case 'readmit':
     case 'migrating':
-    case 'markFailed': // its node's result says so
+    case 'markFailed': // the node's own `result` records the failure
     case 'hello':
     case 'state':
     case 'statePart':
@@ -185,12 +186,12 @@ function effectOf(cib: Cib, from: string, message: ControllerMessage, how: How):
     case 'waiting':
     case 'outages':
     case 'alerted':
-    case 'gaveWay': // into the history of the configuration
+    case 'gaveWay': // affects only the history of configurations
       return ok({ cib, forgotten: [], arrivals: [] });
   }
 }
 
-/** Members that went while the view changed. `features`: what those who stay can do. */
+/** Applies the departures of a view change. `features` is the feature set common to the remaining members. */
 export function applyDepartures(cib: Cib, departed: readonly DepartedMember[], features = featureSet): Applied {
   const keepsOpen = features >= keepsMigrationsOpen;
   const after = departed.reduce((before, { name, cause }) => {
@@ -205,8 +206,9 @@ export function applyDepartures(cib: Cib, departed: readonly DepartedMember[], f
 }
 
 /**
- * Nodes that an operator has just added have never run anything for this cluster: they count as down, not as lost.
- * (Those that the cluster enters itself, at its start, may be running: they have not been seen yet.)
+ * Marks nodes that an operator has just added as down instead of lost, because they have never run anything for this
+ * cluster. Nodes that the cluster adds itself at startup are different: they have not been seen yet, and may be running
+ * resources.
  */
 export function withNewNodes(cib: Cib, before: Cib): Cib {
   const known = new Set(before.configuration.nodes.map(({ name }) => name));
@@ -214,7 +216,9 @@ export function withNewNodes(cib: Cib, before: Cib): Cib {
   return added.reduce((after, { name }) => (nodeState(after, name) === undefined ? fenced(after, name) : after), cib);
 }
 
-/** Corrects a CIB that was taken over: it may count members that are not here, or a previous run of one that is. */
+/**
+ * Corrects an adopted CIB, which may list members that are absent, or an earlier incarnation of one that is present.
+ */
 export function reconciled(cib: Cib, members: readonly ViewMember[]): Cib {
   const absent = cib.status.nodes.filter((state) => {
     if (state.inCluster !== 'true' || state.isRemote === true) return false;
@@ -236,7 +240,7 @@ export function reconciled(cib: Cib, members: readonly ViewMember[]): Cib {
 const status = (before: Cib, after: Cib): Result<Applied, never> =>
   ok({ cib: counted(before, after), forgotten: [], arrivals: [] });
 
-/** The same CIB if nothing changed, else with its next version. */
+/** Increments the CIB's version if anything has changed. */
 const counted = (before: Cib, after: Cib): Cib =>
   after === before ? before : { ...after, version: afterStatusChange(before.version) };
 
@@ -248,17 +252,17 @@ function performed(
 ): Cib {
   const operation = pendingOperationOf(action, to, transitionKey);
   if (operation === undefined) return cib;
-  // Nobody carries it out.
+  // No member can execute the command.
   if (nodeState(cib, to)?.isRemote === true && holderOf(cib, to) === undefined) return cib;
   const pending = orderedBy === undefined ? operation : { ...operation, orderedBy };
   return withPending(withTerm(cib, to, action, position), pending, recordsStops);
 }
 
-/** The connection to a remote node has been closed, or is lost. */
+/** Whether the result reports that a remote connection was closed or lost. */
 const isDisconnected = ({ agent, record, hasSucceeded }: Extract<ControllerMessage, { type: 'result' }>): boolean =>
   isRemoteAgent(agent) && hasSucceeded && record.operation === 'stop';
 
-/** What of it is new, each with the node itself as its sender. Nothing, where somebody else holds the node by now. */
+/** The relayed messages that have not been applied yet. Empty if the sender is no longer the node's holder. */
 export function newsOf(cib: Cib, from: string, message: Relayed): readonly Relayed['message'][] {
   if (!isFromHolder(cib, from, message)) return [];
   const { node, number, message: told, missed = [] } = message;
@@ -284,7 +288,7 @@ function relayed(cib: Cib, from: string, message: Relayed, how: How): Result<App
   return ok({ cib: after === cib ? cib : counted(cib, { ...after, version: cib.version }), forgotten, arrivals: [] });
 }
 
-/** A node that is not there has no attributes that would last until it leaves. */
+/** Applies transient attributes, unless the node is not in the cluster. */
 function withTheirAttributes(cib: Cib, { node, values, failuresOf }: Attributes): Cib {
   if (nodeState(cib, node)?.inCluster !== 'true') return cib;
   const after = withAttributes(cib, node, values);
@@ -292,8 +296,8 @@ function withTheirAttributes(cib: Cib, { node, values, failuresOf }: Attributes)
 }
 
 /**
- * Forgets failures, or all that is known of a resource, so that it is probed anew. On a node that is not here it cannot be
- * probed: what may run there stays known, or it would be started a second time.
+ * Clears failures or a resource's whole history, so that it is probed again. An absent node cannot be probed, so the
+ * history of anything that may be running there is kept. Otherwise it would be started a second time.
  */
 function cleaned(cib: Cib, message: Cleaned, keepsOpen: boolean): Result<Applied, never> {
   const forgotten: Forgettable[] = [];
@@ -304,7 +308,7 @@ function cleaned(cib: Cib, message: Cleaned, keepsOpen: boolean): Result<Applied
     if (message.node !== undefined && message.node !== node) continue;
     const names = failureAttributes(cib, node, message);
     const failed = new Set(names.map((name) => name.replace(/^(?:fail-count|last-failure)-/, '').replace(/#.*$/, '')));
-    // The operator who cleans up has seen these notes in the status.
+    // A cleanup also acknowledges the resource's "ran twice" notes, which the operator has seen in the status.
     const seen = [...names, ...notesOn(cib, node, message.resource)];
     after = withAttributes(after, node, Object.fromEntries(seen.map((name) => [name, null])));
     for (const history of state.history) {

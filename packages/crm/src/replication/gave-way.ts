@@ -1,33 +1,40 @@
 /**
- * Two parts of a cluster may both have acknowledged changes without the other: with `two_node`, or after an operator had one of
- * them go on. When they meet, one configuration counts, and the other gives way. It is not lost: the member that had it tells it
- * to all, and it becomes one of the earlier configurations, which `systole history restore` brings back.
+ * Preserves the losing configuration after a split brain. Two partitions may both have acknowledged changes, with
+ * `two_node` or after an operator forced one to proceed. When they merge, one configuration wins and the other is
+ * superseded. It is not lost: a member that had it broadcasts it, and it becomes one of the earlier configurations,
+ * which `systole history restore` can bring back.
  */
 import { changesMissingIn, type Replica, type ReplicaState } from '@systole/cib';
 import type { Epoch } from '@systole/kernel';
 import type { LastCommit } from '../context/contract.ts';
 import { clusterAuthor, type GaveWay } from '../context/messages.ts';
 
-/** Characters of a command; some hold a whole configuration. */
+/** Maximum length of a quoted command. Some commands contain a whole configuration. */
 const commandMax = 200;
 
-/** How the change back begins, by which status finds that nothing has been changed since. */
+/**
+ * The prefix of the history entry that returns to the winning configuration. It is stored on disk and matched, so it
+ * must not change.
+ */
 const backMark = 'on as before: ';
 
-/** The message that keeps `ours`, which `theirs` is about to replace; undefined if `theirs` has all changes of it. */
+/**
+ * Builds the message that preserves `ours`, which `theirs` is about to replace. Undefined if `theirs` contains all its
+ * changes.
+ */
 export function gaveWay(ours: ReplicaState, theirs: ReplicaState): GaveWay | undefined {
   const missing = changesMissingIn(theirs, ours, clusterAuthor);
   const last = missing.at(-1);
   if (last === undefined) return undefined;
   const count = missing.length === 1 ? 'a change' : `${missing.length} changes`;
-  const command = last.command === undefined ? '' : `, the last: ${last.command.slice(0, commandMax)}`;
-  const what = `${count} that another part of the cluster had made, and that gave way${command}`;
+  const command = last.command === undefined ? '' : `; last command: ${last.command.slice(0, commandMax)}`;
+  const what = `${count} made in another partition and superseded when the partitions merged${command}`;
   return { type: 'gaveWay', configuration: ours.cib.configuration, what, at: last.at };
 }
 
 /**
- * Whether the changes that `theirs` lacks are only the unacknowledged end of a view that both sides shared, which is no split
- * brain. `successors`: the nodes that have been in a later quorate view than this one.
+ * Whether the changes missing from `theirs` are only the unacknowledged tail of a view that both sides shared, which is
+ * not a split brain. `successors` are the nodes that have been in a later quorate view than this one.
  */
 export const wasInterrupted = (
   ours: ReplicaState,
@@ -39,14 +46,17 @@ export const wasInterrupted = (
   successors.some((name) => lastCommit.members.includes(name)) &&
   changesMissingIn(theirs, ours, clusterAuthor).every(({ version }) => version.epoch > lastCommit.epoch);
 
-/** As it is delivered, alike at all members. False if another member has told it already, or it cannot be kept. */
+/**
+ * Adds a superseded configuration to the history, identically on all members. Returns false if it is already there or
+ * cannot be kept.
+ */
 export function keepGaveWay(replica: Replica, { configuration, what, at }: GaveWay): boolean {
   if (replica.state.records.some(({ command, user }) => user === clusterAuthor && command === what)) return false;
   const author = { at: at as Epoch, user: clusterAuthor };
   return replica.keep(configuration, { ...author, command: what }, { ...author, command: `${backMark}${what}` }).ok;
 }
 
-/** The number under which the configuration that gave way last is kept, as long as nothing has been changed since. */
+/** The epoch and description of the last superseded configuration, provided that nothing has been changed since. */
 export function unseenGaveWay({
   records,
 }: ReplicaState): { readonly epoch: number; readonly what: string } | undefined {

@@ -1,9 +1,9 @@
 /**
- * Messages on their way into the agreed order. Whatever a view did not deliver is sent again, in its original order, as soon as
- * the next view is agreed; orders of a DC are not, because the next transition decides again.
+ * The queue of outgoing messages. Any message that a view did not deliver is sent again, in its original order, once
+ * the next view is agreed. The DC's commands are not, because the next transition decides again.
  *
- * The installation of a view is enough to know what the previous one did not deliver. Messaging runs in another thread, so its
- * rejections can arrive after the next view is already in use; nothing waits for them.
+ * The installation of a view is enough to know what the previous one did not deliver. Messaging runs in another thread,
+ * so its rejections can arrive after the next view is already in use; nothing waits for them.
  */
 import type { StepContext } from '@systole/kernel';
 import type { CrmEffect } from '../context/contract.ts';
@@ -16,7 +16,7 @@ interface QueuedMessage {
   readonly id: number;
   readonly service: Send['service'];
   readonly message: ControllerMessage;
-  /** It was sent in an earlier view: members on the other side of a partition may have applied it. */
+  /** The message was sent in an earlier view, so members on the other side of a partition may have applied it. */
   readonly wasSent: boolean;
 }
 
@@ -26,7 +26,7 @@ interface QueuedMessage {
  */
 export const queuedMessagesMax = 65_536;
 
-/** Messages that belong to one view or one transition: they are not sent again in the next. */
+/** Whether a message type belongs to one view or transition, and so is not resent in the next. */
 const isOfItsView = (type: ControllerMessage['type']): boolean =>
   type === 'hello' ||
   type === 'state' ||
@@ -37,9 +37,10 @@ const isOfItsView = (type: ControllerMessage['type']): boolean =>
   type === 'join';
 
 /**
- * An acknowledged change must be on the disks of a quorum. The status need not be: after a restart the members send it anew.
- * What a remote node is told, and tells, all members have before anyone acts on it: its holder may be lost, and the node
- * goes on. (What a member alone knows of itself is lost with it, since it is fenced.)
+ * Chooses a message's delivery guarantee. An acknowledged change must be stored by a quorum. The status need not be,
+ * because the members report it again after a restart. Traffic to and from a remote node must reach all members before
+ * any acts on it, because the node keeps running if its holder is lost. What only a member knows about itself may be
+ * lost with it, since it is then fenced.
  */
 const serviceOf = (message: ControllerMessage): Send['service'] => {
   if (message.type === 'gaveWay' || message.type === 'change') return 'durable';
@@ -52,7 +53,7 @@ export class MessageQueue {
   #nextId = 1;
   readonly #waiting: QueuedMessage[] = [];
   readonly #sent = new Map<number, QueuedMessage>();
-  /** Sent and undelivered, but no longer wanted: they are not sent again. */
+  /** Messages in flight that have been withdrawn, and are not resent. */
   readonly #withdrawn = new Set<number>();
   #isOpen = false;
   #isQuorate = false;
@@ -65,7 +66,7 @@ export class MessageQueue {
     return this.#waiting.length;
   }
 
-  /** Sends, or keeps until the queue opens. `isUrgent`: sent whatever the queue's state. Returns the message's id. */
+  /** Sends a message, or queues it until the queue opens, and returns its id. An urgent message is sent regardless. */
   post(message: ControllerMessage, isUrgent = false): number {
     const queued = { id: this.#nextId++, service: serviceOf(message), message, wasSent: false };
     if (isUrgent || this.#mayLeave(queued)) this.#send(queued);
@@ -73,22 +74,25 @@ export class MessageQueue {
     return queued.id;
   }
 
-  /** From now on messages leave at once, those that waited first. */
+  /** Opens the queue, and sends the waiting messages first. */
   open(): void {
     this.#isOpen = true;
     this.#flush();
   }
 
-  /** The view ends: nothing leaves until the next one is agreed, and nothing durable until it holds quorum. */
+  /**
+   * Closes the queue as the view ends. Nothing is sent until the next view is agreed, and nothing durable until it
+   * holds quorum.
+   */
   close(): void {
     this.#isOpen = false;
     this.#isQuorate = false;
   }
 
   /**
-   * Durable messages leave only while this node holds quorum: so an entry on a disk proves that its view was quorate, and
-   * a partition without quorum cannot make its CIB look newer. (Simulator, seed 280: a node that was cut off and fenced
-   * came back with such an entry, and the cluster took its old CIB over.)
+   * Durable messages are sent only while this node holds quorum. A stored entry therefore proves that its view was
+   * quorate, and a partition without quorum cannot make its CIB look newer. Otherwise a fenced node could return with
+   * such an entry, and the cluster would adopt its outdated CIB.
    */
   quorum(isHeld: boolean): void {
     this.#isQuorate = isHeld;
@@ -132,7 +136,7 @@ export class MessageQueue {
     return this.#waiting.find((queued) => queued.id === id)?.wasSent ?? true;
   }
 
-  /** The message is never sent, or sent again, from now on. False if it is in flight and may still be delivered. */
+  /** Prevents a message from being sent or resent. Returns false if it is in flight and may still be delivered. */
   withdraw(id: number): boolean {
     const index = this.#waiting.findIndex((queued) => queued.id === id);
     if (index >= 0) this.#waiting.splice(index, 1);
@@ -140,7 +144,7 @@ export class MessageQueue {
     return index >= 0;
   }
 
-  /** Messages that were delivered, but to a replica that could not apply them yet. */
+  /** Requeues a message that was delivered before agreement, and so was never applied. */
   again(id: number, message: ControllerMessage): void {
     if (!isOfItsView(message.type)) this.#keep({ id, service: serviceOf(message), message, wasSent: true });
   }

@@ -1,13 +1,13 @@
 /**
- * Chooses the member whose CIB all take over, and the DC. Every member decides alike, from the same hellos.
+ * Chooses the member whose CIB all others adopt, and the DC. Every member reaches the same result from the same hellos.
  *
- * The newest CIB is that of the highest lineage: the last quorate view in which it was the view's own. Only then the
- * version decides. A partition without quorum keeps counting its status up; its version may be the highest, and still
- * it is a branch in which nothing was acknowledged.
+ * The newest CIB is the one with the highest lineage: the last quorate view to which it belonged. The version only
+ * breaks ties, much as Raft compares terms before log indexes. A partition without quorum keeps incrementing its status
+ * version, so it may have the highest version on a branch in which nothing was acknowledged.
  *
- * Who has lost its CIB has none that counts. Whether those who have one are enough to know the newest is a question of
- * votes, and quorum's to answer (`packages/quorum/src/decision/decide.ts`): without quorum nothing follows from the CIB
- * that is taken over.
+ * A node that has lost its CIB is not a candidate. Whether the remaining nodes are enough to know the newest CIB is a
+ * question of votes, which quorum answers (`packages/quorum/src/decision/decide.ts`). Without quorum, the adopted CIB
+ * is not acted on.
  */
 import { type CibVersion, compareVersions } from '@systole/cib';
 import type { CibAge } from '../context/messages.ts';
@@ -17,13 +17,13 @@ export interface Candidate {
   readonly lineage: number;
   readonly version: CibVersion;
   readonly featureSet: number;
-  /** It has lost its CIB; absent: it has not. */
+  /** The node has lost its CIB. */
   readonly hasLost?: boolean;
   readonly previous?: CibAge;
   readonly isForced?: boolean;
 }
 
-/** The member whose CIB all take over. `candidates` in order of rank, at least one; ties go to the higher rank. */
+/** The member with the newest CIB. `candidates` must be non-empty and in rank order; ties go to the earlier one. */
 export function newestCibHolderOf(candidates: readonly Candidate[]): Candidate {
   return candidates.reduce((best, candidate) => {
     const order =
@@ -40,8 +40,8 @@ const compareAges = (a: CibAge | undefined, b: CibAge | undefined): number =>
     : a.lineage - b.lineage || compareVersions(a.version, b.version);
 
 /**
- * Members that had a CIB and have lost it, while none has one: to go on with nothing, or with an old one, is not for the
- * cluster to decide. Empty: the newest holder's CIB is taken over.
+ * The members that have lost their CIB, if no member has one. Only an operator may decide to proceed with an empty or
+ * old CIB. If the result is empty, the newest CIB is adopted.
  */
 export function losersOf(candidates: readonly Candidate[]): readonly string[] {
   const hasOne = candidates.some(({ lineage }) => lineage > 0);
@@ -53,7 +53,7 @@ export function losersOf(candidates: readonly Candidate[]): readonly string[] {
     .toSorted();
 }
 
-/** The DC: of those who have the CIB the highest in rank whose program is the oldest, so that all understand it. */
+/** The DC: the highest-ranked member with the lowest feature set, so that all members understand its messages. */
 export function dcOf(candidates: readonly Pick<Candidate, 'name' | 'featureSet'>[]): string | undefined {
   const oldest = Math.min(...candidates.map(({ featureSet }) => featureSet));
   return candidates.find(({ featureSet }) => featureSet === oldest)?.name;

@@ -1,6 +1,6 @@
 /**
- * Transfers a CIB that does not fit into one message. Admission control keeps the CIB below that limit, but an earlier release
- * did not, and the status section and the history of changes grow on their own.
+ * Transfers a CIB that does not fit into one message. Admission control keeps the CIB below that limit, but earlier
+ * releases did not, and the status section and the change history grow by themselves.
  */
 import type { ReplicaState } from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
@@ -20,7 +20,7 @@ export function splitState(replica: ReplicaState): readonly StatePart[] {
   }));
 }
 
-/** `texts`: of all parts, in order. */
+/** Reassembles a replica from the texts of all its parts, in order. */
 export function joinState(texts: readonly string[]): Result<ReplicaState, string> {
   let replica: unknown;
   try {

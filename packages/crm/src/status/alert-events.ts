@@ -1,4 +1,4 @@
-/** Reads in a delivered message, and in what it changed, what alerts may tell of. */
+/** Derives alert events from a delivered message and the CIB changes that it caused. */
 import { type Cib, fencingFailuresAttribute } from '@systole/cib';
 import type { AlertEvent } from '../context/alert-event.ts';
 import type { DepartedMember } from '../context/contract.ts';
@@ -9,12 +9,12 @@ import { nodeState, transientAttributes } from './node-state.ts';
 import { outageEvents } from './outages.ts';
 
 /**
- * Two parts of a cluster may count alike, but no member is in both: `who` has sent the message, or is gone. (Simulator, with
- * alerts, seed 3.)
+ * Two partitions may use the same positions, but never share a member, so the id includes the sender or the departed
+ * node.
  */
 const idOf = ({ view, sequence }: Position, who: string, index = 0): string => `${view}.${sequence}.${index}.${who}`;
 
-/** Members that are not in the new view. */
+/** The events for members that are not in the new view. */
 export const departureEvents = (view: number, departed: readonly DepartedMember[]): readonly AlertEvent[] =>
   departed.map(({ name: node, cause }) => ({
     kind: 'node',
@@ -30,8 +30,8 @@ interface Delivery {
 }
 
 /**
- * `parts`: one delivery, or the messages of a remote node that it relays, which share its position.
- * `before` and `after`: the CIB without and with all of them.
+ * `parts` is one delivery, or the remote node's messages that it relays, which share its position. `before` and `after`
+ * are the CIB without and with all of them.
  */
 export function alertEvents(parts: readonly Delivery[], before: Cib, after: Cib): readonly AlertEvent[] {
   const events = parts.flatMap((part, index) => eventsOf(part, index, before, after));
@@ -73,7 +73,7 @@ function changedAttributes(
   const changed = [...new Set([...old.keys(), ...values.keys()])].filter(
     (name) => name !== fencingFailuresAttribute && old.get(name) !== values.get(name),
   );
-  // 0 is the message's own event.
+  // Index 0 is the message's own event.
   return changed.map((name, index) => ({
     kind: 'attribute',
     id: idOf(position, from, index + 1),

@@ -1,7 +1,8 @@
 /**
- * What a node began while another was lost and not fenced yet. Both may have begun the same: with `two_node` both hold
- * quorum, and some services are configured not to wait for fencing. When they are one cluster again, the node that joins
- * tells what it began. It has kept the rules only if no other node may run the same.
+ * Checks the operations that a node started while another node was lost and not yet fenced. Both may have started the
+ * same resource: with `two_node` both hold quorum, and some resources are configured not to wait for fencing. When the
+ * partitions merge, the joining node reports what it started, and escapes fencing only if no other node may be running
+ * the same.
  */
 import type { Cib } from '@systole/cib';
 import type { Begun } from '../context/messages.ts';
@@ -12,7 +13,10 @@ import { isSingle } from './second-copies.ts';
 export const isAnyoneLost = ({ status }: Cib, self: string): boolean =>
   status.nodes.some((state) => (state.name ?? state.id) !== self && isLost(state));
 
-/** `cib` is that of the others, before the node has joined them. */
+/**
+ * Whether none of `begun` conflicts with another node's resources. `cib` is the other members' CIB before the node
+ * joins.
+ */
 export function hasKeptRules(cib: Cib, node: string, begun: readonly Begun[]): boolean {
   const others = cib.status.nodes.filter(({ id, name = id }) => name !== node).flatMap(({ history }) => history);
   return !begun.some(({ resource, operation }) =>

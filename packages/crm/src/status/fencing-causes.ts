@@ -1,5 +1,5 @@
 /**
- * Why a node is fenced, in words. After the fencing the node's history is gone, and the reason with it; so the DC notes the
+ * Describes why a node is fenced. Fencing erases the node's history and the reason with it, so the DC records the
  * reason in attributes of the other members.
  */
 import { type Cib, fencingFailures, type NodeState, type OperationRecord, whyNotFenced } from '@systole/cib';
@@ -10,8 +10,9 @@ import { lastFailureId } from './operations.ts';
 const prefix = '#fenced-';
 
 /**
- * `at`: milliseconds since 1970. `reason`: the policy engine's own, for what nothing better is known of. A DC whose stop failed
- * has itself fenced, and the next DC finds it lost: the cause is still what the first one has noted.
+ * `at` is in milliseconds since the Unix epoch. `reason` is the policy engine's, used if nothing better is known. A DC
+ * whose stop failed has itself fenced and the next DC finds it lost, but the cause is still the one that the first DC
+ * recorded.
  */
 export function fencingCause(cib: Cib, node: string, at: number, reason = 'its state is unknown'): string {
   const state = nodeState(cib, node);
@@ -19,7 +20,7 @@ export function fencingCause(cib: Cib, node: string, at: number, reason = 'its s
   const failure = newestFailure(state, (resource) => whyNotFenced(fencingFailures(cib), resource, node) === undefined);
   if (state.inCluster !== 'true') {
     const noted = notedCause(cib, node, at);
-    // A failure that is no longer in its history was the cause of an earlier fencing, from which it has returned.
+    // A failure that is no longer in the node's history caused an earlier fencing, from which it has since returned.
     const isOutdated = failure === undefined && /^the \S+ of \S+ failed: /.test(noted ?? '');
     return noted === undefined || isOutdated ? absenceCause(cib, node) : noted;
   }
@@ -28,16 +29,16 @@ export function fencingCause(cib: Cib, node: string, at: number, reason = 'its s
     : `the ${failure.operation} of ${failure.resource} failed: ${outcomeInWords(failure.record)}`;
 }
 
-/** Why a node that is not a member is unclean. Only one that was seen to vanish counts as lost. */
+/** Why a node that is not a member is unclean. Only a node that was seen to disappear counts as lost. */
 export function absenceCause(cib: Cib, node: string): string {
   const state = nodeState(cib, node);
-  if (state?.inCluster === undefined) return 'it was not seen since the cluster started, and may run resources';
+  if (state?.inCluster === undefined) return 'it has not been seen since the cluster started, and may be running resources';
   return state.expected === 'down'
     ? 'it shut down gracefully, but left resources running'
-    : 'it was lost without shutting down, and its resources may still run';
+    : 'it was lost without shutting down, and its resources may still be running';
 }
 
-/** A stop that failed says more than what failed before it. */
+/** The node's most relevant failure. A failed stop takes precedence over whatever failed before it. */
 function newestFailure({ history }: NodeState, mayBeCause: (resource: string) => boolean) {
   const failures = history.flatMap(({ id: resource, operations }) => {
     const record = operations.find(({ id }) => id === lastFailureId(resource));
@@ -49,12 +50,12 @@ function newestFailure({ history }: NodeState, mayBeCause: (resource: string) =>
   return (stops.length > 0 ? stops : failures).toSorted(newest)[0];
 }
 
-/** `at`: milliseconds since 1970. */
+/** The attribute that records a fencing cause. `at` is in milliseconds since the Unix epoch. */
 export const causeNote = (node: string, cause: string, at: number): Readonly<Record<string, string>> => ({
   [prefix + node]: `${at} ${cause}`,
 });
 
-/** Why a node was fenced at that time, as some member has it noted. */
+/** The cause that any member has recorded for a fencing of the node at about that time. */
 export function notedCause(cib: Cib, node: string, at: number): string | undefined {
   for (const state of cib.status.nodes) {
     const [, notedAt = '', cause] = /^(\d+) (.*)$/s.exec(transientAttributes(state).get(prefix + node) ?? '') ?? [];
@@ -63,5 +64,5 @@ export function notedCause(cib: Cib, node: string, at: number): string | undefin
   return undefined;
 }
 
-/** A fencing may wait for another to end before it begins. */
+/** The tolerance for matching a cause to a fencing, which may have been queued behind another. */
 const sameMs = 60_000;

@@ -1,6 +1,7 @@
 /**
- * Records the failures that get nodes fenced, for the rule in `cib`, `fencing-limit.ts`. Every member does this when the result is
- * delivered, so the record exists before any DC can plan the fencing, and it outlives the DC and the fenced node.
+ * Records the failures that get nodes fenced, for the rule in `fencing-limit.ts` of package `cib`. Every member does
+ * this when the result is delivered, so the record exists before any DC can plan the fencing, and it outlives both the
+ * DC and the fenced node.
  */
 import {
   type Cib,
@@ -22,13 +23,13 @@ import { report } from '../context/reports.ts';
 import { nodeState, targetIncarnation, withAttributes } from './node-state.ts';
 import { lastFailureId, type ResultOnNode, tellsState } from './operations.ts';
 
-/** Two failures on each member of the largest cluster. The oldest are dropped. */
+/** Enough for two failures on each member of the largest cluster. The oldest are dropped. */
 const failuresMax = 64;
 
 /** Invalid parameter, not implemented, insufficient privileges, not installed, not configured. */
 const configurationExitCodes: ReadonlySet<number> = new Set([2, 3, 4, 5, 6]);
 
-/** `cib` already has the result in its history. */
+/** Updates the record for a result. `cib` must already have the result in its history. */
 export function withFencingFailure(cib: Cib, { node, resource, record, hasSucceeded }: ResultOnNode): Cib {
   if (!hasSucceeded) {
     if (!leadsToFencing(record)) return cib;
@@ -46,7 +47,10 @@ export function withFencingFailure(cib: Cib, { node, resource, record, hasSuccee
   );
 }
 
-/** Gives a node that joins the cluster's record, and adds the failures that it brings along. `before`: without the node. */
+/**
+ * Copies the cluster's record to a joining node, and adds the failures in its history. `before` is the CIB before the
+ * join.
+ */
 export function withJoinedFailures(before: Cib, after: Cib, node: string): Cib {
   const known = fencingFailures(before);
   const brought = (nodeState(after, node)?.history ?? []).flatMap(({ id, operations }) => {
@@ -59,7 +63,7 @@ export function withJoinedFailures(before: Cib, after: Cib, node: string): Cib {
   return failures.length === 0 ? after : withFailures(after, failures);
 }
 
-/** For the log, after a failure has been recorded. */
+/** The log event for a recorded failure that blocks its resource instead of getting the node fenced. */
 export function fencingWithheld(
   cib: Cib,
   node: string,
@@ -81,7 +85,7 @@ function openFailure(resource: string, operations: readonly OperationRecord[]): 
   return operations.some(({ callId, intervalMs }) => intervalMs === 0 && callId > failure.callId) ? undefined : failure;
 }
 
-/** The node has been neither fenced nor cleaned up since. */
+/** Whether the node has been neither fenced nor cleaned up since the failure. */
 const isUnresolved = (cib: Cib, { node, resource }: FencingFailure): boolean =>
   openFailure(resource, nodeState(cib, node)?.history.find(({ id }) => id === resource)?.operations ?? []) !==
   undefined;
@@ -122,7 +126,10 @@ function causeOf({ configuration }: Cib, resource: string, record: OperationReco
   return context === 'not-started' || context === 'start-failed' ? 'not-started' : undefined;
 }
 
-/** The configured resource behind a name in the history, and what contains it. A bundle stands for the resources that it implies. */
+/**
+ * The configured resource for a name in the history, preceded by its ancestors. A bundle stands for its implicit
+ * resources.
+ */
 function lineageOf(resources: readonly Resource[], name: string): readonly Resource[] {
   const id = name.replace(/:\d+$/, '');
   for (const resource of resources) {

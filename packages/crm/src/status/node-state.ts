@@ -1,31 +1,32 @@
 /**
- * What the status says of a node, and how it changes. All functions are pure and every member calls them with the same
- * arguments in the same order.
+ * Node states in the status section, and their transitions. All functions are pure, and every member calls them with
+ * the same arguments in the same order.
  *
  * | event | in the status | the policy engine sees |
  * |---|---|---|
  * | never seen | nothing | unclean (startup-fencing) |
- * | `joined` | member, expected member, its own history | online |
- * | `leftCleanly` | gone, expected down, history of what it left running | offline, clean |
- * | `lost` | gone, expected member, history kept | unclean: fence, then recover what ran there |
- * | `fenced` | gone, expected down, no history; no change if the node has been started again since and has joined | offline, clean |
+ * | `joined` | member, expected member, the node's own history | online |
+ * | `leftCleanly` | absent, expected down, history of what it left running | offline, clean |
+ * | `lost` | absent, expected member, history kept | unclean: fence, then recover |
+ * | `fenced` | absent, expected down, no history | offline, clean |
  *
- * Attributes that last until the node leaves go with it in all three cases: above all `shutdown`, which would make a
- * crash during a shutdown look like a clean end.
+ * `fenced` has no effect if the node has restarted and joined since. All three kinds of departure delete the node's
+ * transient attributes. That matters most for `shutdown`, which would make a crash during shutdown look like a clean
+ * departure.
  */
 import { type Cib, clusterOption, type NodeState, type ResourceHistory } from '@systole/cib';
 import { sortedEntries } from '@systole/kernel';
 import { mayRun } from './may-run.ts';
 
-/** The state of the node of this name, if the status has one. */
+/** The named node's state, if the status has one. */
 export const nodeState = (cib: Cib, name: string): NodeState | undefined =>
   cib.status.nodes.find((state) => (state.name ?? state.id) === name);
 
-/** The id that the configuration gives the node; its name, where it is not configured. */
+/** The node's id in the configuration, or its name if it is not configured. */
 export const nodeId = (cib: Cib, name: string): string =>
   cib.configuration.nodes.find((node) => node.name === name)?.id ?? name;
 
-/** The CIB with one node's state edited; it is made if there was none. The caller sets the version. */
+/** Returns the CIB with one node's state edited, creating the state if necessary. The caller sets the version. */
 export function editNodeState(cib: Cib, name: string, edit: (state: NodeState) => NodeState): Cib {
   const { nodes } = cib.status;
   const index = nodes.findIndex((state) => (state.name ?? state.id) === name);
@@ -39,36 +40,39 @@ export function editNodeState(cib: Cib, name: string, edit: (state: NodeState) =
 const incarnationKey = 'systole-incarnation';
 const watchdogKey = 'systole-watchdog-ms';
 
-/** The incarnation of the node that the state is about; undefined for a state that was imported. */
+/** The incarnation that the state describes. Undefined for an imported state. */
 function knownIncarnation(state: NodeState | undefined): number | undefined {
   const text = state?.other?.[incarnationKey];
   return text === undefined ? undefined : Number(text);
 }
 
-/** True if the status counts this incarnation of the node as a full member. */
+/** Whether the status lists this incarnation of the node as a full member. */
 export function isJoined(cib: Cib, name: string, incarnation: number): boolean {
   const state = nodeState(cib, name);
   return state?.join === 'member' && state.inCluster === 'true' && knownIncarnation(state) === incarnation;
 }
 
-/** The incarnation is the one that was known last. */
+/** Whether this is the node's last known incarnation. */
 export const isKnownRun = (cib: Cib, name: string, incarnation: number): boolean =>
   knownIncarnation(nodeState(cib, name)) === incarnation;
 
-/** How soon the node's watchdog resets it without its daemon, as it has told; 0: it has none. */
+/** The watchdog timeout that the node reported when it joined; 0 if it has no watchdog. */
 export function toldWatchdogMs({ other }: NodeState): number | undefined {
   const text = other?.[watchdogKey];
   return text === undefined ? undefined : Number(text);
 }
 
-/** It left the membership, and was neither fenced nor shut down: it may still act. */
+/** Whether the node left the membership without being fenced or shutting down, and so may still be active. */
 export const isLost = ({ inCluster, expected }: NodeState): boolean => inCluster === 'false' && expected === 'member';
 
-/** Whether the history has anything but shutdown locks. For a node that is down, this means that it left services running. */
+/**
+ * Whether the history has anything but shutdown locks. For a node that is down, this means that it left resources
+ * running.
+ */
 export const hasHistory = ({ history }: NodeState): boolean =>
   history.some(({ operations, shutdownLock }) => shutdownLock === undefined || operations.length > 0);
 
-/** For an order to fence the node: its incarnation; 0: none is known. */
+/** The incarnation to put in a fencing request for the node; 0 if unknown. */
 export const targetIncarnation = (cib: Cib, name: string): number => knownIncarnation(nodeState(cib, name)) ?? 0;
 
 export interface Joining {
@@ -79,7 +83,10 @@ export interface Joining {
   readonly watchdogMs?: number;
 }
 
-/** What the cluster itself has noted of a node (`#node-unfenced`) is void once it was fenced, also if its daemon still runs. */
+/**
+ * Fencing invalidates the cluster's own attributes on a node (such as `#node-unfenced`), even if its daemon keeps
+ * running.
+ */
 const kept = (
   { expected }: Pick<NodeState, 'expected'>,
   attributes: Joining['attributes'],
@@ -119,14 +126,14 @@ const down =
   });
 
 /**
- * What the cluster was not to stop (in maintenance, or unmanaged) runs on without the daemon: it must not be started
- * elsewhere, so its history stays (simulator, seed 31107).
+ * Resources in maintenance or unmanaged keep running after the daemon exits. Their history is kept, so that they are
+ * not started elsewhere.
  */
 export const leftCleanly = (cib: Cib, name: string): Cib => editNodeState(cib, name, down('down', mayRun));
 
 /**
- * The node was lost. If it was fenced while it was still in the membership, it is down already, and stays clean: fencing it
- * again would hit the node after its restart.
+ * Marks a node as lost. If it was fenced while still in the membership, it is already down and stays clean: fencing it
+ * again would hit it after its restart.
  */
 export const lost = (cib: Cib, name: string): Cib =>
   editNodeState(cib, name, (state) =>
@@ -140,8 +147,8 @@ export const fenced = (cib: Cib, name: string): Cib =>
   }));
 
 /**
- * Nodes on which certainly nothing runs, and that was not certain in the last status: fenced, or left in order without services.
- * Without fencing also those that are lost, since their services are started elsewhere all the same.
+ * The nodes that have just become certain to run nothing, because they were fenced or shut down gracefully without
+ * resources. If fencing is disabled, lost nodes count too, since their resources are recovered anyway.
  */
 export function nodesGoneDown(before: Cib, after: Cib): readonly string[] {
   if (before.status.nodes === after.status.nodes) return [];
@@ -157,8 +164,8 @@ export function nodesGoneDown(before: Cib, after: Cib): readonly string[] {
 }
 
 /**
- * The fencing was of a previous run of the node: a device may report it after its target has booted and joined again.
- * (Simulator, seed 20549: fenced by disk, a member was taken for down with all that it had started since.)
+ * Whether a fencing applies to an earlier incarnation. A device may report success after its target has rebooted and
+ * rejoined, and the member must not then be marked as down together with everything it has started since.
  */
 export const isOutlived = (
   cib: Cib,
@@ -176,7 +183,7 @@ export function transientAttributes(state: NodeState | undefined): ReadonlyMap<s
   return values;
 }
 
-/** Sets transient attributes; null removes one. An attribute keeps its place when its value changes. */
+/** Sets transient attributes, deleting those that are null. An attribute keeps its position when its value changes. */
 export const withAttributes = (cib: Cib, name: string, values: Readonly<Record<string, string | null>>): Cib => {
   const before = transientAttributes(nodeState(cib, name));
   const after = new Map(before);

@@ -1,6 +1,7 @@
 /**
- * What is known of resources, where that differs from what the policy engine assumes. With `on-fail=ignore` the engine treats a
- * failed operation as a success, so a dead service counts as started there.
+ * Corrects the resource rows where the observed state differs from what the policy engine assumes. With
+ * `on-fail=ignore`, for example, the engine treats a failed operation as a success, and so considers a dead service
+ * started.
  */
 import { type Cib, isLapsed, isTicketHeld } from '@systole/cib';
 import { type ClusterState, readConstraints, type ResourceStatusRow, ticketDependents } from '@systole/pe';
@@ -10,13 +11,13 @@ import { lastFailureId } from './operations.ts';
 
 export interface ObservedRow extends Omit<ResourceStatusRow, 'flags'> {
   readonly flags: readonly string[];
-  /** Of a stopped resource: the ticket that it needs, itself or through what it must run with or after. */
+  /** For a stopped resource: the ticket that it needs, directly or through a colocation or order constraint. */
   readonly ticket?: string;
 }
 
 const baseOf = (id: string): string => id.replace(/:\d+$/, '');
 
-/** `now`: seconds since 1970. */
+/** `now` is in seconds since the Unix epoch. */
 export function observedRows(
   rows: readonly ResourceStatusRow[],
   { clusterState, cib, now }: { readonly clusterState: ClusterState; readonly cib: Cib; readonly now: number },
@@ -31,7 +32,7 @@ export function observedRows(
   });
 }
 
-/** Nothing has succeeded on its node since the last failure. */
+/** Whether no operation has succeeded on the resource's node since its last failure. */
 function isFailing(cib: Cib, { id, inside, nodes }: ResourceStatusRow): boolean {
   const [name, places] = inside === undefined ? [id, nodes] : [inside, [id]];
   return places.some((node) =>
@@ -43,7 +44,7 @@ function isFailing(cib: Cib, { id, inside, nodes }: ResourceStatusRow): boolean 
   );
 }
 
-/** This site is not meant to have the ticket now, as opposed to having lost it with no successor in sight. */
+/** Whether this site is not meant to hold the ticket now, as opposed to having lost it without a known successor. */
 function isElsewhere({ status }: Cib, id: string, now: number): boolean {
   const ticket = status.tickets.find((each) => each.id === id);
   if (ticket === undefined) return true;

@@ -1,15 +1,17 @@
 /**
- * A live migration whose end is not known: the source's record of `migrate_to` may be all that names the node where the
- * resource is now. While it is *open* (under way, and then until a result of the resource from its target is delivered) it
- * must not vanish alone: the next plan would take the resource for stopped everywhere and start a second copy.
+ * Tracks live migrations whose outcome is unknown. The source's `migrate_to` record may be the only one that names the
+ * node on which the resource now runs. A migration is *open* while it is in progress, and then until a result for the
+ * resource is delivered from its target. An open record must not simply disappear, or the next plan would consider the
+ * resource stopped everywhere and start a second copy.
  *
- * So where a message takes an open record away (the source was fenced, came back without it, was cleaned up, or was told
- * to migrate elsewhere), all that is known of the resource on the old target goes with it. What is unknown is probed
- * before any start anywhere. A target that is lost cannot be probed, and would come back with what it knew before: there the
- * resource is noted as arrived, and becomes unknown when the node joins. Nothing here looks at a clock: the agreed order decides.
+ * A message may remove an open record because the source was fenced, rejoined without it, was cleaned up, or was
+ * instructed to migrate elsewhere. The resource's history on the old target is then removed too, and an unknown state
+ * is probed before any start. A lost target cannot be probed, and would rejoin with its old history, so the resource is
+ * recorded there as arrived and becomes unknown when the node joins. Only the total order matters; no clock is
+ * involved.
  *
- * While the source is a member and migrates, results from the target count for nothing, since the resource may arrive at any
- * moment; and a clean-up does not forget the migration.
+ * While the source is a member and is migrating, results from the target are ignored, because the resource may arrive
+ * at any moment. A cleanup does not remove the migration either.
  */
 import type { Cib, NodeState, OperationRecord, ResourceHistory } from '@systole/cib';
 import { notesArrivals } from '../context/feature-set.ts';
@@ -18,7 +20,7 @@ import { isPending, mayRun, newestOf, runsNothing } from './may-run.ts';
 import { editNodeState, isLost, nodeState } from './node-state.ts';
 import { withoutRecords } from './operations.ts';
 
-/** A resource and a node where it may have arrived. */
+/** A resource, and a node at which it may have arrived. */
 export interface Arrival {
   readonly resource: string;
   readonly node: string;
@@ -30,19 +32,22 @@ const isDeparture = ({ operation, migrateTarget }: OperationRecord): boolean =>
 const isOpen = (record: OperationRecord): boolean => isDeparture(record) && record.isClosed !== true;
 const isUnderWay = (record: OperationRecord): boolean => isDeparture(record) && isPending(record);
 
-/** Whether the migration that the source was ordered under this key is open. */
+/** Whether the source's migration with this transition key is open. */
 export const isOpenMigration = (cib: Cib, source: string, transitionKey: string): boolean =>
   nodeState(cib, source)?.history.some(({ operations }) =>
     operations.some((record) => isOpen(record) && record.transitionKey === transitionKey),
   ) === true;
 
-/** A member is migrating the resource away: its result is the next that is known, and means little without what came before. */
+/**
+ * Whether a member is migrating the resource away. Its history must be kept, because the coming result is meaningless
+ * without it.
+ */
 export const isSending = ({ inCluster }: NodeState, { operations }: ResourceHistory): boolean =>
   inCluster === 'true' && operations.some(isUnderWay);
 
 /**
- * A service is being sent to the node, or has been and was not heard of there. It arrives whether or not the node's daemon knows,
- * also after everything there was stopped.
+ * Whether a resource is being migrated to the node, or was and has not been reported there. It arrives whether or not
+ * the node's daemon knows, even after everything else there has been stopped.
  */
 export const mayReceive = (cib: Cib, node: string): boolean =>
   cib.status.nodes.some(({ history }) =>
@@ -58,7 +63,7 @@ export const mayReceive = (cib: Cib, node: string): boolean =>
     ),
   );
 
-/** A result from `target` tells how the resource is there, whatever it says: migrations that were sent there are over. */
+/** Closes the migrations to `target`, because any result from there establishes the resource's state on it. */
 export function withArrivalKnown(cib: Cib, target: string, resource: string): Cib {
   let after = cib;
   for (const { name, id, inCluster, history } of cib.status.nodes) {
@@ -72,9 +77,9 @@ export function withArrivalKnown(cib: Cib, target: string, resource: string): Ci
 }
 
 /**
- * The source has started the resource, which is ordered only when it is known not to run on any member. Left open, an earlier
- * migration would count as arrived when its target leaves, and that node be fenced (simulator, with migrations, seed 1605197). Of a
- * target that is away nothing is known, if there is no fencing (seed 1605531).
+ * Closes earlier migrations once the source has started the resource, which happens only if it is known not to run on
+ * any member. A migration left open would count as arrived when its target leaves, and that node would be fenced.
+ * Migrations to absent targets stay open, because without fencing their state is unknown.
  */
 export function withDeparturesOver(cib: Cib, source: string, resource: string): Cib {
   const isOver = (record: OperationRecord): boolean =>
@@ -84,8 +89,8 @@ export function withDeparturesOver(cib: Cib, source: string, resource: string): 
 }
 
 /**
- * A node joins with what it knows: of a resource that is on its way there, or from there, nothing counts that its target has
- * said; and what it has sent is over if that was known.
+ * Reconciles a joining node's history. For a resource that is migrating to or from it, the target's results are
+ * discarded. The node's own migrations are closed if the cluster already knew them to be over.
  */
 export function withJoinedHistory(before: Cib, joined: Cib, node: string): Cib {
   const own = nodeState(joined, node)?.history ?? [];
@@ -99,7 +104,7 @@ export function withJoinedHistory(before: Cib, joined: Cib, node: string): Cib {
   return own.reduce((cib, { id, operations }) => {
     if (!operations.some(isOpen)) return cib;
     const known = nodeState(before, node)?.history.find((one) => one.id === id)?.operations;
-    // The members have started anew since, and nobody knows whether the target has told (simulator, with migrations, seed 720).
+    // The members have restarted since, so it is unknown whether the target has reported.
     if (known === undefined) return cib;
     const wasOpen = new Set(known.filter(isOpen).map(({ migrateTarget }) => migrateTarget));
     return withClosed(
@@ -117,8 +122,8 @@ const underWay = (history: readonly ResourceHistory[]): readonly Arrival[] =>
   );
 
 /**
- * A node has left cleanly while resources were migrating there: no daemon stops them when they arrive. They count as running
- * there, like those that it left running in maintenance.
+ * Handles a node that has left cleanly while resources were migrating to it. No daemon will stop them when they arrive,
+ * so they count as running there, like resources left in maintenance.
  */
 export const withArrivalsLeftBehind = (before: Cib, after: Cib, target: string): Cib =>
   before.status.nodes.reduce(
@@ -144,17 +149,20 @@ const withArrived = (
     return { ...state, history: [...others, { ...resource, operations: [arrived] }] };
   });
 
-/** No executor has made it. */
+/** Whether the record is a synthetic arrival, which no executor produced. */
 const isNotedArrival = ({ operation, callId }: OperationRecord): boolean =>
   operation === 'migrate_from' && callId === 0;
 
 interface Outdated {
   readonly cib: Cib;
-  /** Of these nothing is known any more. */
+  /** The resources whose state on these nodes is now unknown. */
   readonly arrivals: readonly Arrival[];
 }
 
-/** A node that joins knows nothing of what was noted as arrived while it was away (simulator, with migrations, seed 1705039). */
+/**
+ * Clears the history of resources that were recorded as arrived while the joining node was absent, since it knows
+ * nothing of them.
+ */
 export function withoutNotedArrivals(before: Cib, joined: Cib, node: string): Outdated {
   const own = nodeState(joined, node)?.history ?? [];
   const arrivals = (nodeState(before, node)?.history ?? [])
@@ -168,13 +176,13 @@ interface LostMigration extends Arrival {
   readonly sent: OperationRecord;
 }
 
-/** What a message has made of `before`, without records that a lost migration has outdated. */
+/** Returns `after` without the records that a migration lost since `before` has invalidated. */
 export function withOpenMigrations(before: Cib, after: Cib, features: number): Outdated {
   const isNoted = features >= notesArrivals;
   if (before.status.nodes === after.status.nodes) return { cib: after, arrivals: [] };
   const arrivals: LostMigration[] = [];
   for (const [index, state] of before.status.nodes.entries()) {
-    // A state keeps its place; only what the message has touched is another object now.
+    // Node states keep their index, and only those that the message touched are new objects.
     if (after.status.nodes[index] === state) continue;
     const told = nodeState(after, state.name ?? state.id);
     const isUnread =
@@ -197,21 +205,21 @@ export function withOpenMigrations(before: Cib, after: Cib, features: number): O
     after,
   );
   const cib = unknown.reduce((left, { node, resource }) => withoutKnown(left, node, resource), noted);
-  // From there it may have gone on, and that record has gone now.
+  // The resource may have migrated onwards from there, and that record has now been removed too.
   const further = withOpenMigrations(after, cib, features);
   return { cib: further.cib, arrivals: [...unknown, ...further.arrivals] };
 }
 
 /**
- * Without fencing nobody reads what is known of a lost node, so that what it has sent is lost with it (simulator, with migrations,
- * seed 1764218). Not what it may be sending still: a probe of the target would come too early (seed 1605531).
+ * Without fencing, a lost node's history is ignored, so its completed migrations are lost with it. Those still in
+ * progress are kept, because a probe of the target would come too early.
  */
 const stillSending = (state: NodeState): NodeState => ({
   ...state,
   history: state.history.filter(({ operations }) => operations.some(isUnderWay)),
 });
 
-/** Targets that open records named and no record names any more. */
+/** The targets of open migrations that no record names any more. */
 function lostArrivals(
   { id: resource, agent, operations }: ResourceHistory,
   now: NodeState | undefined,
@@ -226,14 +234,17 @@ function lostArrivals(
   });
 }
 
-/** The target is lost, and what is known of it does not say already that the resource may run there. */
+/** Whether the target is lost, and its history does not already show that the resource may be running there. */
 const needsNote = (target: NodeState | undefined, { resource, agent }: LostMigration): boolean =>
   target !== undefined &&
   isLost(target) &&
   !runsNothing(agent) &&
   !target.history.some((entry) => entry.id === resource && mayRun(entry));
 
-/** On a node that is not here nothing can be probed: what may run there stays known. */
+/**
+ * Whether a history may be cleared. An absent node cannot be probed, so the history of anything that may be running
+ * there is kept.
+ */
 const canForget = (state: NodeState | undefined, resource: string): boolean =>
   state?.history.some(
     (entry) => entry.id === resource && !isSending(state, entry) && (state.inCluster === 'true' || !mayRun(entry)),

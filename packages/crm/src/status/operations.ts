@@ -1,10 +1,10 @@
 /**
- * Operation history in the status: what ran, what is under way, what failed and how often.
+ * The operation history in the status section: results, pending operations and fail counts.
  *
- * An operation that may make something run (start, promote, the two halves of a migration) is entered as pending when
- * the DC's order is delivered, that is, at all members before it can begin anywhere: the next DC knows that it may be under
- * way. The entry has an id of its own, so that the last known result stays beside it. Stops and demotions are entered in the
- * same way, so that the next DC holds back what depends on them.
+ * An operation that may activate a resource (start, promote, or either half of a migration) is recorded as pending when
+ * the DC's command is delivered. That happens on all members before it can start anywhere, so the next DC knows that it
+ * may be in progress. The pending record has its own id, so the last known result remains alongside it. Stops and
+ * demotions are recorded the same way, so that the next DC holds back whatever depends on them.
  */
 import type { AgentName, Cib, OperationRecord, OperationResult, ResourceHistory } from '@systole/cib';
 import { formatScore, INFINITY, operationDigest, parseScore } from '@systole/cib';
@@ -28,9 +28,12 @@ export interface PendingOperation {
   readonly transitionKey: string;
   readonly migrateSource?: string;
   readonly migrateTarget?: string;
-  /** Of the parameters of a start. They identify the service if the resource is renamed before its result arrives. */
+  /**
+   * For a start: the digest of its parameters, which identifies the service if the resource is renamed before the
+   * result arrives.
+   */
   readonly digest?: string;
-  /** The DC. */
+  /** The DC that requested the operation. */
   readonly orderedBy?: string;
 }
 
@@ -56,14 +59,16 @@ export function pendingOperationOf(
   };
 }
 
-/** True for operations after which, or during which, the resource may be active. */
+/** Whether the resource may be active during or after the operation. */
 export const mayActivate = (operation: string): boolean => makesActive.has(operation);
 
-/** True for operations that change whether, where or in which role a resource runs. */
+/** Whether the operation changes whether, where or in which role a resource runs. */
 export const changesState = (operation: string): boolean =>
   mayActivate(operation) || operation === 'stop' || operation === 'demote';
 
-/** `recordsStops` is false while a member of an earlier release enters only what may activate a resource, and no digest. */
+/**
+ * `recordsStops` is false while a member runs an older release, which records only activating operations and no digest.
+ */
 export function withPending(cib: Cib, pending: PendingOperation, recordsStops = true): Cib {
   if (recordsStops) return changesState(pending.operation) ? withPendingRecord(cib, pending) : cib;
   const { digest: _digest, ...earlier } = pending;
@@ -96,7 +101,7 @@ export interface ResultOnNode extends Omit<OperationResult, 'operationId'> {
   readonly node: string;
 }
 
-/** Operations that tell nothing of the resource's state. */
+/** Operations that say nothing about the resource's state. */
 const unkept = new Set(['notify']);
 const cancelledStatus = 1;
 
@@ -104,9 +109,8 @@ export const tellsState = ({ operation, status }: OperationRecord): boolean =>
   !unkept.has(operation) && status !== cancelledStatus;
 
 /**
- * Enters a result, and where it is a failure, counts it. What is pending has ended with it, unless it is that of a recurring
- * monitor, which may come after the order for the next operation. `features` is the feature set that all members
- * have.
+ * Records a result, and counts it if it is a failure. The result ends any pending operation, unless it comes from a
+ * recurring monitor, which may report after the next command. `features` is the feature set common to all members.
  */
 export function withResult(cib: Cib, result: ResultOnNode, features = featureSet): Cib {
   const knowsMigrations = features >= keepsMigrationsOpen;
@@ -137,13 +141,13 @@ export function withoutRecords(cib: Cib, node: string, resource: string, records
   }));
 }
 
-/** An operation that was ordered and never began. */
+/** Removes the pending record of an operation that was requested but never started. */
 export const withoutPending = (cib: Cib, node: string, resource: string): Cib =>
   withoutRecords(cib, node, resource, [pendingId(resource)]);
 
 /**
- * Drops the record of a resource's last failure if a stop or start that worked came after it. As long as it is there, the
- * policy engine clears the failures of a resource that is configured otherwise since, at each look.
+ * Drops a resource's last failure record if a successful stop or start followed it. While the record remains, the
+ * policy engine would clear the failures of a reconfigured resource on every run.
  */
 export function withoutOldFailure(cib: Cib, node: string, resource: string): Cib {
   const records = nodeState(cib, node)?.history.find(({ id }) => id === resource)?.operations ?? [];
@@ -169,7 +173,7 @@ function editHistory(
   });
 }
 
-/** Replaces the record of that id in its place, or adds it at the end. */
+/** Replaces the record with the same id in place, or appends it. */
 function withRecord(records: readonly OperationRecord[], record: OperationRecord): readonly OperationRecord[] {
   const index = records.findIndex(({ id }) => id === record.id);
   return index < 0 ? [...records, record] : records.with(index, record);
@@ -177,7 +181,8 @@ function withRecord(records: readonly OperationRecord[], record: OperationRecord
 
 /**
  * Counts a failure in the node's attributes. A failed stop counts INFINITY, and so does a failed start with
- * `start-failure-is-fatal`. Recurring monitors, promote, demote, migrations and `markFailed` count 1, probes nothing.
+ * `start-failure-is-fatal`. Recurring monitors, promote, demote, migrations and `markFailed` count 1. Probes do not
+ * count.
  */
 function withFailure(cib: Cib, { node, resource, record }: ResultOnNode, features: number): Cib {
   const { operation, intervalMs } = record;
@@ -202,7 +207,7 @@ export interface FailureSelection {
   readonly intervalMs?: number;
 }
 
-/** Names of a node's attributes that record failures of what is selected. */
+/** The names of a node's fail-count and last-failure attributes that match the selection. */
 export function failureAttributes(cib: Cib, node: string, selection: FailureSelection): readonly string[] {
   const { resource, operation, intervalMs } = selection;
   return [...transientAttributes(nodeState(cib, node)).keys()].filter((name) => {

@@ -1,6 +1,6 @@
 /**
- * Resources that should be running and run nowhere, for alerts. The DC sends the whole list each time, so that the next DC
- * knows what has been reported already.
+ * Finds resources that should be running but are not running anywhere, for alerts. The DC sends the whole list each
+ * time, so that the next DC knows what has already been reported.
  */
 import { type Cib, withClusterFacts, withQuorum } from '@systole/cib';
 import type { Epoch } from '@systole/kernel';
@@ -9,10 +9,10 @@ import type { AlertEvent } from '../context/alert-event.ts';
 import type { Outages } from '../context/messages.ts';
 import { type ObservedRow, observedRows } from './observed-rows.ts';
 
-/** `unknown`: it may be running, or the operator is in charge. What was reported last stays. */
+/** `unknown` means that the resource may be running, or is unmanaged. Its last reported state then stands. */
 type State = 'up' | 'unknown' | 'down' | 'unwanted';
 
-/** Of several instances, the first of these decides. */
+/** For a resource with several instances, the first state in this list that any instance has applies. */
 const precedence: readonly State[] = ['up', 'unknown', 'down', 'unwanted'];
 
 function stateOf({ role, failed, managed, flags }: ObservedRow): State {
@@ -23,7 +23,10 @@ function stateOf({ role, failed, managed, flags }: ObservedRow): State {
   return managed || (has('blocked') && role === 'Stopped') ? 'down' : 'unknown';
 }
 
-/** What members are to be told; undefined if nothing is down, or was. `known`: what was down at the last look. */
+/**
+ * The report for the members, or undefined if nothing is or was down. `known` lists the resources that were down at the
+ * last check.
+ */
 export function outagesIn(cib: Cib, known: readonly string[], at: Epoch, timeZone: string): Outages | undefined {
   const clusterState = readClusterState(withClusterFacts(withQuorum(cib, true)), at, { timeZone });
   const rows = observedRows(resourceRows(clusterState, { isComplete: true }), { clusterState, cib, now: at / 1000 });
@@ -42,7 +45,7 @@ export function outagesIn(cib: Cib, known: readonly string[], at: Epoch, timeZon
   return { type: 'outages', down, begun, ended: known.filter((name) => states.get(name) === 'up') };
 }
 
-/** `id` makes an event's id from its index. */
+/** `id` builds an event's id from its index. */
 export const outageEvents = (
   { begun, ended }: Outages,
   dc: string,

@@ -1,16 +1,17 @@
 /**
- * Remote nodes in the status: who may give them orders, and what they have told.
+ * Remote nodes in the status section: which member may send them commands, and what they have reported.
  *
- * A remote node is no member. One member, its *holder*, has the link to it and speaks for it. Each start of a connection has
- * a *term*, its place in the agreed order, which all members note when the order is delivered. The holder of that term is
- * heard once it has told what runs there (`join`); until then, and after the link is lost, nobody orders anything there.
+ * A remote node is not a member. One member, its *holder*, has the connection and relays its messages. Each start of a
+ * connection has a *term*: the position of its command in the total order, which all members record on delivery. The
+ * term acts as a fencing token. The holder is recognised once it has reported the node's resources (`join`). Until
+ * then, and after the connection is lost, no commands are sent to the node.
  *
  * | event | in the status |
  * |---|---|
- * | the connection is ordered to start on a member | its term, and that member as the holder |
- * | the holder has told what runs there | in the cluster, with its history |
- * | the link is lost, or its holder | not in the cluster; the history stays, since the services go on |
- * | fenced | no history, until the next `join` |
+ * | a member is instructed to start the connection | its term, and that member as the holder |
+ * | the holder has reported the node's resources | in the cluster, with its history |
+ * | the connection or its holder is lost | not in the cluster; the history stays, as the resources keep running |
+ * | fenced | no history until the next `join` |
  */
 import { type Cib, connectedNodes, isRemoteAgent, machineName, type NodeState, obeyedTerm } from '@systole/cib';
 import type { TransitionAction } from '@systole/pe';
@@ -25,17 +26,17 @@ const notes = {
   heard: 'systole-heard',
 } as const;
 
-/** A place in the agreed order; the later one is the higher. */
+/** Formats a position in the total order as a term. Later positions give higher terms. */
 const termAt = ({ view, sequence }: Position): string => `${view}.${sequence}`;
 
 export interface RemoteTerm {
   readonly term: string;
   readonly holder: string;
-  /** The term that the node was known to obey last, if any. */
+  /** The last term that the node is known to have accepted, if any. */
   readonly previous?: string;
 }
 
-/** Who may connect to the node now, and with what. */
+/** The member that may currently connect to the node, and its term. */
 export function remoteTerm(cib: Cib, node: string): RemoteTerm | undefined {
   const { [notes.term]: term, [notes.holder]: holder, [notes.obeyed]: previous } = nodeState(cib, node)?.other ?? {};
   if (term === undefined || holder === undefined) return undefined;
@@ -48,13 +49,13 @@ const isHeld = ({ isRemote, inCluster, other }: NodeState): boolean =>
   other?.[notes.holder] !== undefined &&
   other[notes.term] === other[notes.obeyed];
 
-/** The member that gives the node its orders; undefined where none does. */
+/** The member that relays commands to the node, if any. */
 export function holderOf(cib: Cib, node: string): string | undefined {
   const state = nodeState(cib, node);
   return state !== undefined && isHeld(state) ? state.other?.[notes.holder] : undefined;
 }
 
-/** Remote nodes that had a holder in `before`, and have none, or another one, in `after`. */
+/** The remote nodes that had a holder in `before`, and have none or a different one in `after`. */
 export function nodesLetGo(before: Cib, after: Cib): readonly string[] {
   if (before.status.nodes === after.status.nodes) return [];
   return before.status.nodes.flatMap((state, index) => {
@@ -72,7 +73,7 @@ const isConnection = (action: TransitionAction): boolean => {
 
 const connects: ReadonlySet<string> = new Set(['start', 'migrate_from']);
 
-/** A member is ordered to connect: from now on it is the holder. */
+/** Records a new term and holder when a member is instructed to start a connection. */
 export function withTerm(cib: Cib, to: string, action: TransitionAction, position: Position): Cib {
   if (!isConnection(action) || !connects.has(action.operation)) return cib;
   return editNodeState(cib, historyName(action), (state) => ({
@@ -82,7 +83,10 @@ export function withTerm(cib: Cib, to: string, action: TransitionAction, positio
   }));
 }
 
-/** What a guest node runs in must be known when its configuration is gone, and with a daemon the records of its connection. */
+/**
+ * Records the resource that hosts a guest node. It must remain known after the configuration is deleted, or the
+ * connection's records are lost with a daemon.
+ */
 export function withMachine(cib: Cib, action: TransitionAction): Cib {
   const machine = action.meta['container'];
   if (machine === undefined || !isConnection(action) || !connects.has(action.operation)) return cib;
@@ -92,27 +96,27 @@ export function withMachine(cib: Cib, action: TransitionAction): Cib {
   }));
 }
 
-/** The link is gone, and with it all that would be told; what runs there runs on. */
+/** Marks a remote node as disconnected. No more results will arrive, but its resources keep running. */
 const letGo = (state: NodeState): NodeState => {
   const { [notes.holder]: _holder, ...other } = state.other ?? {};
   const isJoined = state.inCluster === 'true';
   return { ...state, ...(isJoined ? { inCluster: 'false', controller: 'offline', join: 'down' } : {}), other };
 };
 
-/** A member does not hold these nodes any more, or all of its: it has gone, or has said so. */
+/** Releases one or all of a member's remote nodes, because it has left or has reported the disconnection. */
 export const withoutHolder = (cib: Cib, holder: string, node?: string): Cib =>
   cib.status.nodes.reduce((after, { id, name = id, isRemote, other }) => {
     const isMeant = isRemote === true && other?.[notes.holder] === holder && (node === undefined || node === name);
     return isMeant ? editNodeState(after, name, letGo) : after;
   }, cib);
 
-/** Whether it is from the holder, under the present term. */
+/** Whether the message comes from the node's holder under the current term. */
 export const isFromHolder = (cib: Cib, from: string, { node, term }: Relayed): boolean => {
   const known = remoteTerm(cib, node);
   return known?.holder === from && known.term === term;
 };
 
-/** The number of the last thing that the node has told and that is known, of this run of its executor. */
+/** The sequence number of the last message applied from the current run of the node's executor. */
 export const lastHeard = (cib: Cib, node: string): number => Number(nodeState(cib, node)?.other?.[notes.heard] ?? 0);
 
 export const withHeard = (cib: Cib, node: string, number: number): Cib =>
@@ -121,8 +125,8 @@ export const withHeard = (cib: Cib, node: string, number: number): Cib =>
 type Join = Extract<Relayed['message'], { type: 'join' }>;
 
 /**
- * Promotion scores and fail counts are in the status alone, and last as long as the services do: until the machine boots, after
- * which a new executor has no history.
+ * Preserves attributes across a reconnection. Promotion scores and fail counts exist only in the status, and last as
+ * long as the resources: until the machine reboots, after which its executor has no history.
  */
 export function withKeptAttributes(cib: Cib, node: string, join: Join): Join {
   if (join.history.length === 0 && !isKnownRun(cib, node, join.incarnation)) return join;
@@ -132,7 +136,7 @@ export function withKeptAttributes(cib: Cib, node: string, join: Join): Join {
   };
 }
 
-/** After `joined`: what the status knows of remote nodes alone. */
+/** Restores the fields specific to remote nodes after `joined`, and records the term as accepted. */
 export const withObeyed = (cib: Cib, { node, term, number = 0 }: Relayed, before: NodeState | undefined): Cib =>
   editNodeState(cib, node, (state) => ({
     ...state,
@@ -147,7 +151,7 @@ export const withObeyed = (cib: Cib, { node, term, number = 0 }: Relayed, before
     },
   }));
 
-/** The policy engine is told what it has been told of their maintenance. */
+/** Records the maintenance state of remote nodes, which the policy engine reads back. */
 export const withMaintenance = (cib: Cib, nodes: Readonly<Record<string, boolean>>): Cib =>
   Object.entries(nodes).reduce(
     (after, [id, isOn]) =>
@@ -156,8 +160,8 @@ export const withMaintenance = (cib: Cib, nodes: Readonly<Record<string, boolean
   );
 
 /**
- * Remote nodes that an operator has just configured have never run anything for this cluster: they count as down, not as
- * lost, and none is fenced because it cannot be reached yet.
+ * Marks newly configured remote nodes as down instead of lost. They have never run anything for this cluster, and must
+ * not be fenced just because they cannot be reached yet.
  */
 export function withNewRemoteNodes(cib: Cib, before: Cib): Cib {
   if (cib.configuration.resources === before.configuration.resources) return cib;
@@ -168,13 +172,13 @@ export function withNewRemoteNodes(cib: Cib, before: Cib): Cib {
   );
 }
 
-/** Remote nodes that are configured, and of which the status says nothing. */
+/** The configured remote nodes that have no entry in the status. */
 export const unknownRemotes = (cib: Cib): readonly string[] =>
   connectedNodes(cib.configuration).flatMap(({ kind, name }) =>
     kind === 'remote' && nodeState(cib, name) === undefined ? [name] : [],
   );
 
-/** They count as down, unless something has become known of them meanwhile. */
+/** Marks the nodes as down, unless the status has gained an entry for them in the meantime. */
 export const withNeverConnected = (cib: Cib, names: readonly string[]): Cib =>
   names.reduce(
     (after, name) =>

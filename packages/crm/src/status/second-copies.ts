@@ -1,8 +1,8 @@
 /**
- * Services that ran twice. This is found out when a member joins with a service that was started elsewhere meanwhile, or
- * when a probe finds one: after a pause of a daemon, after a node was wrongly declared down, or after a service was started by
- * hand. The cluster stops one of them, and a minute later nothing would tell of it. So the resource and its nodes are noted
- * in the status, until an operator cleans up.
+ * Detects resources that are running twice, when a member joins with a resource that was started elsewhere meanwhile or
+ * when a probe finds one. That can follow a daemon pause, a node wrongly declared down, or a manual start. The cluster
+ * stops one copy, and a minute later no trace would remain. The resource and its nodes are therefore recorded in the
+ * status until an operator cleans up.
  */
 import { allPrimitives, type Cib, type ResourceHistory } from '@systole/cib';
 import { by, byCodeUnit, byNumber, inTurn } from '@systole/kernel';
@@ -13,11 +13,13 @@ const prefix = '#ran-twice-';
 
 export interface SecondCopy {
   readonly resource: string;
-  /** In the order of their names. */
+  /** The nodes, sorted by name. */
   readonly nodes: readonly string[];
 }
 
-/** What certainly runs on `node` and on another member as well; of `resource` alone, where one is given. */
+/**
+ * The resources that are certainly running both on `node` and on another member. Checks only `resource` if it is given.
+ */
 export function secondCopies(cib: Cib, node: string, resource?: string): readonly SecondCopy[] {
   const here = nodeState(cib, node)?.history ?? [];
   const others = cib.status.nodes.filter((state) => state.inCluster === 'true' && (state.name ?? state.id) !== node);
@@ -33,31 +35,40 @@ export function secondCopies(cib: Cib, node: string, resource?: string): readonl
 const activeCodes: ReadonlySet<number> = new Set([0, 8]);
 const startsIt: ReadonlySet<string> = new Set(['start', 'promote', 'demote', 'monitor']);
 
-/** Only what is certain: a migration, or anything under way, may be on two nodes by right. */
+/**
+ * Whether the resource is certainly running. One that is migrating or has a pending operation may legitimately be on
+ * two nodes.
+ */
 function runs({ agent, operations }: ResourceHistory): boolean {
   if (runsNothing(agent) || operations.some(isPending)) return false;
   const newest = newestOf(operations);
   return newest?.status === 0 && startsIt.has(newest.operation) && activeCodes.has(newest.exitCode);
 }
 
-/** Whether a name in the history stands for one copy. All instances of an anonymous clone go by one name, without a number. */
+/**
+ * Whether a name in the history denotes a single instance. All instances of an anonymous clone share one name without a
+ * number.
+ */
 export const isSingle = ({ configuration }: Cib, id: string): boolean =>
   id.includes(':') ||
   allPrimitives(configuration.resources.filter(({ kind }) => kind === 'primitive' || kind === 'group')).some(
     (primitive) => primitive.id === id,
   );
 
-/** The note, for each member: it lasts while one of them stays. `at`: seconds since 1970. */
+/**
+ * The attribute to set on each member, so that the note lasts while any of them remains. `at` is in seconds since the
+ * Unix epoch.
+ */
 export const noteOf = ({ resource, nodes }: SecondCopy, at: number): Readonly<Record<string, string>> => ({
   [`${prefix}${resource}`]: `${at} ${nodes.join(' ')}`,
 });
 
 export interface NotedCopy extends SecondCopy {
-  /** Seconds since 1970. */
+  /** When it was detected, in seconds since the Unix epoch. */
   readonly at: number;
 }
 
-/** All notes, one a resource: the newest. */
+/** The newest note for each resource. */
 export function notedCopies(cib: Cib): readonly NotedCopy[] {
   const found = new Map<string, NotedCopy>();
   for (const state of cib.status.nodes) {
@@ -76,7 +87,7 @@ export function notedCopies(cib: Cib): readonly NotedCopy[] {
   );
 }
 
-/** Names of a node's notes about a resource, or about all. */
+/** The names of a node's notes about one resource, or about all. */
 export const notesOn = (cib: Cib, node: string, resource: string | undefined): readonly string[] =>
   [...transientAttributes(nodeState(cib, node)).keys()].filter(
     (name) =>

@@ -16,7 +16,10 @@ interface Lock extends Pick<ResourceHistory, 'id' | 'agent'> {
   readonly since: string;
 }
 
-/** `after` with the locks that hold once `message` has turned `before` into it. Without a message, members have departed. */
+/**
+ * Returns `after` with the locks that hold once `message` has been applied to `before`. `message` is absent for
+ * departures.
+ */
 export function withShutdownLocks(before: Cib, after: Cib, message?: ControllerMessage): Cib {
   if (message?.type === 'change') return after;
   const releases = message?.type === 'fenced' || message?.type === 'cleaned';
@@ -46,7 +49,7 @@ const stillHolds = ({ status }: Cib, lock: Lock): boolean =>
       ((state.name ?? state.id) === lock.node && transientAttributes(state).has('shutdown')),
   );
 
-/** This runs for every message, and a message changes the state of few nodes. */
+/** A cache, because this runs for every message and a message changes few node states. */
 const locksByState = new WeakMap<NodeState, readonly Lock[]>();
 
 const locksIn = ({ status }: Cib): readonly Lock[] =>

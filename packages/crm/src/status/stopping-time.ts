@@ -1,6 +1,7 @@
 /**
- * Without fencing: how long nodes that were cut off may still be stopping what ran there, once they know that they have
- * lost quorum. Known where the configuration gives each stop its time, and `no-quorum-policy` has them stop at all.
+ * For clusters without fencing: how long a disconnected node may take to stop its resources once it knows that it has
+ * lost quorum. This is known only for stops with a configured timeout, and applies only if `no-quorum-policy` stops
+ * resources.
  */
 import {
   allPrimitives,
@@ -14,7 +15,7 @@ import { readDuration } from '@systole/kernel';
 import { isPending, mayRun, newestOf } from './may-run.ts';
 import { isLost } from './node-state.ts';
 
-/** Until a partition without quorum has planned its stops. */
+/** The time allowed for a partition without quorum to plan its stops. */
 const planningMs = 1000;
 
 export interface StoppingTime {
@@ -23,7 +24,9 @@ export interface StoppingTime {
   readonly ms: number;
 }
 
-/** The longest of them; undefined where nothing is to be waited for. What is in a group stops one after the other. */
+/**
+ * The longest stopping time, or undefined if there is nothing to wait for. The members of a group stop sequentially.
+ */
 export function stoppingTime(cib: Cib): StoppingTime | undefined {
   // Without fencing, the policy `fence` stops resources as well, and `demote` stops those that are not promotable.
   const policy = clusterOption(cib.configuration, 'no-quorum-policy');
@@ -42,7 +45,7 @@ export function stoppingTime(cib: Cib): StoppingTime | undefined {
   return times.toSorted((a, b) => b.ms - a.ms)[0];
 }
 
-/** What another node has begun to migrate there, and has done nothing with since: it may have arrived. */
+/** Resources that may have arrived at `target`, because their last operation on another node was a migration to it. */
 const movedTo = ({ status }: Cib, target: string): readonly ResourceHistory[] =>
   status.nodes.flatMap(({ history }) =>
     history.filter(({ operations }) => {

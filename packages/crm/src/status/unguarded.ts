@@ -1,7 +1,7 @@
 /**
- * Nodes on which services may run without a watchdog. A daemon that shuts down stops the watchdog, also where services run on
- * (in maintenance, or unmanaged). Nothing resets such a node any more: only a fence device or an operator can tell that its
- * services are gone.
+ * Unguarded nodes, on which resources may be running without a watchdog. A daemon that shuts down disarms the watchdog,
+ * even if resources keep running (in maintenance, or unmanaged). Nothing resets such a node any more, so only a fence
+ * device or an operator can confirm that its resources have stopped.
  */
 import {
   type AttributeSet,
@@ -17,18 +17,18 @@ import { hasHistory } from './node-state.ts';
 const markKey = 'systole-unguarded';
 
 /**
- * Whether services may run on this node without a daemon and without a watchdog: it was seen to leave them behind, or
- * may have left so when no other member was there any more to see it.
+ * Whether resources may be running on the node without a daemon or watchdog. Either it was seen to leave them running,
+ * or it may have done so when no other member remained to see it.
  */
 export const isUnguarded = (state: NodeState): boolean =>
   state.other?.[markKey] === 'true' || (state.inCluster === 'false' && state.expected === 'down' && hasHistory(state));
 
 /**
- * What is still true of the nodes once the whole cluster has stopped, and so is kept on disk: who has left services
- * behind. While anything is unmanaged, members that leave after this one may do so, too.
+ * The node states that remain true after the whole cluster has stopped, and are therefore saved to disk: those of nodes
+ * that left resources running. While anything is unmanaged, members that leave after this one may do so too.
  */
 export function nodesAtRest(cib: Cib): readonly NodeState[] {
-  // Without startup fencing nodes that are not there count as down, whatever they run: the operator takes responsibility for that.
+  // Without startup fencing, absent nodes count as down whatever they are running. The operator accepts that risk.
   const mayLeave = mayLeaveServices(cib.configuration) && clusterOption(cib.configuration, 'startup-fencing');
   return cib.status.nodes.flatMap((state): readonly NodeState[] => {
     if (isUnguarded(state)) return [state];
@@ -47,8 +47,8 @@ export function nodesAtRest(cib: Cib): readonly NodeState[] {
 }
 
 /**
- * Whether a daemon that shuts down may leave services running: something is in maintenance or unmanaged. Rules are taken to
- * hold.
+ * Whether a daemon that shuts down may leave resources running, because something is in maintenance or unmanaged. Rules
+ * are assumed to apply.
  */
 export function mayLeaveServices({ options, nodes, resourceDefaults, resources }: Configuration): boolean {
   const says = (sets: readonly AttributeSet[], name: string, wanted: boolean): boolean =>

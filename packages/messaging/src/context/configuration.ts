@@ -1,6 +1,4 @@
-/**
- * What an engine is told about its cluster. Three timers are the operator's; everything else is derived from them.
- */
+/** Engine configuration. The operator sets three timers; all others are derived from them. */
 import { clusterMembersMax, invariant, type NodeId } from '@systole/kernel';
 import type { Address } from '../view/view.ts';
 import type { ClusterKey } from '../wire/seal.ts';
@@ -8,58 +6,58 @@ import type { ClusterKey } from '../wire/seal.ts';
 export interface Configuration {
   readonly clusterName: string;
   readonly self: NodeId;
-  /** Grows with every change of the configuration; nodes of another revision are not merged. 0 … 2^32 − 1. */
+  /** Incremented on every configuration change, 0 … 2^32 − 1. Nodes with different revisions do not merge. */
   readonly revision: number;
-  /** All nodes of the cluster, this one included. Datagrams of others are dropped. */
+  /** All nodes of the cluster, including this one. Datagrams from any other node are dropped. */
   readonly nodes: readonly NodeId[];
-  /** Exactly one is primary: sealed with; all are accepted. */
+  /** All keys are accepted for incoming datagrams. Exactly one is primary and encrypts outgoing ones. */
   readonly keys: readonly ClusterKey[];
-  /** 1 … 8. */
+  /** Between 1 and 8 links. */
   readonly links: readonly LinkConfiguration[];
   readonly linkMode: LinkMode;
   readonly timing: Timing;
   /** Largest message in bytes, ≤ 16 MiB. */
   readonly messageBytesMax: number;
-  /** Protocols this node speaks; both ends included. */
+  /** Inclusive range of protocol versions that this node supports. */
   readonly protocol: { readonly min: number; readonly max: number };
 }
 
-/** `passive`: the best link carries the data. `active`: every link does. `rotate`: one after the other. */
+/** `passive`: data uses the best link. `active`: data uses every link. `rotate`: data uses the links round-robin. */
 type LinkMode = 'passive' | 'active' | 'rotate';
 
 export interface LinkConfiguration {
-  /** 0 … 7, unique. */
+  /** Unique link number, 0 … 7. */
   readonly id: number;
   /** `auto`: multicast, with unicast to each peer that multicast does not reach. */
   readonly mode: 'auto' | 'multicast' | 'unicast';
-  /** Higher is used first. */
+  /** Links with a higher priority are preferred. */
   readonly priority: number;
-  /** Bytes of an IP packet. */
+  /** Maximum size of an IP packet, in bytes. */
   readonly mtu: number;
   readonly family: 4 | 6;
-  /** This node's own address there, where it is known. */
+  /** This node's address on the link, if known. */
   readonly host?: string;
-  /** Unicast addresses known beforehand; others are learned from authenticated datagrams. */
+  /** Statically configured unicast addresses. Other addresses are learned from authenticated datagrams. */
   readonly peers?: readonly { readonly node: NodeId; readonly address: Address }[];
 }
 
-/** Milliseconds. */
+/** The timers that the operator configures, in milliseconds. */
 export interface Timing {
   readonly heartbeatMs: number;
-  /** Floor of the silence limit. */
+  /** Lower bound of the adaptive heartbeat timeout. */
   readonly suspectMs: number;
-  /** Its ceiling. */
+  /** Upper bound of the adaptive heartbeat timeout. */
   readonly suspectMaxMs: number;
 }
 
 export const timingProfiles = {
   lan: { heartbeatMs: 50, suspectMs: 350, suspectMaxMs: 2000 },
-  /** For machines that nothing pauses from outside (decision 20). */
+  /** For machines that are never paused externally, for example by a hypervisor (decision 20). */
   fast: { heartbeatMs: 20, suspectMs: 150, suspectMaxMs: 2000 },
   wan: { heartbeatMs: 200, suspectMs: 1500, suspectMaxMs: 6000 },
   /**
-   * A ring of Corosync may stand for eight seconds with its defaults, eleven with five nodes, and nobody is gone. Each message
-   * has its token go round some thirty times: with heartbeats every 250 ms that costs twice as much of the processor.
+   * With default settings, a Corosync ring can stall for 8 s (11 s with five nodes) without any node having failed.
+   * Each message makes the token rotate about 30 times, so a 250 ms heartbeat interval would double the CPU cost.
    */
   corosync: { heartbeatMs: 500, suspectMs: 15_000, suspectMaxMs: 30_000 },
 } as const satisfies Record<string, Timing>;
@@ -67,38 +65,41 @@ export const timingProfiles = {
 export const protocolRange = { min: 1, max: 3 } as const;
 
 /**
- * The protocol from which on members know remote nodes. Nothing else is new in it. Members of a cluster that has some speak no
- * earlier one: an earlier release, which would start a second time what runs there, is not let in.
+ * First protocol version that supports remote nodes; it changes nothing else. A cluster with remote nodes requires at
+ * least this version. That keeps out older releases, which would start a second copy of the resources on those nodes.
  */
 export const remoteNodesProtocol = 2;
 
-/** The same for bundles with a primitive inside, whose containers an earlier release would stop. */
+/** First protocol version that supports bundles containing a primitive. Older releases would stop their containers. */
 export const bundlesProtocol = 3;
 
-/** All other timers of the protocol, which follow from the operator's three; `docs/design/protocol.md` has them in a table. Milliseconds. */
+/**
+ * The remaining protocol timers, in milliseconds, derived from the three configured ones. `docs/design/protocol.md`
+ * lists them.
+ */
 export interface DerivedTiming extends Timing {
-  /** Between two evaluations of the membership when nothing asks for an earlier one. */
+  /** Interval between membership evaluations while a change is pending. */
   readonly evaluateMs: number;
-  /** How old an echo may be that proves that two nodes hear each other. */
+  /** Maximum age of an echo that still counts as evidence of two-way connectivity. */
   readonly freshMs: number;
-  /** How long a path fault may settle before a node is left out for it. */
+  /** How long a partial network failure may last before a node is excluded for it. */
   readonly partialMs: number;
-  /** How long a merge waits for more to come. */
+  /** How long a merge is delayed, so that several nodes can join in one view change. */
   readonly mergeMs: number;
-  /** How long a starting node waits for others before it is a cluster of its own. */
+  /** How long a starting node waits for peers before it forms a singleton view. */
   readonly joinMs: number;
-  /** After so long the next in rank initiates. */
+  /** How long each node waits for the previous one in rank to initiate a view change before doing so itself. */
   readonly takeMs: number;
   readonly attemptRetryMs: number;
-  /** After so long an initiator gives a phase up. */
+  /** The initiator's timeout for one phase of an attempt. */
   readonly phaseMs: number;
-  /** After so long a member stops waiting for the initiator. */
+  /** A member's timeout for the initiator to complete the attempt. */
   readonly flushMs: number;
-  /** How long quorum is believed without new confirmation. */
+  /** Duration of the quorum lease: how long quorum remains valid without a new confirmation. */
   readonly leaseMs: number;
   /** How long quorum may be uncertain, or a membership change may last, before `no-quorum-policy` applies. */
   readonly uncertainMs: number;
-  /** A gap between two steps longer than this is a pause of this node. */
+  /** A step that is late by more than this means that the local node was paused. */
   readonly pauseMs: number;
 }
 
@@ -121,7 +122,7 @@ export function derivedTiming(timing: Timing): DerivedTiming {
   };
 }
 
-/** @throws InvariantError where a configuration breaks a rule that its schema should have caught. */
+/** @throws InvariantError if the configuration breaks a rule that schema validation should have enforced. */
 export function checkConfiguration(configuration: Configuration): void {
   const { nodes, self, links, keys, timing } = configuration;
   invariant(nodes.includes(self), 'this node is not in the node list');

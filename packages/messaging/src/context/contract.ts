@@ -1,15 +1,16 @@
 /**
- * What goes into the engine and what comes out: the package's contract with its host.
+ * The engine's inputs and effects: the contract between this package and its host.
  *
- * The engine is one pure core per node. `step(input, now)` takes one thing that happened and answers with what must be
- * done about it, in the order in which it must be done; `wakeAt()` is the only timer its host keeps. The same bytes go
- * in and come out in production and in the simulator.
+ * The engine is a pure state machine, one per node. `step(input, now)` consumes one event and returns effects, which
+ * the host must execute in order. `wakeAt()` is the only timer that the host maintains. Production and the simulator
+ * exchange the same bytes with it.
  *
- * Frames that a step wants sent are collected, and leave, bundled and sealed, with the next `tick`; `wakeAt()` is due
- * at once while any wait. So a host that reads its sockets first, then takes the application's inputs, and calls `tick`
- * last whenever `wakeAt() <= now`, sends as few datagrams as fit, and has read all that a peer sent before it judges its silence.
+ * Outgoing frames are queued, then batched and encrypted on the next `tick`; `wakeAt()` is due immediately while any
+ * are queued. The host should read its sockets first, pass application inputs next, and call `tick` last whenever
+ * `wakeAt() <= now`. This order minimizes the number of datagrams, and ensures that no peer is suspected while its
+ * datagrams are still unread.
  *
- * Rules: docs/design/protocol.md.
+ * The protocol is described in docs/design/protocol.md.
  */
 import type { Epoch, Instant, NodeId, QuorumMemory, Random } from '@systole/kernel';
 import type { Configuration } from './configuration.ts';
@@ -18,27 +19,35 @@ import type { Seal } from '../wire/seal.ts';
 import type { Address, View, ViewTag } from '../view/view.ts';
 import type { Service } from '../wire/frames.ts';
 
-/** A handle the application chose for a message of its own; comes back in `deliver`, `accepted` and `rejected`. */
+/**
+ * An identifier that the application chooses for a message it submits. Returned in `deliver`, `accepted` and
+ * `rejected`.
+ */
 export type Handle = number;
 
-/** Why a node is no longer in the view. Only `left` is clean; after any other it may still be running its services. */
+/**
+ * Why a node is no longer in the view. Only `left` is a clean departure; otherwise the node may still be running
+ * resources.
+ */
 export type DepartureCause = 'left' | 'lost' | 'restarted' | 'laggard' | 'partial';
 
 export interface Departure {
   readonly node: NodeId;
   readonly incarnation: number;
   readonly cause: DepartureCause;
-  /** Of a lost one: so long this node had not heard it. */
+  /** For cause `lost`: the time since this node last heard from the departed node. */
   readonly silentMs?: number;
 }
 
-/** What the host keeps on disk for the engine, replaced as a whole. Plain JSON. */
+/** The engine's persistent state. Plain JSON, which the host replaces atomically. */
 export interface StateRecord {
   readonly incarnation: number;
-  /** The highest view number this node has promised or seen when it saved; a start never goes below. */
+  /**
+   * The highest view number that this node had promised or seen at the time of the save. A restart never goes below it.
+   */
   readonly highestNumber: number;
   readonly quorum: QuorumMemory;
-  /** Where members of its views spoke from, and where this node was itself. */
+  /** The last known addresses of this node and of the members of its views. */
   readonly hosts?: readonly KnownHost[];
 }
 
@@ -48,28 +57,35 @@ export interface KnownHost {
   readonly host: string;
 }
 
-/** What is known of it at a start. */
+/** The persistent state as recovered at startup. */
 export interface SavedRecord extends Omit<StateRecord, 'quorum'> {
-  /** Absent: it was lost. */
+  /** Absent if the quorum memory was lost. */
   readonly quorum?: QuorumMemory;
-  /** Of what this node had on its disk, here or elsewhere, something is gone that others may have been promised. */
+  /**
+   * Amnesia: this node has lost stored state (in this record or elsewhere) that it may have acknowledged to other
+   * nodes.
+   */
   readonly hasForgotten?: true;
 }
 
 export type QuorumState = {
-  /** `held`: may act. `uncertain`: start nothing new, decide nothing; may clear within a lease. `lost`: stop as configured. */
+  /**
+   * `held`: the node may act. `uncertain`: it must not start or decide anything; this may clear within one lease.
+   * `lost`: it applies `no-quorum-policy`.
+   */
   readonly state: 'held' | 'uncertain' | 'lost';
   readonly view: ViewTag;
   /** When this state began, on this node's monotonic clock. */
   readonly since: Instant;
   /**
-   * With `held`: no other node believes itself quorate from so long on after this was first said; without a device's vote
-   * already from so long after the view's activation on. Absent: never promised.
+   * For `held`: the delay, from when this state was first reported, after which no node outside the view can still
+   * consider itself quorate. If no device vote is involved, the delay may be counted from the view's activation. Absent
+   * if exclusivity cannot be guaranteed.
    */
   readonly exclusiveAfterMs?: number;
-  /** A sentence for an operator. */
+  /** A human-readable explanation. */
   readonly reason: string;
-  /** The decision behind it; absent while no view is active. */
+  /** The quorum decision behind this state. Absent while no view is active. */
   readonly decision?: Decision;
 };
 
@@ -80,54 +96,63 @@ export type EngineInput =
       readonly via: 'multicast' | 'unicast';
       readonly from: Address;
       readonly bytes: Uint8Array;
-      /** So long the kernel kept it, since it could wait. Absent: the host reads such datagrams as they come, like all others. */
+      /** How long a deferrable datagram was queued in the kernel. Absent if the host reads all datagrams on arrival. */
       readonly waitedMs?: number;
     }
   | { readonly type: 'tick' }
   | { readonly type: 'submit'; readonly handle: Handle; readonly service: Service; readonly body: Uint8Array }
-  /** Sent once, without order, acknowledgement or repetition; at most `unreliableBytesMax`. */
+  /** Best-effort delivery, without ordering, acknowledgement or retransmission. At most `unreliableBytesMax` bytes. */
   | { readonly type: 'unreliable'; readonly to: NodeId | 'all'; readonly body: Uint8Array }
   /** The record of this `save` effect is on disk, which also completes all earlier saves. */
   | { readonly type: 'saved'; readonly token: number }
-  /** The application has stored a durable entry, or could not. */
+  /** The application has stored a durable entry, or has failed to. */
   | { readonly type: 'persisted'; readonly view: ViewTag; readonly sequence: number; readonly ok: boolean }
   | { readonly type: 'leave'; readonly reason: string }
   | { readonly type: 'reconfigure'; readonly configuration: Configuration }
   | { readonly type: 'linkChanged'; readonly link: number; readonly up: boolean; readonly mtu: number }
   | { readonly type: 'sendFailed'; readonly link: number; readonly code: string }
-  /** What carries the datagrams knows that none will come from these hosts: there is no need to wait for their silence. */
+  /** The transport knows that these hosts are unreachable, so there is no need to wait for the heartbeat timeout. */
   | { readonly type: 'gone'; readonly link: number; readonly hosts: readonly string[] }
-  /** The wall clock ran ahead of the monotonic one by so much at once: the machine slept, or the clock was set. */
+  /** The wall clock jumped ahead of the monotonic clock: the machine was suspended, or its clock was set. */
   | { readonly type: 'clockStepped'; readonly wallAheadMs: number }
-  /** The wall clock's present reading, given now and then (each second) so that skew between nodes can be reported. */
+  /** The current wall-clock time. The host sends it once a second so that clock skew between nodes can be reported. */
   | { readonly type: 'wallClock'; readonly wall: Epoch }
-  /** The application's thread is alive. Once given, it is expected at least each second. */
+  /** Liveness signal from the application thread. After the first one, the engine expects at least one per second. */
   | { readonly type: 'applicationAlive' }
-  /** The host is still reading a backlog (a turn met its cap of datagrams on some socket), or has finished. */
+  /** Whether the host still has unread datagrams, because an event-loop turn reached its read limit on a socket. */
   | { readonly type: 'backlog'; readonly present: boolean }
-  /** The quorum device's answer for a view; the lease counts from the instant the question was sent. */
+  /** The quorum device's verdict on a view. The lease is measured from when the request was sent. */
   | {
       readonly type: 'deviceVerdict';
       readonly view: ViewTag;
       readonly vote: 'grant' | 'deny' | 'wait';
       readonly leaseUntil: Instant;
       readonly exclusiveAfterMs: number;
-      /** Whether the device has noted that this view's members alone have the newest state. Absent: it keeps no such note. */
+      /**
+       * Whether the device has recorded that only this view's members have the newest state. Absent if it does not
+       * track that.
+       */
       readonly isNoted?: boolean;
-      /** With `deny`: only these nodes have the newest state, and none of them is in this view. */
+      /** For `deny`: the only nodes that have the newest state. None of them is in this view. */
       readonly newestOn?: readonly NodeId[];
-      /** Another view has had the vote under this number: the members are to form one with a higher. */
+      /**
+       * The device has already voted for another view with this number, so the members must form a view with a higher
+       * one.
+       */
       readonly mustExceed?: number;
     }
-  /** The operator changed the quorum memory (`quorum proceed`, `quorum force`): it is decided again. */
+  /** The operator changed the quorum memory (`quorum proceed`, `quorum force`), so quorum must be re-evaluated. */
   | { readonly type: 'quorumMemory'; readonly memory: QuorumMemory }
-  /** The application's state of this quorate view (absent: the present) is on disk: what this node had forgotten counts no more. */
+  /**
+   * The application has stored the state of this quorate view (by default the current one). This ends the node's
+   * amnesia.
+   */
   | { readonly type: 'remembers'; readonly view?: number }
-  /** The operator lets a damped node back in at once, or another machine of its name. */
+  /** The operator readmits a flap-damped node immediately, or lets another machine take over its name. */
   | { readonly type: 'readmit'; readonly node: NodeId }
   /** A lost node is in its fencing grace period: flap damping must not keep it out until it is fenced. */
   | { readonly type: 'expectReturn'; readonly node: NodeId; readonly withinMs: number }
-  /** Nothing runs on the node any more, it was fenced or has left: another machine may take its name. */
+  /** The node was fenced or has shut down, and runs no resources. Another machine may now use its name. */
   | { readonly type: 'nodeDown'; readonly node: NodeId };
 
 export type RejectionReason = 'viewEnded' | 'queueFull' | 'tooLarge' | 'notActive' | 'leaving';
@@ -143,20 +168,26 @@ export type EngineEffect =
       readonly origin: NodeId;
       readonly service: Service;
       readonly body: Uint8Array;
-      /** Delivered while the view ends: agreed among the survivors only. */
+      /** Delivered while the view is ending, so agreement holds only among the survivors. */
       readonly transitional: boolean;
       /** A durable message that is not on the disks of a quorum yet. `durable` follows, unless the view ends first. */
       readonly isUnconfirmed?: true;
-      /** Present at the origin: the handle given with `submit`. */
+      /** Set on the sending node only: the handle that was passed to `submit`. */
       readonly handle?: Handle;
     }
   /** The unconfirmed messages up to this sequence are on the disks of a quorum now. */
   | { readonly type: 'durable'; readonly view: ViewTag; readonly sequence: number }
-  /** Follows the `deliver` of a message of one's own: it has its place in the order. */
+  /**
+   * Follows the `deliver` of a locally submitted message: the message has been assigned its position in the total
+   * order.
+   */
   | { readonly type: 'accepted'; readonly handle: Handle }
-  /** It has no place in any order and no node that moves on with this one delivers it. */
+  /** The message was never ordered. No node that moves to the next view together with this one delivers it. */
   | { readonly type: 'rejected'; readonly handle: Handle; readonly reason: RejectionReason }
-  /** Store this entry of the order and answer with `persisted`; it may still turn out to be part of no agreed history. */
+  /**
+   * Store this entry and answer with `persisted`. The entry is not committed yet and may never become part of the
+   * agreed history.
+   */
   | {
       readonly type: 'storeDurable';
       readonly view: ViewTag;
@@ -164,9 +195,9 @@ export type EngineEffect =
       readonly origin: NodeId;
       readonly body: Uint8Array;
     }
-  /** What came by `unreliable`. */
+  /** A message that a peer sent with `unreliable`. */
   | { readonly type: 'unreliable'; readonly from: NodeId; readonly body: Uint8Array }
-  /** The view ends here; what follows until `view` is delivered to exactly these survivors. */
+  /** The view is ending. Messages delivered between now and the next `view` effect reach exactly these survivors. */
   | { readonly type: 'viewEnding'; readonly view: ViewTag; readonly survivors: readonly NodeId[] }
   | {
       readonly type: 'view';
@@ -175,46 +206,60 @@ export type EngineEffect =
       readonly joined: readonly NodeId[];
       readonly departed: readonly Departure[];
     }
-  /** All members have installed the view: messages flow from now on. */
+  /** All members have installed the view, so messages can be submitted. */
   | { readonly type: 'viewActive'; readonly view: ViewTag }
   | { readonly type: 'quorum'; readonly state: QuorumState }
-  /** There is room for submissions again after a `queueFull`. */
+  /** The submission queue has room again after a `queueFull` rejection. */
   | { readonly type: 'drained' }
-  /** Multicast does not arrive on this link: leave the group and join it again (snooping switches forget members). */
+  /**
+   * No multicast traffic is arriving on this link. Leave and rejoin the group, because IGMP-snooping switches can drop
+   * members.
+   */
   | { readonly type: 'rejoinGroup'; readonly link: number }
-  /** A peer's datagram under a key that is accepted, but not the one that this node seals with, was authentic. */
+  /** A peer sent an authentic datagram under an accepted key other than this node's primary key. */
   | { readonly type: 'keyInUse'; readonly keyId: number; readonly node: NodeId }
-  /** The nodes heard now, in ascending order. One that does not hear the others is no member, and still runs. */
+  /**
+   * The peers that are currently reachable, in ascending order. A reachable node may be a non-member and still be
+   * running.
+   */
   | { readonly type: 'heard'; readonly nodes: readonly NodeId[] }
-  /** This node has left, and the host may stop. `isKnown`: a view without it exists; else waiting for one took too long. */
+  /**
+   * This node has left and the host may stop. `isKnown` is true if the departure was confirmed, false if waiting for
+   * that timed out.
+   */
   | { readonly type: 'left'; readonly isKnown: boolean }
-  /** This node cannot go on as it is: `staleIncarnation`: restart the engine with a higher one, as saved. */
+  /**
+   * The host must restart the engine from `record`. `staleIncarnation`: peers know a higher incarnation of this node.
+   */
   | { readonly type: 'restart'; readonly reason: 'staleIncarnation'; readonly record: StateRecord }
-  /** Something an operator may want to read: a stable event name and its facts. */
+  /** An event for the log: a stable event name and structured fields. */
   | { readonly type: 'report'; readonly event: string; readonly fields: Readonly<Record<string, unknown>> };
 
-/** What `createEngine` needs. */
+/** The arguments of `createEngine`. */
 export interface EngineOptions {
   readonly configuration: Configuration;
   readonly seal: Seal;
-  /** Session ids are drawn from it and keys derived from those: in production it must be cryptographically strong. */
+  /** Source of session ids, from which session keys are derived. Must be cryptographically secure in production. */
   readonly random: Random;
   readonly quorum: QuorumPolicy;
   /** The last `save` that reached the disk; absent at a node's first start. */
   readonly saved?: SavedRecord;
-  /** The wall clock at start: with the saved one it makes the incarnation. */
+  /** The wall-clock time at startup. The incarnation is derived from it and from the saved incarnation. */
   readonly wall: Epoch;
   readonly now: Instant;
 }
 
 export interface Engine {
-  /** Takes one input; answers with effects in the order they must happen. Never waits; never throws for bad input. */
+  /** Processes one input and returns the effects in execution order. Never blocks, and never throws on bad input. */
   step(input: EngineInput, now: Instant): readonly EngineEffect[];
-  /** When the host must call `step({ type: 'tick' })` at the latest. */
+  /** The deadline by which the host must call `step({ type: 'tick' })`. */
   wakeAt(): Instant;
-  /** A tick at this time only sends a heartbeat that is sealed already: datagrams that can wait need not be read for it. */
+  /**
+   * Whether a tick at `now` would only send a prepared heartbeat. If so, the host need not read deferrable datagrams
+   * first.
+   */
   isHeartbeatPrepared(now: Instant): boolean;
-  /** A picture for `systole messaging status` and metrics. Plain JSON; changes nothing. */
+  /** A JSON snapshot for `systole net status` and the metrics. Has no side effects. */
   status(now: Instant): EngineStatus;
 }
 
@@ -223,11 +268,11 @@ export interface PeerLinkStatus {
   readonly up: boolean;
   /** How this node sends to the peer on this link. */
   readonly path: 'multicast' | 'unicast';
-  /** Where it was heard from last; absent until then. */
+  /** The source address of the peer's latest datagram. Absent if none has arrived. */
   readonly address?: string;
-  /** Smoothed round trip; absent until measured. */
+  /** Smoothed round-trip time. Absent until measured. */
   readonly rttMs?: number;
-  /** Share of the peer's heartbeats lost on this link, 0 … 1. */
+  /** Fraction of the peer's heartbeats lost on this link, 0 … 1. */
   readonly loss: number;
   readonly lastHeardMs?: number;
 }
@@ -240,19 +285,22 @@ export interface PeerStatus {
   readonly heard: boolean;
   readonly hearsMe: boolean;
   readonly silenceMs?: number;
-  /** The silence at which this peer is suspected at present. */
+  /** The current heartbeat timeout for this peer. */
   readonly limitMs: number;
   readonly stallMs: number;
   readonly view: ViewTag;
   /** The peer's wall clock minus ours, where both are known. */
   readonly clockSkewMs?: number;
-  /** Merging with this peer is held back until then (milliseconds from now). */
+  /** Milliseconds until flap damping allows this peer to rejoin. */
   readonly dampedMs?: number;
-  /** It is in a quorate view that does not let this node in at present. */
+  /** The peer is in a quorate view that currently refuses to admit this node. */
   readonly keepsOut?: true;
-  /** It speaks no protocol that this node does, and is in no view with it: its release is an earlier or a later one. */
+  /**
+   * Set if the two nodes have no protocol version in common and so cannot share a view: the peer's release relative to
+   * ours.
+   */
   readonly release?: 'earlier' | 'later';
-  /** Another machine calls itself by this peer's name, from there, and has to wait. */
+  /** The address of another machine that claims this peer's name and is being kept waiting. */
   readonly claimedFrom?: string;
   readonly links: readonly PeerLinkStatus[];
 }
@@ -264,17 +312,20 @@ export interface EngineStatus {
   readonly view: View;
   readonly active: boolean;
   readonly quorum: QuorumState;
-  /** Another machine has this node's name: this one waits. */
+  /** Another machine is using this node's name, so this node is waiting. */
   readonly isNameTaken?: boolean;
-  /** That is not known: it only asks, since it was at another address before. */
+  /** No name conflict is confirmed: this node is only checking for one, because its address has changed. */
   readonly isNameUntold?: boolean;
-  /** So long the device's vote for this view still holds; 0: it has none. */
+  /** Time remaining on the device's vote for this view; 0 if the view does not have the vote. */
   readonly deviceLeaseMs: number;
-  /** This view may act with the device's vote, and not without it. */
+  /** The view is quorate only with the device's vote. */
   readonly isDeviceNeeded: boolean;
-  /** The members that have the application's state of this view on disk. Empty where there is no quorum device. */
+  /** The members that have stored this view's application state. Empty if there is no quorum device. */
   readonly storedOn: readonly NodeId[];
-  /** All have, and something durable waits until the device has noted that they alone will have it. */
+  /**
+   * All members have stored the state, and a durable entry is waiting for the device to record them as its only
+   * holders.
+   */
   readonly awaitsNote: boolean;
   readonly memory: QuorumMemory;
   readonly highestNumber: number;

@@ -1,7 +1,7 @@
-/** Counts what happened, by name: one for each kind of refusal, and for what tells how healthy the protocol is. */
+/** Protocol counters: one for each reason to reject a datagram, and others that indicate protocol health. */
 
 const names = [
-  // refused before the seal
+  // rejected before authentication
   'datagramsShort',
   'datagramsForeign',
   'datagramsVersion',
@@ -14,7 +14,7 @@ const names = [
   'duplicateNode',
   'sessionFlood',
   'replayed',
-  // refused by the seal, and behind it
+  // rejected by or after authentication
   'unauthenticated',
   'staleIncarnation',
   'staleSession',
@@ -67,7 +67,7 @@ export class Counters {
     this.#values[name] += amount;
   }
 
-  /** A copy. */
+  /** Returns a copy of the current values. */
   snapshot(): Readonly<Record<CounterName, number>> {
     return { ...this.#values };
   }

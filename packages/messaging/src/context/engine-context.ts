@@ -1,6 +1,6 @@
 /**
- * What all parts of one engine share: who it is, what time it is in this step, where effects go. Set once a step by the
- * engine, read by its parts.
+ * State shared by all components of an engine: the node's identity, the time of the current step, and the effect
+ * buffer. The engine updates it once per step.
  */
 import { type NodeId, type Random, StepContext } from '@systole/kernel';
 import { type Configuration, type DerivedTiming, derivedTiming } from './configuration.ts';
@@ -9,12 +9,12 @@ import type { QuorumPolicy } from './quorum-policy.ts';
 import type { Seal } from '../wire/seal.ts';
 import type { EngineEffect, EngineOptions } from './contract.ts';
 
-/** Earlier than any instant: for "never". */
+/** A timestamp earlier than any real one, meaning "has never happened". */
 export const never = -1e12;
-/** Later than any instant. */
+/** A timestamp later than any real one, meaning "no deadline". */
 export const forever = 1e15;
 
-/** A feature: datagrams may say that they can wait (`wire/packet.ts`). Earlier software refuses those. */
+/** Feature bit: the node accepts datagrams marked as deferrable (`wire/packet.ts`). Older releases reject them. */
 export const readsPatience = 1;
 
 /** Small, because the incarnation also serves as the approximate start time in milliseconds. */
@@ -28,22 +28,25 @@ export class EngineContext extends StepContext<EngineEffect> {
   readonly random: Random;
   readonly policy: QuorumPolicy;
   readonly counters = new Counters();
-  /** Tells this run of the node's daemon from earlier ones. */
+  /** Distinguishes this run of the daemon from earlier runs on the same node. */
   readonly incarnation: number;
-  /** Of the run before; 0: none is known. */
+  /** The incarnation of the previous run; 0 if unknown. */
   readonly previousIncarnation: number;
   readonly startedAt: number;
-  /** Optional features of this software, as bits; a view has those that all members have. */
+  /** Bit mask of the optional features of this release. A view's features are the intersection over its members. */
   readonly features = readsPatience;
-  /** When the datagram that is being taken in reached this machine. */
+  /** When the datagram being processed reached this machine. */
   arrivedAt = never;
-  /** Nodes ascending; their positions are the bits of membership masks. */
+  /** Node ids in ascending order. A node's index is its bit in membership masks. */
   #nodes: readonly NodeId[] = [];
   #index = new Map<NodeId, number>();
-  /** The newest heartbeat of this node, and when each of the last ones was sent. */
+  /** The number of this node's latest heartbeat. `#sentAt` is a ring buffer of recent send times. */
   heartbeatNumber = 0;
   readonly #sentAt = new Float64Array(1024);
-  /** Another machine has this node's name, by the others' last word: until then this one takes part in nothing. */
+  /**
+   * Set while peers report that another machine is using this node's name. This node takes no part in the cluster until
+   * then.
+   */
   nameTakenUntil: number | undefined;
 
   constructor(options: EngineOptions) {
@@ -84,19 +87,19 @@ export class EngineContext extends StepContext<EngineEffect> {
     this.emit({ type: 'report', event, fields });
   }
 
-  /** The number of the heartbeat being sent now. */
+  /** Allocates the next heartbeat number and records its send time. */
   nextHeartbeat(): number {
     this.heartbeatNumber += 1;
     this.#sentAt[this.heartbeatNumber % 1024] = this.now;
     return this.heartbeatNumber;
   }
 
-  /** Echoes of those sent so far prove nothing any more: how long ago they were sent is not known. */
+  /** Discards the recorded send times, so that echoes of earlier heartbeats no longer confirm anything. */
   forgetHeartbeats(): void {
     this.#sentAt.fill(never);
   }
 
-  /** When own heartbeat `number` was sent; never, if it was not or too long ago to remember. */
+  /** Returns when this node sent heartbeat `number`, or `never` if it did not or the record has been overwritten. */
   heartbeatSentAt(number: number): number {
     if (number <= 0 || number > this.heartbeatNumber || number <= this.heartbeatNumber - 1024) return never;
     return this.#sentAt[number % 1024] as number;

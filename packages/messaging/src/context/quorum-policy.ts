@@ -1,12 +1,13 @@
 /**
- * What messaging asks about quorum. Messaging carries what nodes remember about it to where it is decided; the rules are
- * a `QuorumPolicy` that its host gives it (package `quorum`; tests use a simple majority).
+ * The interface between messaging and the quorum rules. The host supplies a `QuorumPolicy` (from package `quorum`;
+ * tests use a simple majority).
  *
- * Division of work. The engine owns the memory: it carries it in promises and installations, saves it,
- * measures the lease (which members have echoed this node in this view lately) and orders changes of the base like any
- * message. The policy is pure: the same arguments give the same answer at every member, and nothing is kept inside.
+ * The engine owns the quorum memory: it carries it in promises and installations, and saves it. The engine also
+ * maintains the lease (which members have recently echoed this node in this view) and orders changes of the base like
+ * any other message. The policy is pure and stateless, so the same arguments give the same result on every member.
  *
- * Why the decision is made from the installation's reports: every member of a view computes it from the same bytes.
+ * The decision is computed from the reports in the installation frame, because every member receives identical copies
+ * of those.
  */
 import type { Instant, NodeId, PendingBase, QuorumMemory, QuorumReport } from '@systole/kernel';
 import type { View } from '../view/view.ts';
@@ -14,32 +15,39 @@ import type { View } from '../view/view.ts';
 interface DecisionInput {
   readonly view: View;
   readonly self: NodeId;
-  /** One a member, in the view's order, as the installation carried them. */
+  /** One report per member, in view order, as carried by the installation. */
   readonly reports: readonly QuorumReport[];
-  /** This node's present memory: newer than its own report once the base has changed within this view, or by an operator. */
+  /**
+   * This node's current memory. It is newer than its report if the base changed during this view or an operator
+   * modified it.
+   */
   readonly memory: QuorumMemory;
-  /** A grant of the quorum device for this view is valid now. */
+  /** The quorum device's grant for this view is currently valid. */
   readonly deviceGranted: boolean;
-  /** The device says that only these nodes have the newest state, and gives its vote to no view without them. */
+  /**
+   * According to the device, only these nodes have the newest state. It votes for no view that excludes all of them.
+   */
   readonly newestOn?: readonly NodeId[];
 }
 
 export interface Decision {
-  /** Whether this view, active, may act, its lease apart. */
+  /** Whether the view is quorate once active, disregarding the lease. */
   readonly ok: boolean;
-  /** A sentence for an operator: `3 of 5 votes, 3 needed`. */
+  /** A human-readable explanation, such as `3 of 5 votes, 3 needed`. */
   readonly reason: string;
   readonly votes: number;
   readonly needed: number;
   readonly total: number;
   /**
-   * What this node remembers from now on: the newest base adopted; where `ok`, also `waiting`
-   * cleared, `lineage` and `lastQuorateMembers` set to this view. Equal to its own memory: nothing to save.
+   * This node's new memory. It adopts the newest base. If `ok`, it also clears `waiting` and sets `lineage` and
+   * `lastQuorateMembers` from this view. Nothing needs saving if it equals the current memory.
    */
   readonly memory: QuorumMemory;
-  /** False where another partition may hold quorum at the same time (two_node): no `exclusiveAfterMs` is promised. */
+  /**
+   * False if another partition may hold quorum at the same time (`two_node`). `exclusiveAfterMs` is then not reported.
+   */
   readonly exclusive: boolean;
-  /** The pending base this view was decided with, which its lease must satisfy as well. */
+  /** The pending base that the decision took into account. The lease must satisfy it as well. */
   readonly pending?: PendingBase;
 }
 
@@ -53,18 +61,20 @@ interface ChangeContext {
   readonly left: readonly NodeId[];
 }
 
-/**
- * The rules of quorum, as pure functions of what they are given.
- * Memory passed in is always this node's present one.
- */
+/** The quorum rules as pure functions. The `memory` argument is always this node's current memory. */
 export interface QuorumPolicy {
-  /** The memory to start with: `saved` with `waiting` set as configured, or the configuration's base when none was saved. */
+  /**
+   * Returns the initial memory: `saved` with `waiting` set as configured, or the configured base if nothing was saved.
+   */
   start(saved: QuorumMemory | undefined): QuorumMemory;
-  /** Decides at activation of a view, and again when the device's verdict changes. Same answer at all members. */
+  /**
+   * Called when a view is activated and whenever the device's verdict changes. Returns the same result on all members.
+   */
   decide(input: DecisionInput): Decision;
   /**
-   * Whether these nodes (ascending ids) carry enough votes of the memory's base and of any pending base: for the lease
-   * (`decision` given: its pending too, its tie node), for durable entries, for choosing whom to merge with.
+   * Whether `nodes` (in ascending order) have a quorum of both the current base and any pending base. Used for the
+   * lease, for durable entries and for choosing merge targets. For the lease, `decision` adds its pending base and
+   * tie-breaker node.
    */
   enough(
     nodes: readonly NodeId[],
@@ -72,12 +82,18 @@ export interface QuorumPolicy {
     deviceGranted: boolean,
     decision: Decision | undefined,
   ): boolean;
-  /** Votes of a node in the memory's base; 0 if it is no voter. */
+  /** The node's votes in the current base; 0 if it is not a voter. */
   votes(node: NodeId, memory: QuorumMemory): number;
-  /** Asked of the sequencer of an active quorate view each second: a change of the base to propose, encoded. */
+  /**
+   * Called once a second on the sequencer of an active, quorate view. Returns an encoded change of the base to propose,
+   * if any.
+   */
   proposeChange(context: ChangeContext, now: Instant): Uint8Array | undefined;
-  /** A proposed change was received in this view: the memory to save before it counts as durable here. */
+  /**
+   * Handles receipt of a proposed change. Returns the memory that must be saved before this node reports the entry as
+   * stored.
+   */
   changeReceived(body: Uint8Array, memory: QuorumMemory, view: View): QuorumMemory;
-  /** A proposed change is on the disks of a quorum of the old and of the new base. The memory from now on. */
+  /** Handles a change that quorums of both the old and the new base have stored. Returns the new memory. */
   changeDelivered(body: Uint8Array, memory: QuorumMemory, view: View): QuorumMemory;
 }

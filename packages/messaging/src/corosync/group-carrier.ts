@@ -1,14 +1,14 @@
 /**
- * Carries the engine's datagrams in messages to a process group of Corosync, in place of sockets.
+ * Transports the engine's datagrams through a Corosync process group instead of UDP sockets.
  *
- * The engine is the same as ever, and so are its guarantees: it expects nothing of what carries its datagrams. Corosync drops a
- * message without a word when it has too many (`cs_ipcs_msg_process` in its `exec/ipc_glue.c`), has no message that waits for
- * all members or their disks, and does not say for how long its quorum holds.
+ * The engine and its guarantees are unchanged, because it assumes nothing of its transport. Corosync's own guarantees
+ * are not enough: it silently drops messages under load (`cs_ipcs_msg_process` in its `exec/ipc_glue.c`), has no safe
+ * or durable delivery, and does not bound how long its quorum remains valid.
  *
- * What Corosync knows better is used: who is in its ring. Who leaves it counts as silent at once.
+ * Corosync's ring membership is used as a failure detector: a node that leaves the ring is suspected immediately.
  *
- * How much is under way is counted by the messages that come back. So a Corosync that stands still is not written to without
- * end, and what waits does not grow old: the engine repeats what matters.
+ * Flow control counts this node's messages as in flight until Corosync delivers them back, which bounds what is written
+ * to a stalled Corosync. Queued datagrams expire, because the engine retransmits anything that matters.
  */
 import type { Instant } from '@systole/kernel';
 import type { EngineInput } from '../context/contract.ts';
@@ -30,24 +30,26 @@ export interface OutgoingDatagram {
 export type CarrierInput = GroupNews | { readonly type: 'send'; readonly datagrams: readonly OutgoingDatagram[] };
 
 export type CarrierEffect =
-  /** A message to the group. */
+  /** Send a message to the group. */
   | { readonly type: 'multicast'; readonly bytes: Uint8Array }
-  /** For the engine. */
+  /** Pass an input to the engine. */
   | { readonly type: 'give'; readonly input: EngineInput }
-  /** A process that is none of ours writes into the group: told once for each. */
+  /** A process that is not a Systole daemon is sending to the group. Reported once per process. */
   | { readonly type: 'stranger'; readonly from: GroupMember };
 
-/** The one link that there is. */
+/** Corosync appears to the engine as a single link. */
 const link = 0;
-/** Bytes of datagrams in a message; a single datagram may be as long as it likes. */
+/** Maximum total size of the datagrams batched in one message. A single datagram may exceed it. */
 const messageBytes = 60_000;
 const underWayMax = 32;
 const underWayBytesMax = 512 * 1024;
-/** Others come through, and a message of ours from so long ago did not: it never will. */
+/**
+ * One of our messages is considered lost if it is still undelivered after this long while other nodes' messages arrive.
+ */
 const lostAfterMs = 2000;
-/** What has waited longer was repeated since. */
+/** Datagrams queued for longer than this are dropped; the engine will have retransmitted them. */
 const staleMs = 1000;
-/** As much as a socket would hold. */
+/** Queue limit, comparable to a socket's send buffer. */
 const waitingBytesMax = 4 * 1024 * 1024;
 const strangersMax = 64;
 
@@ -75,14 +77,14 @@ export class GroupCarrier {
   #underWay: UnderWay[] = [];
   #underWayBytes = 0;
   readonly #strangers = new Set<string>();
-  /** Datagrams that were not sent: there was no room, or they had become old. */
+  /** Number of datagrams dropped because the queue was full or they had expired. */
   dropped = 0;
 
   get isJoined(): boolean {
     return this.#self !== undefined;
   }
 
-  /** Machines with a member of the group, this one included. */
+  /** The machines that have a process in the group, including this one. */
   get machines(): readonly number[] {
     return [...new Set(this.#members.map(({ machine }) => machine))].toSorted((a, b) => a - b);
   }
@@ -111,7 +113,10 @@ export class GroupCarrier {
     }
   }
 
-  /** A daemon that has been started again may be there before its previous run is gone. */
+  /**
+   * A restarted daemon may join before its previous process leaves, so a machine is gone only when it has no process
+   * left.
+   */
   #membersAre(members: readonly GroupMember[], left: readonly GroupMember[]): readonly CarrierEffect[] {
     this.#members = members;
     const gone = left.map(({ machine }) => machine).filter((machine) => !this.machines.includes(machine));
@@ -125,11 +130,11 @@ export class GroupCarrier {
     const message = decodeGroupMessage(bytes);
     if (message === undefined) return this.#isStranger(from);
     if (isSame(from, self)) {
-      // One order for all that a process sends: what went before has come too, or was dropped.
+      // Delivery is FIFO per sender, so all earlier messages have been either delivered or dropped.
       while (this.#underWay.length > 0 && (this.#underWay[0] as UnderWay).number <= message.number) this.#isBack();
       return [];
     }
-    if (from.machine === self.machine) return []; // the previous run of this daemon: its last words came late
+    if (from.machine === self.machine) return []; // a late message from this daemon's previous run
     const [oldest] = this.#underWay;
     if (oldest !== undefined && now - oldest.since > lostAfterMs) this.#forgetUnderWay();
     const sender: Address = { host: hostOf(from.machine), port: 0 };
@@ -187,7 +192,7 @@ export class GroupCarrier {
     return effects;
   }
 
-  /** As many of those that wait as fit a message. */
+  /** Dequeues as many datagrams as fit in one message. */
   #nextDatagrams(): readonly AddressedDatagram[] {
     let count = 0;
     for (let size = 0; count < this.#waiting.length; count++) {

@@ -1,5 +1,6 @@
 /**
- * Datagrams in a message to a process group. Everybody in the group gets every message, so each datagram says whose it is.
+ * Encoding of datagrams in a process-group message. Every member receives every message, so each datagram names its
+ * recipient.
  *
  *     magic u32, number u32, then for each datagram: machine u32 (0: all), length u32, bytes
  */
@@ -8,7 +9,7 @@ const magic = 0x53_59_47_31; // SYG1
 const headBytes = 8;
 const datagramHeadBytes = 8;
 
-/** To whom a datagram goes: the number of a machine in Corosync's configuration. */
+/** The recipient value for broadcast. Other values are Corosync node ids. */
 export const toAll = 0;
 
 export interface AddressedDatagram {
@@ -17,12 +18,12 @@ export interface AddressedDatagram {
 }
 
 export interface GroupMessage {
-  /** Counts the messages of its sender. */
+  /** Sequence number, per sender. */
   readonly number: number;
   readonly datagrams: readonly AddressedDatagram[];
 }
 
-/** What a datagram adds to a message. */
+/** The encoded size of a datagram, including its header. */
 export const bytesInGroup = ({ bytes }: AddressedDatagram): number => datagramHeadBytes + bytes.length;
 
 export function encodeGroupMessage({ number, datagrams }: GroupMessage): Uint8Array {
@@ -40,7 +41,7 @@ export function encodeGroupMessage({ number, datagrams }: GroupMessage): Uint8Ar
   return message;
 }
 
-/** Undefined: it was not written by `encodeGroupMessage`. The datagrams are parts of `message`. */
+/** Returns undefined if `message` is malformed. The returned datagrams share their buffer with `message`. */
 export function decodeGroupMessage(message: Uint8Array): GroupMessage | undefined {
   if (message.length < headBytes) return undefined;
   const view = new DataView(message.buffer, message.byteOffset, message.length);

@@ -1,21 +1,21 @@
 /**
- * What Corosync's library of process groups (`libcpg`) tells a process of a group, and what it can be asked. All members of a
- * ring are told the same, in the same order; parts of a broken ring know nothing of each other.
+ * Events from Corosync's closed process group library (`libcpg`). All members of a ring receive the same events in the
+ * same order; the partitions of a split ring know nothing of each other.
  */
 
 export interface GroupMember {
-  /** The machine's `nodeid` in Corosync's configuration, from 1 on. */
+  /** The machine's `nodeid` in Corosync's configuration, starting at 1. */
   readonly machine: number;
-  /** Its process id there. */
+  /** The process id on that machine. */
   readonly process: number;
 }
 
 export type GroupNews =
-  /** This process is in the group, as `self`, and can send. */
+  /** This process has joined the group as `self` and may send. */
   | { readonly type: 'joined'; readonly self: GroupMember }
-  /** Who is in the group now, and who is so no more: they left, ended, or their machine is in no ring with this one. */
+  /** The current members, and the processes that have left, have exited or are no longer in this machine's ring. */
   | { readonly type: 'members'; readonly members: readonly GroupMember[]; readonly left: readonly GroupMember[] }
-  /** Comes to everybody in the group, the sender included. */
+  /** A message, delivered to every member including the sender. */
   | { readonly type: 'message'; readonly from: GroupMember; readonly bytes: Uint8Array }
-  /** Corosync does not run here any more, or has closed the connection. */
+  /** The local Corosync has stopped or has closed the connection. */
   | { readonly type: 'ended' };

@@ -1,4 +1,4 @@
-/** Builds this node's heartbeat: what it is, what it holds, and whom it hears. */
+/** Builds this node's heartbeat: its state, its log position and the peers that it hears. */
 import type { EngineContext } from '../context/engine-context.ts';
 import type { Echo, HeartbeatFrame } from '../wire/frames.ts';
 import type { Links } from '../transport/links.ts';
@@ -9,7 +9,7 @@ import type { QuorumTracker } from '../quorum/quorum-tracker.ts';
 export interface HeartbeatInputs {
   readonly stallMs: number;
   readonly applicationStalled: boolean;
-  /** 0: unknown. */
+  /** Wall-clock time; 0 if unknown. */
   readonly wall: number;
 }
 

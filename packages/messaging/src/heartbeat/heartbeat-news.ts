@@ -1,8 +1,8 @@
-/** What a heartbeat says that the one before did not. */
+/** Detects significant changes between consecutive heartbeats. */
 import type { HeartbeatFrame } from '../wire/frames.ts';
 import { sameTag } from '../view/view-tag.ts';
 
-/** Whether it says something else than the one before, as far as the choice of members goes. */
+/** Whether anything that affects the choice of members has changed. */
 export function isNews(before: HeartbeatFrame, after: HeartbeatFrame): boolean {
   if (!sameTag(before.view, after.view) || before.active !== after.active || before.quorate !== after.quorate)
     return true;
@@ -15,7 +15,9 @@ export function isNews(before: HeartbeatFrame, after: HeartbeatFrame): boolean {
   });
 }
 
-/** Whether anything in it has changed that a receiver acts on: all but what is different each time (numbers, ages, the clock). */
+/**
+ * Whether anything that a receiver acts on has changed. Ignores fields that always change: numbers, ages and the clock.
+ */
 export const isDifferent = (before: HeartbeatFrame, after: HeartbeatFrame): boolean =>
   isNews(before, after) ||
   before.state !== after.state ||

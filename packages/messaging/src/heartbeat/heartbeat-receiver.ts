@@ -1,6 +1,6 @@
 /**
- * Takes a peer's heartbeat in: that the peer runs and whom it hears, whether its session is proven, that it confirms us
- * in the present view, and how far its clock is from ours.
+ * Processes a peer's heartbeat: updates liveness and connectivity, proves the session, renews the quorum lease and
+ * measures clock skew.
  */
 import type { NodeId } from '@systole/kernel';
 import { type EngineContext } from '../context/engine-context.ts';
@@ -14,9 +14,9 @@ import { nearestSerial } from '../wire/serial-number.ts';
 import type { QuorumTracker } from '../quorum/quorum-tracker.ts';
 import { sameTag } from '../view/view-tag.ts';
 
-/** Clocks further apart than this are reported: services and logs need common time. The protocol does not. */
+/** Clock skew above this is reported. Services and logs need synchronized clocks, although the protocol does not. */
 const skewReportMs = 1000;
-/** A heartbeat that was read late looks like a clock that is behind: only what lasts is reported. */
+/** Skew is reported only if it lasts this long, because a heartbeat that is read late resembles a slow clock. */
 const skewLastsMs = 5000;
 const skewReportAgainMs = 600_000;
 
@@ -25,10 +25,10 @@ export class HeartbeatReceiver {
   readonly #links: Links;
   readonly #membership: Membership;
   readonly #quorum: QuorumTracker;
-  /** This node's wall clock minus its monotonic one; absent until its host has told. */
+  /** This node's wall clock minus its monotonic clock. Undefined until the host supplies the time. */
   wallOffset: number | undefined;
   readonly #skewReported = new Map<NodeId, number>();
-  /** Since when each heartbeat of a node has said another time than ours. */
+  /** For each peer, the start of the current unbroken run of heartbeats that show skew. */
   readonly #skewedSince = new Map<NodeId, number>();
 
   constructor(context: EngineContext, links: Links, membership: Membership, quorum: QuorumTracker) {
@@ -38,7 +38,7 @@ export class HeartbeatReceiver {
     this.#quorum = quorum;
   }
 
-  /** Takes in what a heartbeat of an admitted datagram says. */
+  /** Processes the heartbeat in an accepted datagram. */
   heartbeat({ peer, session, linkId }: AcceptedDatagram, written: HeartbeatFrame): void {
     const { arrivedAt, self, incarnation, counters, heartbeatNumber } = this.#context;
     counters.add('heartbeatsReceived');
@@ -60,7 +60,7 @@ export class HeartbeatReceiver {
       this.#membership.scheduleEvaluation();
     }
     if (echoesMe) this.#links.echoed(peer, echo);
-    if (peer.heartbeat !== undefined && frame.number <= peer.heartbeat.number) return; // another link, or overtaken
+    if (peer.heartbeat !== undefined && frame.number <= peer.heartbeat.number) return; // a duplicate from another link, or reordered
     const before = peer.heartbeat;
     peer.heartbeat = frame;
     peer.heartbeatAt = arrivedAt;

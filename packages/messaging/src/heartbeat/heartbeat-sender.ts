@@ -1,13 +1,15 @@
 /**
- * Sends this node's heartbeats: at their interval, at once when there is news, and not at all when the application hangs.
+ * Sends this node's heartbeats: periodically, immediately after a state change, and not at all while the application is
+ * hung.
  *
- * In an active view the members keep step with the sequencer: each answers its heartbeat with its own, if that is due
- * before long. All heartbeats of a round then arrive close together, and wake each node twice instead of once a member.
- * Only the sequencer's heartbeat is answered. Answers to answers would let a short round trip raise the heartbeat rate.
+ * In an active view, members synchronize with the sequencer: each replies to the sequencer's heartbeat with its own if
+ * that is due soon. The heartbeats of a round then arrive together and wake each node twice instead of once per member.
+ * Only the sequencer's heartbeat gets a reply; replies to replies would let a short round trip raise the heartbeat
+ * rate.
  *
- * Where nothing is new, a heartbeat says that it can wait. Hosts that can leave it in the kernel read it when they wake for
- * their own heartbeat: once a round, however many members there are. They answer nobody, and prepare every other
- * heartbeat (`prepared-heartbeat.ts`).
+ * A heartbeat that carries no change is marked as deferrable. Hosts that support this leave it in the kernel and read
+ * it when they wake for their own heartbeat: once per round, whatever the cluster size. Such hosts send no replies, and
+ * prepare every second heartbeat in advance (`prepared-heartbeat.ts`).
  */
 import type { NodeId } from '@systole/kernel';
 import { type EngineContext, forever, never } from '../context/engine-context.ts';
@@ -22,15 +24,21 @@ import type { Peers } from '../peers/peers.ts';
 import type { QuorumTracker } from '../quorum/quorum-tracker.ts';
 import { questionMs } from '../transport/waiting-for-name.ts';
 
-/** Two heartbeats are at least so far apart, however many reasons there are to send one at once. */
+/** Minimum interval between two heartbeats, however many immediate ones are requested. */
 const heartbeatGapMs = 5;
-/** In step with the sequencer, one's own timer leaves its heartbeat so much of the interval to come first. */
+/**
+ * A node that is synchronized with the sequencer delays its own timer by 1/`stepShare` of the interval, so that the
+ * sequencer's heartbeat comes first.
+ */
 const stepShare = 10;
-/** To every peer also by unicast, so that it can tell which of the two ways works. */
+/**
+ * Interval at which heartbeats are also sent by unicast, so that each peer can determine whether multicast, unicast or
+ * both work.
+ */
 const byUnicastMs = 1000;
-/** News is in so many heartbeats that cannot wait: some may be lost. */
+/** Number of non-deferrable heartbeats sent after a change, to tolerate packet loss. */
 const newsBeats = 3;
-/** Heartbeats in close sequence that tell of a leave: one may be lost. */
+/** Number of heartbeats sent in a burst to announce a departure, to tolerate packet loss. */
 const leavingBeats = 3;
 const applicationStalledMs = 1000;
 const applicationHangMs = 10_000;
@@ -44,18 +52,21 @@ export class HeartbeatSender {
   readonly #quorum: QuorumTracker;
   #nextHeartbeat = forever;
   #lastHeartbeat = never;
-  /** The heartbeat that is due answers the sequencer's. */
+  /** The heartbeat that is due is a reply to the sequencer's. */
   #isInStep = false;
   #byUnicastAt = never;
   #heardBefore = 0;
   #leavingBeats = 0;
-  /** The heartbeat sent last, and how many more cannot wait. */
+  /** The last heartbeat sent. `#newsBeats` counts how many more must be non-deferrable. */
   #last: HeartbeatFrame | undefined;
   #newsBeats = newsBeats;
   #aliveAt: number | undefined;
-  /** Since the last heartbeat one has come that did not wait: the next would most likely discard what is prepared. */
+  /**
+   * A peer's heartbeat has woken this node since it last sent one. The next would probably discard a prepared
+   * heartbeat.
+   */
   #wasWoken = false;
-  /** Sent in this step, and fit to be said once more. */
+  /** The heartbeat sent in this step, if it can serve as the template for a prepared one. */
   #toRepeat: HeartbeatFrame | undefined;
 
   constructor(
@@ -98,7 +109,10 @@ export class HeartbeatSender {
     return this.#context.now >= this.#nextHeartbeat;
   }
 
-  /** A heartbeat of `node` came, and did not wait: time for ours, if that is the sequencer, and half an interval has passed. */
+  /**
+   * Handles a heartbeat that was read on arrival. Schedules a reply if `node` is the sequencer and half an interval has
+   * passed.
+   */
   heartbeatReceived(node: NodeId): void {
     const { view, active, frozen } = this.#membership;
     const { now, timing } = this.#context;
@@ -109,12 +123,12 @@ export class HeartbeatSender {
     this.#nextHeartbeat = now;
   }
 
-  /** Sends the heartbeat that is due. `wallOffset`: this node's wall clock minus its monotonic one, where known. */
+  /** Sends a heartbeat if one is due. `wallOffset` is this node's wall clock minus its monotonic clock, if known. */
   sendIfDue(stallMs: number, wallOffset: number | undefined): void {
     const { now, timing, counters } = this.#context;
     const membership = this.#membership;
     if (this.isApplicationHung) {
-      membership.wantHeartbeat = false; // the peers and the watchdog shall notice
+      membership.wantHeartbeat = false; // stay silent so that the peers and the watchdog detect the hang
       return;
     }
     this.#noteHeardSet();
@@ -151,7 +165,7 @@ export class HeartbeatSender {
     }
   }
 
-  /** At the end of each step. `until`: when the engine has something else to do than to send a heartbeat. */
+  /** Called at the end of each step. `until` is the engine's next deadline other than a heartbeat. */
   prepareNext(until: number): PreparedHeartbeat | undefined {
     const sent = this.#toRepeat;
     const due = this.#nextHeartbeat;
@@ -169,12 +183,15 @@ export class HeartbeatSender {
     this.#nextHeartbeat = now + timing.heartbeatMs;
   }
 
-  /** The layers above are dead: this node falls silent, so that its peers and the watchdog notice. */
+  /**
+   * Whether the application has stopped responding. The node then stops sending heartbeats, so that its peers and the
+   * watchdog detect the failure.
+   */
   get isApplicationHung(): boolean {
     return this.#aliveAt !== undefined && this.#context.now - this.#aliveAt > applicationHangMs;
   }
 
-  /** A peer that is no longer heard is news for all members. */
+  /** Requests an immediate heartbeat when a peer becomes unreachable, so that all members learn of it. */
   #noteHeardSet(): void {
     let heard = 0;
     for (const peer of this.#peers.all) if (this.#peers.isHeard(peer)) heard += 1;

@@ -1,11 +1,12 @@
 /**
- * Every other heartbeat of a quiet node is sealed together with the one before it, and only sent when its time comes.
+ * On an idle node, every second heartbeat is encrypted together with the previous one, and merely transmitted when it
+ * is due.
  *
- * Code that has not run for 50 ms is in no cache of the processor, and the second heartbeat of a turn costs a fourth of the
- * first. So a node reads its peers' heartbeats and builds its own half as often, and its peers get as many as ever: one that
- * is prepared is what the node would say if nothing had reached it meanwhile.
+ * Code that has not run for 50 ms is no longer in the CPU caches, so a second heartbeat in the same turn costs a
+ * quarter of the first. The node reads and builds heartbeats half as often, while its peers receive as many as before.
+ * A prepared heartbeat equals the one that the node would build if it had received nothing in between.
  *
- * Any other step of the engine discards it. Its number is then given to the next heartbeat; its nonce is never used again.
+ * Any other engine step discards the prepared heartbeat. Its number is then reused, but its nonce never is.
  */
 import type { EngineContext } from '../context/engine-context.ts';
 import type { Peers } from '../peers/peers.ts';
@@ -14,21 +15,22 @@ import type { HeartbeatFrame } from '../wire/frames.ts';
 
 export interface PreparedHeartbeat {
   readonly datagrams: readonly Transmission[];
-  /** When it is to be sent. */
+  /** When to send the heartbeat. */
   readonly due: number;
-  /** When the engine has something else to do. */
+  /** The engine's next deadline other than a heartbeat. */
   readonly until: number;
 }
 
-/** None is prepared while a peer has been silent for more than so many heartbeats. */
+/** No heartbeat is prepared while a peer has been silent for more than this many intervals. */
 const silenceBeats = 1.5;
 /**
- * A witness has heard a node lately for half of `suspect` (`membership/evaluation.ts`). That must hold what was allowed above, one
- * heartbeat for which this one is held, and one for which it is the newest.
+ * Minimum `suspect`, in heartbeat intervals. A node counts as recently heard for half of `suspect`
+ * (`membership/evaluation.ts`). That must cover `silenceBeats`, one interval before the prepared heartbeat is sent, and
+ * one during which it is the newest.
  */
 const suspectBeatsMin = 2 * (silenceBeats + 2);
 
-/** Whether each peer that is heard is punctual, and has been of late. */
+/** Whether every reachable peer's heartbeats are on time, and have been recently. */
 export function arePeersPunctual({ timing }: EngineContext, peers: Peers): boolean {
   const { heartbeatMs, suspectMs } = timing;
   if (suspectMs < suspectBeatsMin * heartbeatMs) return false;
@@ -39,7 +41,7 @@ export function arePeersPunctual({ timing }: EngineContext, peers: Peers): boole
   return true;
 }
 
-/** The heartbeat after `sent`, as it will be `aheadMs` from now. */
+/** Builds and encrypts the successor of `sent`, with its timestamps advanced by `aheadMs`. */
 export function sealNext(outbox: Outbox, sent: HeartbeatFrame, aheadMs: number): readonly Transmission[] {
   return outbox.sealForAll({
     ...sent,

@@ -1,8 +1,8 @@
-/** The key that a third site gets: enough to talk with the members about votes, useless for posing as one of them. */
+/** The arbiter's key. It authenticates vote traffic with the members, but cannot be used to impersonate a member. */
 import { hkdfSync } from 'node:crypto';
 import type { ClusterKey } from '../wire/seal.ts';
 
-/** Derived from the cluster key, with the same id. The cluster key cannot be found from it. */
+/** Derives the key one-way from the cluster key, keeping the key id. */
 export const arbiterKey = ({ id, key, primary }: ClusterKey, clusterName: string): ClusterKey => ({
   id,
   primary,

@@ -1,21 +1,21 @@
-/** What goes into a key rotation and what comes out: its contract with the node around it. */
+/** Inputs and effects of the key rotation state machine. */
 import type { ClusterKey } from '../wire/seal.ts';
 import type { KeyMessage } from './key-messages.ts';
 import type { KeyRing, RingReport, Stage } from './key-ring.ts';
 
 export type KeyInput =
-  /** A view is active; members in its order. */
+  /** A view has become active. `members` is in view order. */
   | { readonly type: 'view'; readonly number: number; readonly members: readonly string[] }
   | { readonly type: 'viewEnded' }
-  /** All nodes that the cluster is to have. */
+  /** All configured nodes. */
   | { readonly type: 'nodes'; readonly nodes: readonly string[] }
   | { readonly type: 'delivered'; readonly from: string; readonly message: unknown }
-  /** The newest `saveKeys` is on disk, or could not be written; then it is asked for again with `retry`. */
+  /** The result of the latest `saveKeys`. After a failure, `retry` requests the write again. */
   | { readonly type: 'saved'; readonly isOk: boolean; readonly problem?: string }
   | { readonly type: 'retry' }
-  /** A datagram of a peer under this key, which is not the one that this node seals with, was authentic. */
+  /** A peer sent an authentic datagram under this key, which is not this node's primary key. */
   | { readonly type: 'keyInUse'; readonly keyId: number }
-  /** An arbiter still understands only an older key. */
+  /** Whether any arbiter still has only an older key. */
   | { readonly type: 'arbiters'; readonly areBehind: boolean }
   | {
       readonly type: 'rotate';
@@ -26,9 +26,9 @@ export type KeyInput =
 
 export type KeyEffect =
   | { readonly type: 'send'; readonly message: KeyMessage }
-  /** To be on disk, replacing what is there, before `saved` is answered. Holds keys: never to be logged. */
+  /** Replace the key file, then answer with `saved`. Contains key material and must never be logged. */
   | { readonly type: 'saveKeys'; readonly ring: KeyRing }
-  /** Messaging seals and accepts with these from now on. */
+  /** Switch messaging to these keys. */
   | { readonly type: 'useKeys'; readonly keys: readonly ClusterKey[] }
   | { readonly type: 'answer'; readonly requestId: string; readonly answer: KeyAnswer }
   | {
@@ -47,12 +47,12 @@ export type KeyAnswer =
       readonly message: string;
     };
 
-/** For `systole key status`. Plain JSON, without a key. */
+/** The result of `systole key status`. Plain JSON without key material. */
 export interface KeyStatus extends RingReport {
-  /** What the members told in this view; empty while no rotation is under way. */
+  /** Each member's progress as reported in this view. Empty if no rotation is in progress. */
   readonly members: readonly { readonly node: string; readonly stage: Stage; readonly arbiterBehind: boolean }[];
-  /** Nodes that hold the rotation up: they are away. */
+  /** Offline nodes that block the rotation. */
   readonly waitingFor: readonly string[];
-  /** What the rotation waits for, in words; absent while none is under way. */
+  /** A description of what the rotation is waiting for. Absent if none is in progress. */
   readonly waiting?: string;
 }

@@ -1,25 +1,27 @@
-/** What members say to each other about keys, in the agreed order. Plain JSON; a key in it is sealed (`key-wrap.ts`). */
+/** Key rotation messages, delivered in total order. Plain JSON; keys are wrapped (`key-wrap.ts`). */
 import type { RingReport, Rotation } from './key-ring.ts';
 
 export type KeyMessage =
-  /** Accept this key as well. Told again where a member has missed it, or with other nodes left out. */
+  /**
+   * Add this key to the accepted keys. Sent again if a member missed it, or if the set of excluded nodes has changed.
+   */
   | {
       readonly type: 'add';
       readonly rotation: Rotation;
-      /** Id of the key under which the new one is sealed. */
+      /** Id of the key that wraps the new one. */
       readonly under: number;
-      /** Hexadecimal. */
+      /** The wrapped key, in hexadecimal. */
       readonly sealed: string;
     }
-  /** All have it: seal with it, or forget the others. */
+  /** All nodes have finished the previous stage: make the new key primary, or remove the old keys. */
   | { readonly type: 'advance'; readonly rotation: Rotation; readonly stage: 'primary' | 'remove' }
-  /** What this member has on disk. */
+  /** The sender's stored key ring, without key material. */
   | { readonly type: 'ring'; readonly ring: RingReport };
 
-/** A cluster has at most 32 nodes, and no ring more keys than that. */
+/** Maximum length of a list in a message. A cluster has at most 32 nodes, and a ring never has more keys than that. */
 const listMax = 32;
 
-/** The message, if it is one. Bodies come from members, which may be newer or mistaken. */
+/** Validates a message, and returns undefined if it is malformed. The sender may be faulty or run a newer release. */
 export function readKeyMessage(message: unknown): KeyMessage | undefined {
   if (!isRecord(message)) return undefined;
   switch (message['type']) {

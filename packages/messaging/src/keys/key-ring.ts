@@ -1,25 +1,28 @@
 /**
- * The cluster keys that one node holds, and the rotation it takes part in. Kept as a whole in the node's key file, so a
- * crash finds the ring before a step of the rotation or the ring after it.
+ * The cluster keys that a node holds, and the rotation in progress. The key file is replaced atomically, so after a
+ * crash it holds the ring from either before or after a rotation step.
  *
- * The ring itself says how far a node has come; there is no other record of a rotation:
+ * The ring is the only record of a node's progress (* marks the primary key):
  *
  *     before   [A*]          the new key B has not arrived
- *     added    [A*, B]       B is accepted; A still seals
- *     primary  [B*, A]       B seals; A is still accepted
+ *     added    [A*, B]       B is accepted; A still encrypts
+ *     primary  [B*, A]       B encrypts; A is still accepted
  *     done     [B*]
  */
 import type { ClusterKey } from '../wire/seal.ts';
 
-/** What all members agreed to change to. */
+/** A key rotation that all members have agreed on. */
 export interface Rotation {
   /** Id of the new key. */
   readonly to: number;
-  /** Tells it from another key of the same id: 8 digits that follow from the key, and from which it does not follow. */
+  /** Fingerprint of the new key (8 hex digits, one-way), which distinguishes it from another key with the same id. */
   readonly print: string;
-  /** Number of the view in which it began: where two rotations meet, the later one counts. */
+  /** Number of the view in which the rotation began. If two rotations conflict, the later one wins. */
   readonly number: number;
-  /** Nodes that the operator left out: the rotation does not wait for them, and they need the new key file before they can come back. */
+  /**
+   * Nodes that the operator excluded. The rotation does not wait for them, and they need the new key file before they
+   * can rejoin.
+   */
   readonly without: readonly string[];
 }
 
@@ -32,32 +35,32 @@ export interface KeyRing {
 export const stages = ['before', 'added', 'primary', 'done'] as const;
 export type Stage = (typeof stages)[number];
 
-/** A ring as it is shown to others: which keys, never the keys. */
+/** A ring as reported to other nodes: key ids and fingerprints, never key material. */
 export interface RingReport {
   readonly keys: readonly { readonly id: number; readonly print: string }[];
-  /** Id of the key that this node seals with. */
+  /** Id of the key that the node encrypts with. */
   readonly primary: number;
   readonly rotation?: Rotation;
-  /** An arbiter answers this node under an older key only. */
+  /** An arbiter still replies to the node under an older key only. */
   readonly arbiterBehind?: boolean;
 }
 
 export const primaryOf = ({ keys }: KeyRing): ClusterKey => keys.find(({ primary }) => primary) as ClusterKey;
 
-/** How far a node has come with `rotation`. */
+/** Returns the stage that a node has reached in `rotation`. */
 export function stageOf({ keys, primary }: RingReport, { to, print }: Rotation): Stage {
   if (!keys.some((key) => key.id === to && key.print === print)) return 'before';
   if (primary !== to) return 'added';
   return keys.length > 1 ? 'primary' : 'done';
 }
 
-/** The ring that accepts `key` as well. A key of the same id that was never sealed with gives way to it. */
+/** Adds `key` as an accepted key. It replaces any non-primary key with the same id. */
 export const withKey = ({ keys }: KeyRing, key: Uint8Array, rotation: Rotation): KeyRing => ({
   keys: [...keys.filter(({ id, primary }) => primary || id !== rotation.to), { id: rotation.to, key, primary: false }],
   rotation,
 });
 
-/** The ring that seals with the new key; it stands first, as in the key file. */
+/** Makes the new key primary, and lists it first as the key file does. */
 export const withPrimary = ({ keys }: KeyRing, rotation: Rotation): KeyRing => ({
   keys: [
     ...keys.filter(({ id }) => id === rotation.to).map((key) => ({ ...key, primary: true })),
@@ -66,12 +69,12 @@ export const withPrimary = ({ keys }: KeyRing, rotation: Rotation): KeyRing => (
   rotation,
 });
 
-/** The ring with the new key alone: the rotation is over. */
+/** Removes all keys but the new one, which completes the rotation. */
 export const withoutOthers = ({ keys }: KeyRing, { to }: Rotation): KeyRing => ({
   keys: keys.filter(({ id }) => id === to).map((key) => ({ ...key, primary: true })),
 });
 
-/** The id of the next new key. */
+/** Returns the first unused id after that of the primary key. */
 export const nextKeyId = ({ keys }: KeyRing): number => {
   let id = (primaryOf({ keys }).id + 1) % 65_536;
   while (keys.some((key) => key.id === id)) id = (id + 1) % 65_536;

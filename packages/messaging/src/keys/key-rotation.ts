@@ -1,19 +1,19 @@
 /**
- * Changes the cluster key while the cluster runs, without a moment in which two members could not hear each other.
+ * Online rotation of the cluster key. Any two members can decrypt each other's datagrams at every point.
  *
- *     add everywhere ──► seal with it everywhere ──► forget the old one everywhere
+ *     add everywhere ──► make primary everywhere ──► remove the old key everywhere
  *
- * A step is an ordered message; each member carries it out, has it on disk, and tells what it has. The next step is taken
- * only when every configured node has told so in the present view (those that the operator left out excepted): a member
- * that seals with the new key is understood by all, and none still seals with the old one when it is forgotten.
+ * Each step is an ordered message. Every member applies it, saves its key ring and reports the result. The next step
+ * starts only when every configured node, except those that the operator excluded, has reported in the current view. So
+ * no node encrypts with the new key before all accept it, and none still encrypts with the old key when it is removed.
  *
- * Nothing but the rings drives it (`key-ring.ts`). The first member of the view compares what the members told and orders
- * the next step; after a crash of any node at any moment the next view finds the same rings, and goes on from there. So
- * no message needs to be durable: a step counts once all disks have it, which is more than a quorum of them.
+ * The rings are the only state (`key-ring.ts`). The first member of the view compares the reports and issues the next
+ * step. After a crash at any point, the next view finds the same rings and resumes. Messages need not be durable,
+ * because a step completes only when it is on every disk, which is stronger than a quorum.
  *
- * A node that is away holds the rotation up; both keys are accepted until then. With `without` it is left out. One that
- * is left out and had the new key already goes on by itself: a datagram under the new key proves that all who count have
- * it, so it seals with it too. One that never had it can only be told.
+ * An offline node blocks the rotation, and both keys remain accepted, unless `without` excludes it. An excluded node
+ * that already has the new key catches up by itself: a datagram under that key shows that all participants have it, so
+ * the node makes it primary. A node that never received the key needs a copy of the key file.
  */
 import type { Random } from '@systole/kernel';
 import type { ClusterKey } from '../wire/seal.ts';
@@ -44,14 +44,14 @@ interface KeyRotationOptions {
 
 export class KeyRotation {
   readonly #options: KeyRotationOptions;
-  /** On disk, and in use. */
+  /** The ring that is on disk and in use. */
   #ring: KeyRing;
-  /** Being written. */
+  /** The ring that is being written. */
   #saving: KeyRing | undefined;
   #nodes: readonly string[];
   #view: { readonly number: number; readonly members: readonly string[] } | undefined;
   readonly #told = new Map<string, RingReport>();
-  /** What this node has last told, and ordered, in this view. */
+  /** The last report and the last step that this node sent in this view, kept to suppress duplicates. */
   #hasTold = '';
   #hasOrdered = '';
   #areArbitersBehind = false;
@@ -68,7 +68,7 @@ export class KeyRotation {
     return this.#ring.keys;
   }
 
-  /** Never throws for what other members say. */
+  /** Never throws on malformed messages from other members. */
   step(input: KeyInput): readonly KeyEffect[] {
     this.#effects = [];
     this.#take(input);
@@ -102,7 +102,7 @@ export class KeyRotation {
         this.#answer({
           ok: false,
           code: 'timedOut',
-          message: 'the membership changed meanwhile, and the outcome is unknown: check systole key status',
+          message: 'the membership changed during the request, so its outcome is unknown: check systole key status',
         });
         return;
       case 'nodes':
@@ -137,27 +137,27 @@ export class KeyRotation {
     if (this.#view === undefined || !isQuorate)
       return refuse(
         'noQuorum',
-        'a key is changed by a cluster that has quorum: nodes elsewhere could change it as well',
+        'key rotation requires quorum: another partition could rotate the key at the same time',
       );
     const unknown = without.find((node) => !this.#nodes.includes(node));
     if (unknown !== undefined) return refuse('notFound', `there is no node ${unknown}`);
     const present = without.find((node) => this.#view?.members.includes(node));
-    if (present !== undefined) return refuse('refused', `${present} is here, and takes part`);
+    if (present !== undefined) return refuse('refused', `${present} is online and cannot be excluded from the rotation`);
     const isMore = open !== undefined && without.some((node) => !open.without.includes(node));
     if (open !== undefined && !isMore)
-      return refuse('refused', `the key is being changed already: ${this.#waiting(open)}`);
-    if (this.#asked !== undefined) return refuse('refused', 'somebody else has just asked for the same');
+      return refuse('refused', `a key rotation is already in progress: ${this.#waiting(open)}`);
+    if (this.#asked !== undefined) return refuse('refused', 'another key rotation request is pending');
     const left = [...new Set([...(open?.without ?? []), ...without])].toSorted();
     const away = this.#away(left);
     if (away.length > 0) return refuse('refused', awayText(away));
     if (open === undefined && this.#ring.keys.length > 1)
-      return refuse('refused', 'the key file lists several keys already; bring that change to its end first');
+      return refuse('refused', 'the key file already lists several keys; finish that key change first');
     this.#asked = requestId;
     if (open === undefined) this.#begin(left);
     else this.#sendKey({ ...open, without: left });
   }
 
-  /** A new key, and its id: told to all, this node included, in the agreed order. */
+  /** Generates a key and an id, and sends them to all members, including this one, in total order. */
   #begin(without: readonly string[]): void {
     const { random, clusterName } = this.#options;
     const key = random.bytes(32);
@@ -173,7 +173,7 @@ export class KeyRotation {
 
   #sendAdd(rotation: Rotation, key: Uint8Array): void {
     const { random, clusterName } = this.#options;
-    // Sealed under the oldest key of the ring: a node that is behind has that one.
+    // Wrap it with the oldest key in the ring, which even a lagging node has.
     const under = this.#ring.keys.find(({ id }) => id !== rotation.to) ?? primaryOf(this.#ring);
     const sealed = toHex(wrapKey(under, clusterName, key, random.bytes(16)));
     this.#effects.push({ type: 'send', message: { type: 'add', rotation, under: under.id, sealed } });
@@ -185,11 +185,11 @@ export class KeyRotation {
     this.#asked = undefined;
   }
 
-  // ---- what members say -------------------------------------------------------------------------------------------
+  // ---- messages from members ----
 
   #delivered(from: string, message: KeyMessage | undefined): void {
     if (message === undefined)
-      return this.#say('error', 'key.malformed', `a message of ${from} about keys means nothing here`, { from });
+      return this.#say('error', 'key.malformed', `ignored a malformed key rotation message from ${from}`, { from });
     switch (message.type) {
       case 'add':
         return this.#add(from, message);
@@ -207,14 +207,15 @@ export class KeyRotation {
     const stage = stageOf(this.#reportOf(ring), rotation);
     const known = ring.rotation;
     if (stage !== 'before') {
-      // Told again for others. What may have changed is who is left out.
+      // A retransmission for other members. Only the set of excluded nodes can have changed.
       const isNews = known?.to === rotation.to && known.without.join(' ') !== rotation.without.join(' ');
       if (isNews) this.#save({ ...ring, rotation });
       else this.#answer({ ok: true, value: { to: rotation.to } });
       return;
     }
     if (known !== undefined && known.number > rotation.number) return; // an older attempt
-    // Two asked in the same instant. All members hear the first of them first, and it may have been given to an arbiter.
+    // Two concurrent requests. The first one delivered wins on every member, and its key may already have been given to
+    // an arbiter.
     if (known?.number === rotation.number && rotation.number === this.#view?.number) return;
     const key = ring.keys.find(({ id }) => id === under);
     const added = key && unwrapKey(key, this.#options.clusterName, fromHex(sealed));
@@ -222,7 +223,7 @@ export class KeyRotation {
       return this.#say(
         'error',
         'key.unreadable',
-        `the new key from ${from} cannot be opened with the keys of this node`,
+        `cannot decrypt the new key from ${from} with any key of this node`,
         {
           from,
           under,
@@ -230,13 +231,13 @@ export class KeyRotation {
       );
     }
     if (primaryOf(ring).id === rotation.to) {
-      const text = `the new key from ${from} has the id ${rotation.to} of the key in use; it is not taken`;
+      const text = `rejected the new key from ${from}: its id ${rotation.to} is the id of the key in use`;
       return this.#say('error', 'key.conflict', text, { from });
     }
     this.#say(
       'info',
       'key.added',
-      `the cluster key is being changed: key ${rotation.to} (${rotation.print}) is accepted`,
+      `key rotation in progress: key ${rotation.to} (${rotation.print}) is now accepted`,
       {
         to: rotation.to,
         print: rotation.print,
@@ -250,7 +251,7 @@ export class KeyRotation {
     const stage = stageOf(this.#reportOf(ring), rotation);
     if (step === 'primary' && stage === 'added') this.#save(withPrimary(ring, ring.rotation ?? rotation));
     if (step === 'remove' && stage === 'primary') {
-      this.#say('info', 'key.changed', `the cluster key is key ${rotation.to} (${rotation.print}) alone from now on`, {
+      this.#say('info', 'key.changed', `key rotation complete: key ${rotation.to} (${rotation.print}) is now the only cluster key`, {
         to: rotation.to,
         print: rotation.print,
       });
@@ -258,16 +259,16 @@ export class KeyRotation {
     }
   }
 
-  /** A node seals with the new key: so all who count have it. */
+  /** Makes the new key primary when a peer is seen encrypting with it, which implies that all participants have it. */
   #follow(keyId: number): void {
     const ring = this.#saving ?? this.#ring;
     const { rotation } = ring;
     if (rotation?.to !== keyId || primaryOf(ring).id === keyId) return;
-    if (this.#view !== undefined && this.#view.members.length > 1) return; // the order will say so
+    if (this.#view !== undefined && this.#view.members.length > 1) return; // an ordered message will advance the rotation
     this.#save(withPrimary(ring, rotation));
   }
 
-  // ---- what this node has -----------------------------------------------------------------------------------------
+  // ---- the local key ring ----
 
   #save(ring: KeyRing): void {
     this.#saving = ring;
@@ -278,7 +279,7 @@ export class KeyRotation {
     const ring = this.#saving;
     if (ring === undefined) return;
     if (!isOk) {
-      const text = `could not write the cluster's keys: ${problem ?? 'unknown'}; the rotation waits`;
+      const text = `cannot write the key file: ${problem ?? 'unknown'}; key rotation is paused`;
       return this.#say('error', 'key.notSaved', text, {});
     }
     this.#saving = undefined;
@@ -311,7 +312,7 @@ export class KeyRotation {
 
   // ---- the next step ----------------------------------------------------------------------------------------------
 
-  /** The newest rotation that any member knows of, this node first. */
+  /** The newest rotation known to any member. On a tie, this node's own wins. */
   get #open(): Rotation | undefined {
     let open = (this.#saving ?? this.#ring).rotation;
     for (const { rotation } of this.#told.values()) {
@@ -324,7 +325,7 @@ export class KeyRotation {
     return this.#nodes.filter((node) => !without.includes(node) && this.#view?.members.includes(node) !== true);
   }
 
-  /** Orders the next step, if this node is the one to do it and everything before is done. */
+  /** Issues the next step if this node is responsible for that and all nodes have completed the previous one. */
   #goOn(): void {
     const { self } = this.#options;
     const members = this.#view?.members ?? [];
@@ -352,9 +353,9 @@ export class KeyRotation {
     const away = this.#away(without);
     if (away.length > 0) return awayText(away);
     if ([...this.#told.values()].some(({ arbiterBehind }) => arbiterBehind === true)) {
-      return 'an arbiter knows only the old key: give it the new one, which "systole-arbiter derive" prints on a node';
+      return 'an arbiter has only the old key: run "systole-arbiter derive" on a node and install the key that it prints on the arbiter';
     }
-    return 'the members are taking the next step';
+    return 'the members are applying the next step';
   }
 
   #say(
@@ -368,8 +369,8 @@ export class KeyRotation {
 }
 
 const awayText = (away: readonly string[]): string =>
-  `${away.join(', ')} ${away.length === 1 ? 'is' : 'are'} away: start ${away.length === 1 ? 'it' : 'them'}, or leave ` +
-  `${away.length === 1 ? 'it' : 'them'} out (systole key rotate --without ${away.join(',')}) and copy the key file ` +
+  `${away.join(', ')} ${away.length === 1 ? 'is' : 'are'} offline: start ${away.length === 1 ? 'it' : 'them'}, or exclude ` +
+  `${away.length === 1 ? 'it' : 'them'} (systole key rotate --without ${away.join(',')}) and copy the key file ` +
   `there before starting ${away.length === 1 ? 'it' : 'them'} again`;
 
 const toHex = (bytes: Uint8Array): string => Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');

@@ -1,8 +1,8 @@
-/** The key of one remote node: it opens neither members nor other remote nodes. */
+/** The key of one remote node. It gives no access to members or to other remote nodes. */
 import { hkdfSync } from 'node:crypto';
 import type { ClusterKey } from '../wire/seal.ts';
 
-/** Derived from the cluster key, with the same id. The cluster key cannot be found from it. */
+/** Derives the key one-way from the cluster key, keeping the key id. */
 export const remoteKey = ({ id, key, primary }: ClusterKey, clusterName: string, node: string): ClusterKey => ({
   id,
   primary,

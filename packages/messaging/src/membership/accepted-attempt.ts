@@ -1,6 +1,6 @@
 /**
- * A node's part in an attempt it has promised to: frozen, it fetches what it lacks up to the cut and waits for the
- * installation. All that belongs to it is kept here and dropped with it.
+ * A member's state in an attempt that it has promised to. The member is frozen; it fetches missing entries up to the
+ * cut and waits for the installation. All state of the attempt lives here and is discarded with it.
  */
 import type { NodeId } from '@systole/kernel';
 import { holds } from './attempt.ts';
@@ -12,7 +12,7 @@ import type { ViewTag } from '../view/view.ts';
 import { sameTag } from '../view/view-tag.ts';
 
 const recoverRetryMs = 10;
-/** Entries asked for at once: the answer to one request. */
+/** Maximum number of entries per request, equal to the size of one reply. */
 const requestEntries = 128;
 
 export class AcceptedAttempt {
@@ -22,7 +22,7 @@ export class AcceptedAttempt {
   readonly initiator: NodeId;
   readonly initiatorIncarnation: number;
   since: number;
-  /** The new view is installed; its activation is awaited. */
+  /** The new view is installed but not yet activated. */
   isInstalled = false;
   #plan: { readonly cut: number; readonly holders: readonly Holder[] } | undefined;
   #askAt = forever;
@@ -52,7 +52,7 @@ export class AcceptedAttempt {
     return this.#plan?.cut ?? -1;
   }
 
-  /** The plan, first or repeated: answers `recovered` when there is nothing left to fetch. */
+  /** Handles the recovery plan or a retransmission of it. Replies `recovered` once nothing is left to fetch. */
   plan(frame: RecoveryPlanFrame, order: Order): void {
     const group = frame.groups.find(({ view }) => sameTag(view, order.view.tag));
     const cut = group?.cut ?? 0;
@@ -63,11 +63,11 @@ export class AcceptedAttempt {
     this.check(order);
   }
 
-  /** An entry of the old view came in answer. */
+  /** Handles entries of the old view that arrive in reply to a request. */
   recovering(frame: OrderedFrame, order: Order): void {
     if (this.#plan === undefined) return;
     order.recover(frame, this.#plan.cut);
-    if (order.log.received >= this.#askedFor) this.#askAt = this.#context.now; // all that was asked for: ask on
+    if (order.log.received >= this.#askedFor) this.#askAt = this.#context.now; // the batch is complete: request the next one
     this.check(order);
   }
 
@@ -81,7 +81,7 @@ export class AcceptedAttempt {
     this.tick(order);
   }
 
-  /** Asks a holder for what is missing; another one with each repetition. */
+  /** Requests missing entries from a holder, choosing a different holder on each retry. */
   tick(order: Order): void {
     if (this.#plan === undefined || this.#context.now < this.#askAt) return;
     const { cut, holders } = this.#plan;
@@ -101,7 +101,7 @@ export class AcceptedAttempt {
     return this.#context.now - this.since >= this.#context.timing.flushMs;
   }
 
-  /** `asParticipant`: while this node leads the attempt, its own deadlines as initiator decide. */
+  /** `asParticipant` is false if this node leads the attempt, in which case the initiator's timeouts apply instead. */
   nextDeadline(asParticipant: boolean): number {
     return asParticipant ? Math.min(this.#askAt, this.since + this.#context.timing.flushMs) : this.#askAt;
   }

@@ -1,9 +1,10 @@
 /**
- * A node's promises: an attempt at a view, proposed by another node or by itself, is promised to or refused, and then
- * carried out when its installation comes.
+ * The acceptor role in a view change. It promises or refuses proposals, including this node's own, and applies the
+ * installation that follows.
  *
- * From its promise on a node is frozen: there is no way back into the old view, because the promise may already be part of
- * an installation elsewhere. Attempts are numbered, and only a strictly greater number is promised to.
+ * A promise freezes the node. It cannot return to its old view, because the promise may already be part of an
+ * installation elsewhere. As in Paxos, a promise is given only to an attempt with a strictly higher number than any
+ * promised before.
  */
 import type { NodeId, QuorumMemory } from '@systole/kernel';
 import type { EngineContext } from '../context/engine-context.ts';
@@ -24,19 +25,21 @@ interface Promised {
   readonly initiator: NodeId;
 }
 
-/** Where this node stands beside its view. */
+/** The part of `Membership` that the acceptor uses. */
 interface MembershipState {
   readonly isLeaving: boolean;
-  /** A pause of its own forbids to judge others. */
+  /** True after a local pause, while peers must not be suspected. */
   readonly isHolding: boolean;
-  /** Members seen in a newer view without us, and the heartbeat that said so. */
+  /**
+   * Members that have moved to a newer view without this node, each with the number of the heartbeat that showed it.
+   */
   readonly leftUsBehind: Map<NodeId, number>;
   highestNumber: number;
   send(node: NodeId, frame: Frame): void;
   scheduleEvaluation(): void;
   /** Returns the number that a view of these nodes must exceed, and makes later attempts do so. */
   applyRestartFloor(nodes: readonly NodeId[], memories?: readonly QuorumMemory[]): number;
-  /** The attempt this node took part in is over without a view: another one is needed. */
+  /** Requests a new attempt, because the one that this node took part in ended without a view. */
   wantAnother(): void;
 }
 
@@ -52,7 +55,7 @@ export class Acceptor {
   #promised: Promised;
   acceptedAttempt: AcceptedAttempt | undefined;
 
-  /** The first promise is to the view this node begins in, which is its own. */
+  /** The initial promise is to the singleton view in which this node starts. */
   constructor(
     context: EngineContext,
     peers: Peers,
@@ -74,7 +77,7 @@ export class Acceptor {
     this.#ownPromises.add(currentView.view.tag.number);
   }
 
-  /** No number up to this one is promised to again. */
+  /** The highest number promised. No attempt with this number or a lower one is accepted. */
   get number(): number {
     return this.#promised.tag.number;
   }
@@ -118,7 +121,7 @@ export class Acceptor {
     this.#promise(tag, from);
   }
 
-  /** A member goes on to a newer view, and not with us. */
+  /** Records that a member is moving to a newer view without this node. */
   #noteExcluded(from: NodeId, tag: ViewTag): void {
     const { leftUsBehind } = this.#membership;
     if (!this.#currentView.isMember(from) || tag.number <= this.#currentView.view.tag.number || leftUsBehind.has(from))
@@ -154,7 +157,7 @@ export class Acceptor {
     });
   }
 
-  /** The attempt this node has promised to, not yet installed, if `tag` is its. */
+  /** Returns the accepted attempt if its tag is `tag` and its view is not installed yet. */
   participationIn(tag: ViewTag): AcceptedAttempt | undefined {
     const { acceptedAttempt } = this;
     return acceptedAttempt !== undefined && !acceptedAttempt.isInstalled && sameTag(acceptedAttempt.tag, tag)
@@ -168,7 +171,7 @@ export class Acceptor {
       this.#membership.send(from, { type: 'installed', view: currentView.view.tag });
       return;
     }
-    // Also after this node gave the attempt up: as long as it promised to nothing newer, it may still be carried out.
+    // An attempt that this node abandoned can still be installed, provided that the node has promised nothing newer.
     if (!currentView.frozen || !sameTag(frame.attempt, this.#promised.tag) || from !== this.#promised.initiator) return;
     const group = frame.groups.find(({ view }) => sameTag(view, currentView.view.tag));
     if (
@@ -183,12 +186,13 @@ export class Acceptor {
   }
 
   /**
-   * The members are about to count this node as one that remembers all that it has promised, and it learns from them that it does
-   * not. Without its answer the view never begins; in the next attempt all know.
+   * Whether to reject an installation that does not show this node's amnesia. The members would count on the node
+   * having kept everything that it acknowledged, while the node knows, or learns from their memories, that it has not.
+   * Without its reply the view is never activated, and the next attempt carries the corrected memory.
    */
   #mustSayFirst({ attempt, members, memories }: InstallationFrame): boolean {
     const own = memories[members.findIndex(({ node }) => node === this.#context.self)];
-    // One that was never in a quorate view counts so anyway.
+    // A node that has never been in a quorate view is already treated as having no state.
     if (own === undefined || own.lineage === 0 || own.hasForgotten === true) return false;
     if (this.#quorum.memory.hasForgotten === true) return true;
     if (!this.#ownPromises.wereGivenElsewhere(memories)) return false;
@@ -198,7 +202,10 @@ export class Acceptor {
     return true;
   }
 
-  /** Only the installation shows whether the voters have changed while this node was down. */
+  /**
+   * Whether the view number is below the restart floor. Only the installation shows whether the voters changed while
+   * this node was down.
+   */
   #mustRenumber({ attempt, members, memories }: InstallationFrame): boolean {
     const nodes = members.map(({ node }) => node);
     if (attempt.number > this.#membership.applyRestartFloor(nodes, memories)) return false;
@@ -213,7 +220,10 @@ export class Acceptor {
     this.#membership.wantAnother();
   }
 
-  /** The view of the attempt promised to is installed; its activation is awaited, also where the attempt was given up. */
+  /**
+   * Records that the promised view is installed. The node then waits for activation, even if it had abandoned the
+   * attempt.
+   */
   installed(tag: ViewTag): void {
     const { initiator } = this.#promised;
     const incarnation =
@@ -223,12 +233,12 @@ export class Acceptor {
     this.acceptedAttempt.since = this.#context.now;
   }
 
-  /** Asks again for what is missing; gives the attempt up when its initiator is gone or takes too long. */
+  /** Retries recovery requests, and abandons the attempt if its initiator has failed or timed out. */
   checkDeadlines(): void {
     const { acceptedAttempt } = this;
     if (acceptedAttempt === undefined) return;
     acceptedAttempt.tick(this.#currentView.order);
-    if (this.#initiator.attempt !== undefined) return; // the initiator's own deadlines decide
+    if (this.#initiator.attempt !== undefined) return; // this node leads the attempt, so the initiator's timeouts apply
     const initiator = this.#peers.get(acceptedAttempt.initiator);
     const isInitiatorGone =
       acceptedAttempt.initiator !== this.#context.self &&

@@ -1,11 +1,11 @@
 /**
- * One numbered attempt at a new view, as its initiator leads it.
+ * The initiator's state for one numbered attempt at a new view.
  *
  *     proposing ──all promised──► recovering ──all recovered──► installing ──all installed──► done (activation)
- *                     └──── no member lacks anything ─────────────▲
+ *                     └──── no member is missing entries ─────────▲
  *
- * Everything that belongs to the attempt is kept here and dropped with it: an attempt that fails leaves nothing but the
- * promises, which a later attempt with a higher number collects again.
+ * All state of the attempt lives here and is discarded with it. A failed attempt leaves only the members' promises,
+ * which a later attempt with a higher number supersedes.
  */
 import type { NodeId } from '@systole/kernel';
 import type { EngineContext } from '../context/engine-context.ts';
@@ -15,7 +15,7 @@ import { sameTag } from '../view/view-tag.ts';
 
 export type Phase = 'proposing' | 'recovering' | 'installing' | 'done';
 
-/** How far the order of a view can be completed from what these holders have: every sequence up to it is held by one. */
+/** Returns the cut: the highest sequence number such that every entry up to it is held by at least one of `holders`. */
 function cutOf(holders: readonly Holder[]): number {
   let cut = holders.reduce((most, { received }) => Math.max(most, received), 0);
   const ranges = holders.flatMap((holder) => holder.ranges).toSorted((a, b) => a.from - b.from);
@@ -40,7 +40,10 @@ export class Attempt {
   readonly members: readonly Identity[];
   readonly startedAt: number;
   readonly #leavers: () => readonly Identity[];
-  /** Who has told that it leaves, as this attempt tells it: settled once, because each member must be told the same. */
+  /**
+   * The nodes that the installation lists as having left. Fixed once, so that retransmissions give every member the
+   * same list.
+   */
   #left: readonly Identity[] = [];
   phase: Phase = 'proposing';
   #phaseSince: number;
@@ -67,7 +70,7 @@ export class Attempt {
     this.#repeat();
   }
 
-  /** This node's own pause is not held against the members. */
+  /** Extends the phase timeout by the length of a local pause. */
   shift(gap: number): void {
     this.#phaseSince += gap;
   }
@@ -122,7 +125,7 @@ export class Attempt {
     this.#phaseSince = this.#context.now;
   }
 
-  /** Members by the view they come from, with the cut of each. */
+  /** Groups the members by their previous view, and computes the cut of each group. */
   #plan(): PlannedGroup[] {
     const groups: { view: ViewTag; holders: Holder[] }[] = [];
     for (const { node } of this.members) {
@@ -160,7 +163,7 @@ export class Attempt {
     };
   }
 
-  /** Whether all members can speak one protocol; known once all have promised. */
+  /** Whether the members have a protocol version in common. Valid once all have promised. */
   get hasCommonProtocol(): boolean {
     const reports = [...this.#promises.values()];
     const highestMin = Math.max(...reports.map(({ protocolMin }) => protocolMin));
@@ -174,7 +177,7 @@ export class Attempt {
     this.#retryAt = this.#context.now + this.#context.timing.attemptRetryMs;
   }
 
-  /** Repeats to those that have not answered. */
+  /** Retransmits to the members that have not answered. */
   tick(): void {
     if (this.#context.now >= this.#retryAt) this.#repeat();
   }

@@ -1,8 +1,9 @@
 /**
- * The view this node is in: its members, its order, whether all of them have installed it, and what the application has
- * been shown of it.
+ * This node's current view: its members, its message order, whether it is active, and what the application has seen of
+ * it.
  *
- * A view is active only when all its members have installed it; before that nothing is ordered and no member is quorate.
+ * Invariant: a view becomes active only after all its members have installed it. Until then nothing is ordered in it
+ * and no member is quorate.
  */
 import type { NodeId } from '@systole/kernel';
 import type { EngineContext } from '../context/engine-context.ts';
@@ -20,13 +21,13 @@ import type { Departure } from '../context/contract.ts';
 import type { Member, View } from '../view/view.ts';
 import { noView, tagOf } from '../view/view-tag.ts';
 
-/** What the rest of membership does when the view changes. */
+/** Callbacks through which the rest of the membership code observes view changes. */
 export interface ViewHooks {
   /** A member's departure was delivered in the view's order. */
   readonly departed: (node: NodeId, incarnation: number) => void;
-  /** A view is installed, before the application is shown it. */
+  /** A view has been installed. Called before the application is notified. */
   readonly installed: (view: View) => void;
-  /** All members have installed the view; before the application is told so. */
+  /** All members have installed the view. Called before the application is notified. */
   readonly begun: () => void;
 }
 
@@ -40,15 +41,15 @@ export class CurrentView {
   readonly #hooks: ViewHooks;
   view: View;
   active = false;
-  /** The application has been shown a view. */
+  /** Whether any view has been reported to the application. */
   isVisible = false;
-  /** The last view the application saw. */
+  /** The last view reported to the application. */
   #shown: View | undefined;
   order: Order;
   sequencer: Sequencer | undefined;
   #reports: readonly { node: NodeId; memory: InstallationFrame['memories'][number] }[] = [];
 
-  /** Begins alone, in a view of this number. */
+  /** Starts in a singleton view with the given number. */
   constructor(
     context: EngineContext,
     links: Links,
@@ -88,7 +89,7 @@ export class CurrentView {
     return this.rankOf(node) >= 0;
   }
 
-  /** How messages are cut at present. */
+  /** The fragment sizes for the current path MTU. */
   get fragmentSizes(): FragmentSizes {
     return fragmentSizesFor(this.#links.budget());
   }
@@ -113,10 +114,13 @@ export class CurrentView {
     });
   }
 
-  /** The old view ends at its cut, with those who go on together; the new one is shown, and waits to be active. */
+  /**
+   * Ends the old view at `cut` together with `survivors`, then installs and reports the new view, which starts
+   * inactive.
+   */
   install(frame: InstallationFrame, cut: number, survivors: readonly NodeId[]): void {
     const { order: oldOrder, view: old } = this;
-    if (!this.active && cut > 0) this.#activateLate(); // its activation was lost, but ordered entries prove it
+    if (!this.active && cut > 0) this.#activateLate(); // the activation was lost, but ordered entries imply that it happened
     if (this.isVisible)
       oldOrder.end(
         cut,
@@ -144,7 +148,7 @@ export class CurrentView {
     this.show(departed);
   }
 
-  /** Tells the application of the view. */
+  /** Reports the view to the application. */
   show(departed: readonly Departure[]): void {
     const before = this.#shown;
     const isKnown = ({ node, incarnation }: Member): boolean =>
@@ -155,7 +159,7 @@ export class CurrentView {
     this.#context.emit({ type: 'view', view: this.view, previous: before?.tag ?? noView, joined, departed });
   }
 
-  /** All members have installed the view. */
+  /** Activates the view, once all members have installed it. */
   activate(): void {
     this.#begin();
     const reports =

@@ -1,7 +1,8 @@
 /**
- * Who leaves the view and why: announced, lost, started anew, too slow. Only an announced leave is clean, and only where
- * all who go on together know of it: from the order of the old view, or from the installation of the new one. What this
- * node alone has heard decides nothing: members would hold different states of the cluster (simulator, seed 37825).
+ * Classifies departures from the view: announced, lost, restarted, partially connected or too slow. Only an announced
+ * departure is clean, and only if all survivors know of it, either from the old view's total order or from the new
+ * view's installation. Local observation is never enough: members would disagree on whether the node is clean, and
+ * their replicas would diverge.
  */
 import type { NodeId } from '@systole/kernel';
 import type { FlapDamping } from './flap-damping.ts';
@@ -12,9 +13,9 @@ import type { Identity, Member, View } from '../view/view.ts';
 export class Departures {
   readonly #peers: Peers;
   readonly #damping: FlapDamping;
-  /** Nodes known to leave, by the incarnation that leaves. */
+  /** Nodes that have announced their departure, each with the incarnation that is leaving. */
   readonly leaving = new Map<NodeId, number>();
-  /** Those of them whose departure is delivered in the order of the present view. */
+  /** The subset of `leaving` whose departure has been delivered in the current view's total order. */
   readonly ordered = new Map<NodeId, number>();
   /** Nodes that left cleanly since the last view. */
   leftCleanly: readonly NodeId[] = [];
@@ -24,14 +25,16 @@ export class Departures {
     this.#damping = damping;
   }
 
-  /** Who has told this node that it leaves, for a view that it leads. Nodes that are not configured are left out. */
+  /**
+   * The departures known to this node, for an installation that it sends. Omits nodes that are no longer configured.
+   */
   leavers(): Identity[] {
     return [...this.leaving]
       .filter(([node]) => this.#peers.get(node) !== undefined)
       .map(([node, incarnation]) => ({ node, incarnation }));
   }
 
-  /** Why members of the present view are not in the next one, as this node sees it, for the log. */
+  /** For the log: the local evidence for excluding each current member that is not in `nodes`. */
   evidence(view: View, nodes: readonly NodeId[]): readonly Record<string, unknown>[] {
     return view.members.flatMap(({ node, incarnation }) => {
       const peer = this.#peers.get(node);
@@ -42,8 +45,8 @@ export class Departures {
   }
 
   /**
-   * Who was in the old view and is not in the new one; remembered by the damping of those that were lost. `left` is what
-   * the new view's installation says; the order of the old view has been delivered up to its cut.
+   * Returns the departures between the old view and the new one, and records the unclean ones for flap damping. `left`
+   * comes from the new view's installation. The old view must have been delivered up to its cut.
    */
   between(old: View, members: readonly Member[], left: readonly Identity[]): Departure[] {
     const gone = old.members.filter(

@@ -1,9 +1,10 @@
 /**
- * Whether this node wants another view, with whom, and since when: target, hold and turn.
+ * Decides whether this node should initiate a view change, with which members (the target), and when.
  *
- * A wanted change is initiated when it has lasted its hold (nothing for what is certain or confirmed by all, 300 ms for what may be
- * a path fault, 250 ms for a merge, so that several come in by one change) and, for all but the leader, the time that is
- * left to those before. If the target changes, the hold starts again.
+ * A change is initiated once the target has been stable for its hold time. That is zero for a failure that is certain
+ * or confirmed by all members, 300 ms for a possible partial network failure, and 250 ms for a merge, so that several
+ * nodes can join in one change. Nodes other than the leader also wait for those ranked before them. The hold restarts
+ * whenever the target changes.
  */
 import { invariant, type NodeId } from '@systole/kernel';
 import type { EngineContext } from '../context/engine-context.ts';
@@ -14,16 +15,18 @@ import type { View, ViewTag } from '../view/view.ts';
 import { chooseTarget, type Neighbour } from './target.ts';
 import { noView, sameTag } from '../view/view-tag.ts';
 
-/** What evaluation looks at, beside the peers. */
+/** The part of `Membership` that evaluation uses. */
 export interface MembershipState {
   readonly view: View;
   readonly active: boolean;
-  /** The view has to change even if its members stay: an attempt failed, and its promises bind. */
+  /** A new view is needed even if the members stay the same, because promises to a failed attempt are binding. */
   readonly needChange: boolean;
   readonly isLeaving: boolean;
-  /** Nodes known to leave, by the incarnation that leaves. */
+  /** Nodes that have announced their departure, each with the incarnation that is leaving. */
   readonly leaving: ReadonlyMap<NodeId, number>;
-  /** Members seen in a newer view without us, and the heartbeat that said so. */
+  /**
+   * Members that have moved to a newer view without this node, each with the number of the heartbeat that showed it.
+   */
   readonly leftUsBehind: ReadonlyMap<NodeId, number>;
 }
 
@@ -37,7 +40,7 @@ interface ProtocolSupport {
   readonly protocolMax: number;
 }
 
-/** They know a common protocol. Ranges that meet pairwise have a protocol in common all together. */
+/** Whether two version ranges overlap. Ranges that overlap pairwise always have a version common to all. */
 const haveCommonProtocol = (a: ProtocolSupport, b: ProtocolSupport): boolean =>
   a.protocolMax >= b.protocolMin && b.protocolMax >= a.protocolMin;
 
@@ -47,7 +50,7 @@ export class Evaluation {
   readonly #quorum: QuorumTracker;
   readonly #damping: FlapDamping;
   readonly #membership: MembershipState;
-  /** The target wanted at present, as a mask; 0: content. */
+  /** The current target as a node mask; 0 if no change is needed. */
   #candidate = 0;
   #candidateSince = 0;
 
@@ -65,7 +68,7 @@ export class Evaluation {
     this.#membership = membership;
   }
 
-  /** What was wanted is forgotten: its hold starts again. */
+  /** Discards the current target, which restarts the hold time. */
   restart(): void {
     this.#candidate = 0;
   }
@@ -103,12 +106,12 @@ export class Evaluation {
     return { type: 'initiate', nodes: this.#nodesOf(target) };
   }
 
-  /** Whether a node may be in a view with us, as far as it does not depend on who hears whom. */
+  /** Whether the peer is eligible to share a view with this node, connectivity aside. */
   mayMerge(peer: Peer): boolean {
     const { configuration } = this.#context;
     if (this.isLeaving(peer)) return false;
     const member = this.#membership.view.members.find(({ node }) => node === peer.node);
-    // Another incarnation of a member: the old one goes by one change of view, the new one comes by the next.
+    // A restarted member takes two view changes: one removes the old incarnation, and the next admits the new one.
     if (member !== undefined && member.incarnation !== peer.incarnation) return false;
     if (this.#damping.isEvicted(peer.node) || this.isRefused(peer.node)) return false;
     if (member !== undefined) return true;
@@ -120,7 +123,7 @@ export class Evaluation {
     return false;
   }
 
-  /** A view with this node was refused by one that is still there, and still has quorum without it. */
+  /** Whether a view including `node` was refused by a peer that is still reachable and still quorate without it. */
   isRefused(node: NodeId): boolean {
     const by = this.#damping.refuserOf(node);
     const peer = by && this.#peers.get(by.node);
@@ -130,7 +133,7 @@ export class Evaluation {
     return peer.heartbeat?.quorate === true;
   }
 
-  /** Which nodes hear each other, as a graph over the bits of the node list. */
+  /** The graph of two-way connectivity, as one adjacency mask per configured node. */
   #graph(): number[] {
     const { context, peers } = { context: this.#context, peers: this.#peers };
     const graph = context.nodes.map(() => 0);
@@ -173,7 +176,7 @@ export class Evaluation {
     return mask >>> 0;
   }
 
-  /** 0 for a node that is not configured. */
+  /** Returns the node's bit in a mask; 0 if the node is not configured. */
   #bitOf(node: NodeId): number {
     const index = this.#context.indexOf(node);
     return index === undefined ? 0 : 1 << index;
@@ -185,7 +188,7 @@ export class Evaluation {
     return mask >>> 0;
   }
 
-  /** Members of the view that are what they were. */
+  /** The mask of members that have not restarted, announced their departure or moved to another view. */
   #present(): number {
     let mask = 0;
     for (const { node, incarnation } of this.#membership.view.members) {
@@ -211,7 +214,7 @@ export class Evaluation {
     };
   }
 
-  /** When the next peer now heard could fall silent or its echo grow stale. */
+  /** The earliest time at which a reachable peer could time out or its echo could become stale. */
   #nextExpiry(): number {
     let next = this.#context.now + this.#context.timing.suspectMaxMs;
     for (const peer of this.#peers.all) {
@@ -222,7 +225,10 @@ export class Evaluation {
     return Math.max(next, this.#context.now + 1);
   }
 
-  /** How long the change must have been wanted. Zero for what is certain; time to settle for what may be a path fault. */
+  /**
+   * How long the target must be stable before the change starts: zero for a certain failure, longer for a possible
+   * partial network failure.
+   */
   #hold(target: number, members: number): number {
     const { timing } = this.#context;
     const gained = this.#nodesOf(target & ~members);
@@ -232,7 +238,7 @@ export class Evaluation {
       hold = Math.max(hold, timing.heartbeatMs + 10);
     for (const node of lost) hold = Math.max(hold, this.#lostHold(node, target));
     if (lost.length > 0 && hold < 2 * timing.suspectMs) {
-      // Several lost at once become one change: a node that has been silent for long speaks or expires first.
+      // Combine simultaneous failures into one change: wait until any other overdue node either responds or times out.
       const wavering = this.#nodesOf(target).some((node) => {
         const peer = this.#peers.get(node);
         return peer !== undefined && this.#peers.silence(peer) > 2.5 * timing.heartbeatMs;
@@ -261,7 +267,7 @@ export class Evaluation {
     return heardLately ? timing.partialMs : 0;
   }
 
-  /** How much longer this node leaves the initiative to those before it. */
+  /** The extra delay that lets the nodes ranked before this one initiate first. */
   #turn(target: number, members: number): number {
     const { timing, self } = this.#context;
     const leader = this.#leaderOf(target);
@@ -271,7 +277,7 @@ export class Evaluation {
     return timing.takeMs * (1 + others.indexOf(self)) + (gainedOnly ? 4 * timing.mergeMs : 0);
   }
 
-  /** Who initiates: the first member of the best view among the target's, or the next of it. */
+  /** Returns the preferred initiator: the highest-ranked target node in the best of the target nodes' current views. */
   #leaderOf(target: number): NodeId {
     const groups = new Map<string, { tag: ViewTag; nodes: NodeId[]; quorate: boolean; order: readonly NodeId[] }>();
     for (const node of this.#nodesOf(target)) {

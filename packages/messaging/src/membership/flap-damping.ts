@@ -1,22 +1,23 @@
 /**
- * Delays the return of nodes that were lost often, so that a flapping node does not change the view again and again. Each
- * member does so for itself: it does not propose such a node, and refuses proposals that bring it.
+ * Flap damping: delays the readmission of a node that fails repeatedly, so that it cannot cause continual view changes.
+ * Each member applies it independently, by neither proposing such a node nor accepting a proposal that includes it.
  *
- * - From the fifth unclean departure in ten minutes on, a node's return waits 10 s, 30 s, 60 s, 2 min, 5 min. Not earlier:
- *   an operator who tries failover out pulls the same plug a few times.
- * - A laggard (it held everyone's messages up for three seconds) is put out of the view, and waits 10 s.
+ * - From the fifth unclean departure within ten minutes, readmission waits 10 s, 30 s, 60 s, 2 min, then 5 min. The
+ *   first four are free, because an operator who is testing failover takes down the same node several times.
+ * - A laggard (a member that blocked delivery for three seconds) is evicted from the view and waits 10 s.
  * - A node that returns within its fencing grace period is not delayed, and that departure is not counted.
  *
- * Never where the merge is needed for quorum; the caller sees to that.
+ * The caller must not apply damping when the node is needed for quorum.
  *
- * A node whose attempt is refused for this has promised, and delivers nothing until it is in another view. So it makes one without
- * the nodes that it wanted to gain, and leaves it to who refused to bring them together: that one knows when.
+ * An initiator whose attempt is refused because of damping has already promised, and cannot deliver until it is in
+ * another view. It therefore forms one without the nodes that it wanted to add, and leaves the merge to the refusing
+ * node, which knows when the delay ends.
  */
 import type { NodeId } from '@systole/kernel';
 import { type EngineContext, never } from '../context/engine-context.ts';
 import type { Identity } from '../view/view.ts';
 
-/** So long a member that was too slow to acknowledge messages stays out. */
+/** How long a member is excluded after being too slow to acknowledge messages. */
 export const laggardHoldMs = 10_000;
 const windowMs = 600_000;
 const steps = [10_000, 30_000, 60_000, 120_000, 300_000] as const;
@@ -27,14 +28,14 @@ const remembered = 8;
 export class FlapDamping {
   readonly #context: EngineContext;
   readonly #heldOut = new Map<NodeId, number>();
-  /** Members to be put out, until then at the latest. */
+  /** Members to evict, each with the time at which the eviction expires. */
   readonly #evicted = new Map<NodeId, number>();
   readonly #laggards = new Map<NodeId, number>();
   /** The end of each lost node's fencing grace period. */
   readonly #expected = new Map<NodeId, number>();
   readonly #departures = new Map<NodeId, number[]>();
   readonly #unreported = new Set<NodeId>();
-  /** Nodes that this one wanted to gain, and who refused that. */
+  /** Nodes that this node tried to add, each with the peer that refused. */
   readonly #refused = new Map<NodeId, { readonly by: Identity; readonly until: number }>();
 
   constructor(context: EngineContext) {
@@ -52,12 +53,12 @@ export class FlapDamping {
     return (this.#evicted.get(node) ?? never) > this.#context.now;
   }
 
-  /** A view without them is active. */
+  /** Called when a view without the evicted members becomes active. */
   evictionsDone(): void {
     this.#evicted.clear();
   }
 
-  /** A member went, uncleanly. */
+  /** Records an unclean departure. */
   departed(node: NodeId, wasLaggard: boolean): void {
     const { now } = this.#context;
     if (wasLaggard) this.#laggards.set(node, now + laggardHoldMs);
@@ -70,7 +71,7 @@ export class FlapDamping {
     this.#unreported.add(node);
   }
 
-  /** The node is back, is not needed for quorum, and has to wait. Reported once for each departure. */
+  /** Reports, once per departure, that a returning node is being delayed. */
   keptOut(node: NodeId): void {
     if (!this.#unreported.delete(node)) return;
     const departures = this.#departures.get(node)?.length;
@@ -85,13 +86,16 @@ export class FlapDamping {
     for (const node of nodes) this.#refused.set(node, { by, until: this.#context.now + longestMs });
   }
 
-  /** Who has refused a view with this node, so lately that it may do so again. */
+  /** Returns the peer that recently refused a view including `node`, and may do so again. */
   refuserOf(node: NodeId): Identity | undefined {
     const refusal = this.#refused.get(node);
     return refusal !== undefined && refusal.until > this.#context.now ? refusal.by : undefined;
   }
 
-  /** A view of these is installed: nobody has refused it. */
+  /**
+   * Clears refusals for the members of a newly installed view, and forgives those that returned within their grace
+   * period.
+   */
   joined(members: readonly Identity[]): void {
     for (const { node } of members) {
       this.#refused.delete(node);
@@ -103,7 +107,7 @@ export class FlapDamping {
     }
   }
 
-  /** With 0, the grace period has ended. */
+  /** Exempts the node from damping for `withinMs`. Pass 0 when the grace period has ended. */
   expectReturn(node: NodeId, withinMs: number): void {
     this.#expected.set(node, this.#context.now + withinMs);
   }
@@ -112,7 +116,7 @@ export class FlapDamping {
     return (this.#expected.get(node) ?? never) > this.#context.now;
   }
 
-  /** An operator's word: all is forgiven. */
+  /** Clears all damping state for the node, at the operator's request. */
   readmit(node: NodeId): void {
     this.#refused.clear();
     this.#departures.delete(node);
@@ -122,7 +126,7 @@ export class FlapDamping {
     this.#evicted.delete(node);
   }
 
-  /** Milliseconds that the node still has to wait; 0: none. */
+  /** Milliseconds until the node may rejoin; 0 if it may rejoin now. */
   heldOutMs(node: NodeId): number {
     const flapping = this.#isExpected(node) ? never : (this.#heldOut.get(node) ?? never);
     const until = Math.max(flapping, this.#laggards.get(node) ?? never, this.#evicted.get(node) ?? never);

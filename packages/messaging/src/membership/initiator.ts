@@ -1,4 +1,7 @@
-/** Leads this node's attempts at a view: begins one with a number greater than any seen, carries it from phase to phase, or gives it up. */
+/**
+ * The initiator role in a view change. It starts an attempt with a number higher than any seen, and drives it through
+ * its phases or abandons it.
+ */
 import type { NodeId } from '@systole/kernel';
 import { Attempt } from './attempt.ts';
 import { type EngineContext, never } from '../context/engine-context.ts';
@@ -12,21 +15,21 @@ import { sameTag, tagOf } from '../view/view-tag.ts';
 
 const backoff = { stale: 10, cannotHear: 50, wouldDrop: 1000, overdue: 20 } as const;
 
-/** Where this node stands at the moment, and what it does for an attempt. */
+/** The part of `Membership` that the initiator uses. */
 interface MembershipState {
   readonly view: View;
   readonly highestNumber: number;
-  /** A pause of its own forbids to judge others. */
+  /** True after a local pause, while peers must not be suspected. */
   readonly isHolding: boolean;
-  /** Frames of this node to itself. */
+  /** Frames that this node sends to itself. */
   readonly loopback: Frame[];
   send(node: NodeId, frame: Frame): void;
   learnNumber(number: number): void;
-  /** A quorate view will not have these together. False: all of them are with this node already. */
+  /** Records that a quorate view refused this merge. Returns false if the attempt would have added no node. */
   mergeRefused(members: readonly Identity[], by: NodeId): boolean;
-  /** These nodes are heard, but did not answer a phase of the attempt in time. */
+  /** Reports reachable nodes that did not answer a phase of the attempt in time. */
   didNotAnswer(nodes: readonly NodeId[]): void;
-  /** The attempt of this tag is over without a view: another one is needed. */
+  /** Reports that the attempt ended without a view, so another is needed. */
   attemptAbandoned(tag: ViewTag): void;
 }
 
@@ -38,7 +41,7 @@ export class Initiator {
   readonly #departures: Departures;
   readonly #membership: MembershipState;
   attempt: Attempt | undefined;
-  /** No other attempt is begun before then. */
+  /** No new attempt starts before this time. */
   backoffUntil = never;
 
   constructor(
@@ -57,7 +60,7 @@ export class Initiator {
     this.#membership = at;
   }
 
-  /** Repeats what is owed, or gives the attempt up. */
+  /** Retransmits unanswered frames, or abandons the attempt. */
   checkDeadlines(): void {
     const { attempt } = this;
     if (attempt === undefined) return;
@@ -69,7 +72,10 @@ export class Initiator {
     this.#abandon('overdue', owed[0], backoff.overdue + this.#context.random.integer(61));
   }
 
-  /** It is gone, has restarted, is leaving, or has told since the attempt began that it does not hear us. */
+  /**
+   * Whether the node is unreachable, has restarted, is leaving, or has reported since the attempt began that it cannot
+   * hear us.
+   */
   #cannotAnswer(attempt: Attempt, node: NodeId, incarnation: number): boolean {
     if (node === this.#context.self) return false;
     const peer = this.#peers.get(node);
@@ -89,7 +95,7 @@ export class Initiator {
     this.#membership.attemptAbandoned(attempt.tag);
   }
 
-  /** Begins an attempt at a view of these nodes. */
+  /** Starts an attempt to form a view of `nodes`. */
   initiate(nodes: readonly NodeId[], promisedNumber: number): void {
     const ranked = this.#membership.view.members.map(({ node }) => node).filter((node) => nodes.includes(node));
     const ordered = [...ranked, ...nodes.filter((node) => !ranked.includes(node))];

@@ -1,12 +1,12 @@
 /**
- * The views this node goes through: when to want another one, and what each part does for it.
+ * The membership protocol: coordinates the components that take this node from one view to the next.
  *
  *     joining ──► promised ──► (recovering) ──► installed ──► operational ──► promised …
  *
- *     evaluation.ts    whom to be with            current-view.ts    the view: installed, shown, activated
- *     initiator.ts     leading an attempt         acceptor.ts        promising to one, and carrying it out
+ *     evaluation.ts    chooses the members        current-view.ts    installs, reports and activates views
+ *     initiator.ts     leads an attempt           acceptor.ts        promises to an attempt and applies it
  *
- * Where the protocol's rules come from, and the pitfalls behind them: DESIGN.md.
+ * DESIGN.md gives the rationale for the protocol's rules and lists the pitfalls.
  */
 import type { NodeId, QuorumMemory } from '@systole/kernel';
 import { type EngineContext, never, readsPatience } from '../context/engine-context.ts';
@@ -45,27 +45,32 @@ export class Membership {
   readonly #acceptor: Acceptor;
   readonly #restartFloor: RestartFloor;
   readonly #stalledChange: StalledChange;
-  /** Frames of this node to itself: an initiator takes part in its attempt like any other member. */
+  /** Frames that this node sends to itself. An initiator takes part in its own attempt like any other member. */
   readonly loopback: Frame[] = [];
   highestNumber: number;
   readonly initiator: Initiator;
-  /** Members seen in a newer view without us, and the heartbeat that said so. */
+  /**
+   * Members that have moved to a newer view without this node, each with the number of the heartbeat that showed it.
+   */
   readonly leftUsBehind = new Map<NodeId, number>();
   isLeaving = false;
-  /** Its heartbeats say so. */
+  /** Whether heartbeats carry the leaving flag. */
   tellsLeave = false;
   needChange = false;
-  /** After a pause of this node no peer's silence counts before then. */
+  /** After a local pause, no peer is suspected before this time. */
   judgeFrom = never;
   hasBacklog = false;
-  /** A tick from then on evaluates; heartbeats bring one often enough. */
+  /**
+   * Any tick from this time on evaluates the membership. It needs no timer, because heartbeats cause ticks often
+   * enough.
+   */
   #evaluateAt: number;
-  /** A tick is needed then, because a peer could have fallen silent. */
+  /** When a tick must be scheduled, because a peer could time out. */
   #lookAt: number;
   #dirty = true;
   #joinUntil: number;
   #joinExtended = 0;
-  /** A heartbeat should leave at once. */
+  /** Requests an immediate heartbeat. */
   wantHeartbeat = true;
 
   constructor(
@@ -117,7 +122,7 @@ export class Membership {
     return this.#currentView.active;
   }
 
-  /** The application has been shown a view. */
+  /** Whether any view has been reported to the application. */
   get isVisible(): boolean {
     return this.#currentView.isVisible;
   }
@@ -134,7 +139,7 @@ export class Membership {
     return this.#acceptor.acceptedAttempt;
   }
 
-  /** Nodes known to leave, by the incarnation that leaves. */
+  /** Nodes that have announced their departure, each with the incarnation that is leaving. */
   get leaving(): Map<NodeId, number> {
     return this.#departures.leaving;
   }
@@ -154,7 +159,10 @@ export class Membership {
     return this.active ? 'operational' : 'installed';
   }
 
-  /** The promise is the newest thing agreed to: heartbeats say so, and no longer confirm the old view. */
+  /**
+   * Whether this node has promised to an attempt that is not installed yet. Its heartbeats then no longer confirm the
+   * old view.
+   */
   get isPromised(): boolean {
     return this.order.frozen;
   }
@@ -172,12 +180,14 @@ export class Membership {
     return this.#currentView.isMember(node);
   }
 
-  /** How messages are cut at present. */
+  /** The fragment sizes for the current path MTU. */
   get fragmentSizes(): FragmentSizes {
     return this.#currentView.fragmentSizes;
   }
 
-  /** Whoever listens to this node understands that a datagram can wait: the members do, and there is nobody else. */
+  /**
+   * Whether datagrams may be marked as deferrable: all members support that, and no non-member has been heard recently.
+   */
   get readsPatience(): boolean {
     const { features, members } = this.view;
     if (!this.active || this.frozen || members.length < 2 || (features & readsPatience) === 0) return false;
@@ -189,17 +199,19 @@ export class Membership {
     );
   }
 
-  /** The first record is saved, and heartbeats begin. However long that took, only now can peers answer. */
+  /**
+   * Starts the join timeout once the first record is saved. Peers cannot respond earlier, however long the save took.
+   */
   begin(): void {
     this.#joinUntil = this.#context.now + this.#context.timing.joinMs;
   }
 
-  /** Something that membership depends on has changed: evaluate in this step. */
+  /** Requests an evaluation in this step, because one of its inputs has changed. */
   scheduleEvaluation(): void {
     this.#dirty = true;
   }
 
-  // ------------------------------------------------------------ what heartbeats and departures tell
+  // ------------------------------------------------------------ heartbeats and departures
 
   markLeaving(node: NodeId, incarnation: number): void {
     if (node === this.#context.self || this.leaving.get(node) === incarnation) return;
@@ -218,7 +230,7 @@ export class Membership {
     return floor;
   }
 
-  /** A proven peer's heartbeat. */
+  /** Processes a heartbeat from a proven session. */
   heartbeat(peer: Peer, frame: HeartbeatFrame): void {
     this.learnNumber(Math.max(frame.highestNumber, frame.view.number));
     for (const [node, until] of peer.cannotHear) if (frame.number > until) peer.cannotHear.delete(node);
@@ -249,7 +261,7 @@ export class Membership {
 
   // ------------------------------------------------------------ evaluation
 
-  /** My own pause of `gap`: every deadline of mine moves, every hold starts again. */
+  /** Compensates for a local pause of `gap` milliseconds: extends every timeout and restarts the hold time. */
   paused(gap: number): void {
     this.initiator.attempt?.shift(gap);
     if (this.acceptedAttempt !== undefined) this.acceptedAttempt.since += gap;
@@ -278,7 +290,7 @@ export class Membership {
     this.initiator.initiate(nodes, this.#acceptor.number);
   }
 
-  /** Leaves a membership change that does not finish, for a view of this node alone. */
+  /** Falls back to a singleton view if a membership change does not finish in time. */
   #checkStalledChange(): void {
     const isChanging = this.frozen || (this.isVisible && !this.active);
     if (!this.#stalledChange.hasTimedOut(isChanging && !this.isLeaving && this.#context.nameTakenUntil === undefined))
@@ -293,7 +305,8 @@ export class Membership {
       return;
     }
     const isAlone = !this.#peers.all.some((peer) => this.#peers.isHeard(peer) && this.#evaluation.mayMerge(peer));
-    // A view of its own may need a jump of the view numbers, which takes the vote from a peer whose disk has failed.
+    // A singleton view may require a jump in view numbers, which would disable the vote of a peer whose disk has
+    // failed.
     const mustJump = this.#restartFloor.forView([this.#context.self]) > 0;
     if ((!isAlone || mustJump) && this.#context.now < this.#joinUntil + 4 * this.#context.timing.joinMs) {
       this.#joinExtended = this.#context.now + 20;
@@ -304,20 +317,20 @@ export class Membership {
     this.activate();
   }
 
-  /** The attempt of this tag, led by this node, is over without a view. */
+  /** Called when an attempt led by this node ends without a view. */
   attemptAbandoned(tag: ViewTag): void {
     const { acceptedAttempt } = this;
     if (acceptedAttempt !== undefined && sameTag(acceptedAttempt.tag, tag)) this.#acceptor.acceptedAttempt = undefined;
     this.wantAnother();
   }
 
-  /** A node that keeps a membership change from finishing is left out, before the time limit stops everybody's services. */
+  /** Evicts nodes that block a membership change, before its time limit stops the resources on all nodes. */
   didNotAnswer(nodes: readonly NodeId[]): void {
     if (!this.#stalledChange.isHalfOver) return;
     for (const node of nodes) if (node !== this.#context.self) this.#damping.evict(node);
   }
 
-  /** See `flap-damping.ts`. */
+  /** Records a refused merge; see `flap-damping.ts`. */
   mergeRefused(members: readonly Identity[], by: NodeId): boolean {
     const refuser = members.find(({ node }) => node === by);
     const gained = members
@@ -328,18 +341,18 @@ export class Membership {
     return true;
   }
 
-  /** The node is in a quorate view that has refused this one. */
+  /** Whether the peer is in a quorate view that has refused to admit this node. */
   keepsOut(peer: Peer): boolean {
     return peer.heartbeat?.quorate === true && this.#peers.isHeard(peer) && this.#evaluation.isRefused(peer.node);
   }
 
-  /** An attempt is over without a view: its promises bind, so there must be another. */
+  /** Requests a new attempt. Promises to a failed attempt are binding, so only a new view can unfreeze the members. */
   wantAnother(): void {
     this.needChange = true;
     this.scheduleEvaluation();
   }
 
-  /** After a pause of its own this node holds no silence against its peers until it has read what they sent. */
+  /** True after a local pause, until the queued datagrams have been read. No peer is suspected during that time. */
   get isHolding(): boolean {
     return this.hasBacklog || this.#context.now < this.judgeFrom;
   }
@@ -371,14 +384,14 @@ export class Membership {
     }
   }
 
-  // ------------------------------------------------------------ from view to view
+  // ------------------------------------------------------------ view changes
 
   proposal(from: NodeId, fromIncarnation: number, frame: ProposalFrame): void {
     if (from !== this.#context.self && this.#stalledChange.isIsolated) return;
     this.#acceptor.proposal(from, fromIncarnation, frame);
   }
 
-  /** The attempt this node has promised to, not yet installed, if `tag` is its. */
+  /** Returns the accepted attempt if its tag is `tag` and its view is not installed yet. */
   participationIn(tag: ViewTag): AcceptedAttempt | undefined {
     return this.#acceptor.participationIn(tag);
   }
@@ -393,7 +406,7 @@ export class Membership {
     this.#damping.joined(members);
     for (const [node, incarnation] of this.leaving) {
       if (!members.some((member) => member.node === node && member.incarnation === incarnation)) continue;
-      this.scheduleEvaluation(); // it announced its leave while the view was made: the next one goes without it
+      this.scheduleEvaluation(); // the node announced its departure during the view change; the next view excludes it
     }
     this.#acceptor.installed(tag);
     this.wantHeartbeat = true;
@@ -403,7 +416,7 @@ export class Membership {
     if (sameTag(tag, this.view.tag) && !this.active && !this.frozen) this.activate();
   }
 
-  /** All members have installed the view, as a frame of one of them proves. */
+  /** Activates the view, on evidence that all members have installed it. */
   activate(): void {
     if (this.active || this.frozen) return;
     this.#acceptor.acceptedAttempt = undefined;
@@ -413,7 +426,7 @@ export class Membership {
     this.scheduleEvaluation();
   }
 
-  // ------------------------------------------------------------ the operator's word, and time
+  // ------------------------------------------------------------ operator requests and timers
 
   readmit(node: NodeId): void {
     this.#damping.readmit(node);
@@ -424,7 +437,10 @@ export class Membership {
     this.#damping.expectReturn(node, withinMs);
   }
 
-  /** The node list may have changed: masks of before mean nothing now, and members no longer listed must go. */
+  /**
+   * Handles a possible change of the node list. Existing masks become invalid, and members no longer listed must be
+   * removed.
+   */
   reconfigured(): void {
     this.#evaluation.restart();
     if (this.view.members.some(({ node }) => this.#context.indexOf(node) === undefined)) this.needChange = true;

@@ -1,25 +1,25 @@
 /**
- * Finds out that this machine is not the last one that acted in this node's name.
+ * Detects that this node's disk is older than what was last acknowledged under its name.
  *
- * Each member remembers the last quorate view it was in, and with whom. Where one remembers this node in a view that it has
- * never promised to join, another machine was there: a copy of this one, which is gone now, or this one, before an older state of its
- * disk was brought back. What was acknowledged there is not on this disk.
+ * Each member remembers its last quorate view and that view's members. If a member remembers this node in a view that
+ * this node never promised to join, then either a clone of this machine was in that view, or this machine was restored
+ * from an older disk image. In both cases, changes acknowledged in that view are missing from this disk.
  *
- * A node that dies as soon as it has joined a view, before that is on its disk, takes itself for such a one as well. It then
- * waits in a few cases where it need not, and loses nothing.
+ * A node that crashes just after joining a view, before saving it, is a false positive. That is safe: the node
+ * occasionally waits when it need not, and nothing is lost.
  */
 import type { NodeId, QuorumMemory } from '@systole/kernel';
 
-/** A member that remembers an older view than so many promises ago has nothing to tell of this node. */
+/** Number of promises retained. No conclusion is drawn from views older than these. */
 const promisesMax = 1000;
 
 export class OwnPromises {
   readonly #self: NodeId;
   readonly #numbers = new Set<number>();
-  /** Nothing is concluded from views up to this one. */
+  /** Views up to this number are ignored. */
   #known: number;
 
-  /** `known`: the last quorate view that was on this node's disk when it started. */
+  /** `known` is the last quorate view on this node's disk at startup. */
   constructor(self: NodeId, known: number) {
     this.#self = self;
     this.#known = known;
@@ -33,7 +33,7 @@ export class OwnPromises {
     this.#known = Math.max(this.#known, oldest);
   }
 
-  /** Whether a member with one of these memories has been in a quorate view with another machine of this name. */
+  /** Whether any of these memories shows a quorate view that included another machine with this node's name. */
   wereGivenElsewhere(memories: readonly QuorumMemory[]): boolean {
     return memories.some(
       ({ lineage, lastQuorateMembers }) =>

@@ -1,4 +1,4 @@
-/** Decides whether this node may promise to another node's attempt at a view, and why not. */
+/** Decides whether this node may promise to a proposed view, and gives the reason if not. */
 import type { NodeId } from '@systole/kernel';
 import type { EngineContext } from '../context/engine-context.ts';
 import type { Evaluation } from './evaluation.ts';
@@ -8,12 +8,12 @@ import type { Peers } from '../peers/peers.ts';
 import type { QuorumTracker } from '../quorum/quorum-tracker.ts';
 import type { Identity, View } from '../view/view.ts';
 
-/** Where this node stands at the moment. */
+/** The part of `Membership` that the check uses. */
 interface MembershipState {
   readonly view: View;
   readonly active: boolean;
   readonly frozen: boolean;
-  /** A pause of its own forbids to judge others. */
+  /** True after a local pause, while peers must not be suspected. */
   readonly isHolding: boolean;
   rankOf(node: NodeId): number;
   isMember(node: NodeId): boolean;
@@ -41,7 +41,10 @@ export class ProposalCheck {
     this.#membership = at;
   }
 
-  /** The only number that may be promised to is one greater than any promised before: never an equal one. */
+  /**
+   * Returns the reason to refuse a proposal, if any. Its number must be strictly greater than every number promised
+   * before.
+   */
   refusalFor(
     from: NodeId,
     { attempt: tag, members }: ProposalFrame,
@@ -91,7 +94,10 @@ export class ProposalCheck {
     return undefined;
   }
 
-  /** No other incarnation of a member of ours, which has to go first; and heard, unless a pause of our own forbids to judge. */
+  /**
+   * A proposed member must be reachable (not checked just after a local pause). It must not be a new incarnation of a
+   * current member, because the old one has to be removed first.
+   */
   #isAcceptable({ node, incarnation }: Identity): boolean {
     const member = this.#membership.view.members[this.#membership.rankOf(node)];
     if (member !== undefined && member.incarnation !== incarnation) return false;

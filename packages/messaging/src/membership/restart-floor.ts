@@ -1,9 +1,9 @@
 /**
- * Keeps the numbers of quorate views growing across restarts.
+ * Keeps the numbers of quorate views increasing across restarts.
  *
- * Before its restart this node may have confirmed views that never reached its disk (`quorum/saved-record.ts`). That is
- * harmless if other members of the next view are certain to know them. Otherwise the next view must have a number above all
- * that the record had reserved.
+ * Before restarting, this node may have confirmed views that never reached its disk (`quorum/saved-record.ts`). That is
+ * harmless if other members of the next view are certain to know them. Otherwise the next view's number must exceed
+ * every number that the saved record had reserved.
  */
 import type { NodeId, QuorumMemory } from '@systole/kernel';
 import type { EngineContext } from '../context/engine-context.ts';
@@ -17,7 +17,7 @@ export class RestartFloor {
   readonly #quorum: QuorumTracker;
   readonly #floor: number;
 
-  /** `highestNumber`: from the record on disk at the start. */
+  /** `highestNumber` comes from the record that was on disk at startup. */
   constructor(context: EngineContext, peers: Peers, quorum: QuorumTracker, highestNumber: number) {
     this.#context = context;
     this.#peers = peers;
@@ -28,8 +28,9 @@ export class RestartFloor {
   }
 
   /**
-   * The number that a view of `members` must exceed; 0 if any will do. `memories` are the members' quorum memories, if known:
-   * when they disagree with this node's about the voters, it cannot count votes and assumes the worst.
+   * Returns the number that a view of `members` must exceed, or 0 if any number will do. `memories` are the members'
+   * quorum memories, if known. If they disagree with this node about the voters, votes cannot be counted and the worst
+   * case is assumed.
    */
   forView(members: readonly NodeId[], memories: readonly QuorumMemory[] = []): number {
     if (this.#quorum.hasBeenQuorate) return 0;

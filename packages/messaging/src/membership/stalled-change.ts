@@ -1,7 +1,7 @@
 /**
- * The time limit of a membership change. No message is delivered during one, so a node whose attempts keep failing could not
- * even stop its services. After the limit it forms a view of its own, in which `no-quorum-policy` applies, and stays there long
- * enough to order the stops.
+ * The time limit on a membership change. No message is delivered during a change, so a node whose attempts keep failing
+ * could not even stop its resources. At the limit the node forms a singleton view, in which `no-quorum-policy` applies,
+ * and stays in it long enough to issue the stops.
  */
 import { type EngineContext, forever, never } from '../context/engine-context.ts';
 
@@ -16,7 +16,7 @@ export class StalledChange {
     this.#context = context;
   }
 
-  /** This node neither proposes nor accepts a view with other nodes. */
+  /** While isolated, this node neither proposes nor accepts a view with other nodes. */
   get isIsolated(): boolean {
     return this.#context.now < this.#isolatedUntil;
   }
@@ -25,12 +25,12 @@ export class StalledChange {
     return this.#context.now - this.#since >= this.#context.timing.uncertainMs / 2;
   }
 
-  /** A view has become active. */
+  /** Resets the timer when a view becomes active. */
   finished(): void {
     this.#since = forever;
   }
 
-  /** The node's own pause does not count. */
+  /** Excludes a local pause from the elapsed time. */
   paused(gapMs: number): void {
     if (this.#since !== forever) this.#since += gapMs;
   }

@@ -1,31 +1,32 @@
 /**
- * Chooses whom a node should be in a view with: a set of nodes that all hear each other, itself among them.
+ * Chooses the target membership: a fully connected set of nodes that includes this one.
  *
- * Nodes are bits of a mask, by ascending id; `graph[x]` is the mask of those x and they hear mutually. While all
- * hear each other the answer is immediate; otherwise the maximal cliques with this node are enumerated (Bron–Kerbosch
- * with a pivot, at most 5000 steps; what is beyond is filled greedily).
+ * Nodes are bits in a mask, in ascending id order. `graph[x]` is the mask of nodes that have two-way connectivity with
+ * x. If the graph is complete, the answer is immediate. Otherwise the maximal cliques containing this node are
+ * enumerated (Bron–Kerbosch with pivoting, limited to 5000 steps, after which the best clique is extended greedily).
  *
- * No stealing: a node of another view is not taken away from a partner that it still hears and that we cannot take too,
- * unless that makes us quorate and its view is not. Otherwise a ring of four working paths keeps two half views for ever.
+ * No stealing: a node in another view is not separated from a member that it still hears and that cannot join too,
+ * unless the result is quorate and its current view is not. Without this rule, four nodes connected in a ring would
+ * remain in two half-formed views indefinitely.
  */
 
 export interface Neighbour {
-  /** Members of the view it says it is in. */
+  /** Mask of the members of the view that the node reports. */
   readonly view: number;
-  /** Whom it hears. */
+  /** Mask of the nodes that it hears. */
   readonly hears: number;
-  /** Its view is active and quorate. */
+  /** Whether its view is active and quorate. */
   readonly quorate: boolean;
 }
 
 export interface TargetInput {
   readonly self: number;
   readonly graph: readonly number[];
-  /** Members of our view that still are what they were: same incarnation, not leaving, not gone on without us. */
+  /** Mask of our members that have not restarted, announced their departure or moved to another view. */
   readonly present: number;
-  /** Our view is active and quorate: then keeping its members comes first. */
+  /** Whether our view is active and quorate. If so, retaining its members has the highest priority. */
   readonly quorate: boolean;
-  /** What a node says of itself; asked only of those that are not in our view. */
+  /** Returns a node's self-reported state. Called only for nodes outside our view. */
   readonly neighbour: (node: number) => Neighbour | undefined;
   readonly votes: (mask: number) => number;
   readonly enough: (mask: number) => boolean;
@@ -41,7 +42,7 @@ export function bitCount(mask: number): number {
 
 const lowest = (mask: number): number => 31 - Math.clz32(mask & -mask);
 
-/** Whether `a` is preferred to `b`. Total: masks that differ never tie. */
+/** Whether `a` is preferred to `b`. This is a total order: different masks never tie. */
 function isBetter(input: TargetInput, a: number, b: number): boolean {
   if (a === b) return false;
   const [firstA, firstB] = input.quorate

@@ -1,21 +1,21 @@
 /**
- * How messages are cut into fragments. One that fits an entry stays whole; a longer one is cut so that its fragments fill
- * datagrams of the present size, and yet none is longer than an entry may be.
+ * Fragment sizing. A message that fits in one entry is not split. A longer one is split into fragments that fill
+ * datagrams of the current size, without exceeding the maximum entry size.
  */
 import { entryHead, orderedHead } from '../wire/codec-tables.ts';
 import { entryBytesMax } from '../wire/limits.ts';
 
 export interface FragmentSizes {
-  /** Up to so many bytes a message is one fragment. */
+  /** Maximum size of a message that is sent as a single fragment. */
   readonly wholeBytes: number;
-  /** Bytes of a fragment of a longer one. */
+  /** Size of each fragment of a longer message. */
   readonly partBytes: number;
 }
 
-/** One more fragment a datagram costs more than it saves if it carries only so much more. */
+/** An extra fragment per datagram is worth its overhead only if it increases the payload by this factor. */
 const worthwhile = 1.1;
 
-/** `budget`: bytes of frames that fit a datagram. */
+/** `budget` is the number of bytes available for frames in one datagram. */
 export function fragmentSizesFor(budget: number): FragmentSizes {
   const room = budget - orderedHead;
   const wholeBytes = Math.min(entryBytesMax, room - entryHead);

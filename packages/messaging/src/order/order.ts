@@ -1,14 +1,15 @@
 /**
- * The order of one view as a member follows it: stores what the sequencer ordered, asks for what is missing, delivers
- * in sequence, acknowledges.
+ * A member's side of total order within one view: it stores ordered entries, requests missing ones, delivers in
+ * sequence and acknowledges.
  *
- * Delivery stops at a safe entry until all members have it (stable), at a durable one also until members with a quorum
- * of the votes have it on disk (durable); nothing ever overtakes. Slow disks must not hold up the orders of a failover, so
- * after `diskWaitMs` a durable entry is delivered as *unconfirmed*, and the effect `durable` follows when the disks have it.
+ * Delivery blocks at a safe entry until all members have it (stable), and at a durable entry until members with a
+ * quorum of the votes have also stored it (durable). No entry overtakes another. Slow disks must not delay a failover,
+ * so after `diskWaitMs` a durable entry is delivered as *unconfirmed*, and a `durable` effect follows once it is
+ * stored.
  *
- * Frozen (from the promise to the next view's installation) nothing moves, on any path: not by ordered entries, not by
- * marks that heartbeats carry. Only the recovery of the promised attempt may add entries, and only up to its cut. A
- * mark learned while frozen once let a node deliver beyond the cut: virtual synchrony broken, once in 1300 seeds.
+ * Invariant: while the member is frozen (from its promise until the next installation), no watermark advances, whether
+ * from ordered entries or from heartbeats. Only recovery for the promised attempt may add entries, and only up to its
+ * cut. Otherwise a node could deliver beyond the cut, which would violate virtual synchrony.
  */
 import type { NodeId } from '@systole/kernel';
 import { entryHead, orderedHead } from '../wire/codec-tables.ts';
@@ -23,18 +24,21 @@ import { type LogEntry, ViewLog } from './view-log.ts';
 
 const gapFirstMs = 3;
 const gapAgainMs = 15;
-/** A receipt goes out, unasked, after so many entries. */
+/** An unsolicited receipt is sent after this many entries. */
 const receiptEntries = 64;
 /** How long a stable entry may hold up later ones while it waits for the disks. */
 const diskWaitMs = 500;
 
-/** What the engine does with entries that are the protocol's own. */
+/** Callbacks for the entries that the protocol itself submits. */
 export interface OrderHooks {
-  /** A departure was delivered: its origin leaves. */
+  /** A departure entry from the member with this rank has been delivered. */
   readonly departed: (rank: number) => void;
-  /** A change of the quorum's base was received. Answer with `persisted` when it is on disk. */
+  /** A change of the quorum base has been received. Call `persisted` once it is on disk. */
   readonly baseChangeReceived: (body: Uint8Array, sequence: number) => void;
-  /** It is on the disks of a quorum. If the view ends first, it stays pending and the next view finds it in the reports. */
+  /**
+   * A change of the base is on the disks of a quorum. If the view ends before that, the change stays pending and the
+   * next view finds it in the reports.
+   */
   readonly baseChangeChosen: (body: Uint8Array) => void;
 }
 
@@ -48,18 +52,21 @@ export class Order {
   readonly submissions: SubmissionQueue;
   readonly log = new ViewLog();
   readonly #reassembly = new Reassembly();
-  /** From the promise on. */
+  /** Set when this node promises to an attempt. */
   frozen = false;
   active = false;
   delivered = 0;
   stable = 0;
   durable = 0;
-  /** Durable entries not yet on this node's disk, in order. */
+  /** Sequence numbers of the durable entries that this node has not stored yet, in order. */
   #unstored: number[] = [];
   diskFailed = false;
-  /** Since when delivery has waited for nothing but the disks. */
+  /** When delivery became blocked on disks alone. */
   #waitsForDisksSince = forever;
-  /** The last entry that was delivered before it was durable, and the durable mark as the application knows it. */
+  /**
+   * The last entry delivered before it was durable. `#confirmed` is the durable watermark last reported to the
+   * application.
+   */
   #lastUnconfirmed = 0;
   #confirmed = 0;
   /** Delivered changes of the base that are not durable yet. */
@@ -88,36 +95,38 @@ export class Order {
     return this.rank === 0;
   }
 
-  /** Everything durable up to here is on this node's disk. */
+  /** The highest sequence number up to which this node has stored every durable entry. */
   get ownDurable(): number {
     const first = this.#unstored[0];
     return first === undefined ? this.log.received : first - 1;
   }
 
-  /** The last safe or durable entry held: while delivery has not passed it, members wait for receipts. */
+  /** The last safe or durable entry received. Receipts are sent eagerly until it has been delivered. */
   get lastWaiting(): number {
     return this.#lastWaiting;
   }
 
-  /** Something waits until disks with enough votes have it. */
+  /** Whether any durable entry has yet to be stored by a quorum. */
   get awaitsDisks(): boolean {
     return this.#lastDurable > this.durable;
   }
 
-  /** An `ordered` frame of this view while it is active and not frozen. */
+  /** Handles an `ordered` frame for this view while it is active and not frozen. */
   ordered(frame: OrderedFrame): void {
     if (this.isSequencer) return;
     if (this.#storeAll(frame, forever)) this.#gapAskedAt = this.#context.now - gapAgainMs + 2;
     this.learn(frame.first + frame.entries.length - 1, frame.stable, frame.durable);
   }
 
-  /** Entries of the view while it is recovered: none beyond the cut. True when all up to it are held. */
+  /** Stores recovered entries up to the cut. Returns true once all of them are present. */
   recover(frame: OrderedFrame, cut: number): boolean {
     this.#storeAll(frame, cut);
     return this.log.received >= cut;
   }
 
-  /** True if it filled a gap and more is missing still: then asking again need not wait. */
+  /**
+   * Returns true if the frame filled a gap and entries are still missing, so that the next request can be sent early.
+   */
   #storeAll(frame: OrderedFrame, cut: number): boolean {
     let stored = 0;
     for (let index = 0; index < frame.entries.length; index++) {
@@ -133,7 +142,7 @@ export class Order {
     return stored > 0 && before > 0 && this.#gapAsks > 0 && this.log.highest > this.log.received;
   }
 
-  /** The sequencer's own entry, as it orders it. */
+  /** On the sequencer: appends an entry and returns its sequence number. */
   append(entry: OrderedEntry): number {
     const sequence = this.log.received + 1;
     this.log.store(sequence, entry);
@@ -178,8 +187,8 @@ export class Order {
   }
 
   /**
-   * Marks that a member of this view stated. Ignored while frozen, and by the sequencer, who knows better. No window
-   * reaches further than `reach`, and nothing beyond what exists can be stable: a member that says so is wrong.
+   * Adopts watermarks reported by another member. Ignored while frozen, and on the sequencer, which is authoritative.
+   * Impossible values are also ignored: a `highest` beyond `reach`, or a stable or durable mark beyond `highest`.
    */
   learn(highest: number, stable: number, durable: number): void {
     if (this.frozen || !this.active || this.isSequencer) return;
@@ -205,7 +214,7 @@ export class Order {
     if (this.#unstored.length === 0) this.diskFailed = false;
   }
 
-  /** Delivers what may be delivered, at most so much a step. */
+  /** Delivers the entries that are ready, up to `deliveriesPerStep`. */
   deliver(): void {
     if (this.frozen || !this.active) return;
     this.#deliveriesLeft = deliveriesPerStep;
@@ -254,7 +263,7 @@ export class Order {
       if (handle !== undefined) this.#context.emit({ type: 'rejected', handle, reason: 'tooLarge' });
       return;
     }
-    if (entry.message === undefined) return; // cut short by the beginning of another: cannot be from a correct origin
+    if (entry.message === undefined) return; // an incomplete message, which only a faulty origin can produce
     if (entry.kind === 'departure') return this.#hooks.departed(entry.rank);
     const isUnconfirmed = !transitional && entry.service === 'durable' && sequence > this.durable;
     if (isUnconfirmed) {
@@ -286,7 +295,7 @@ export class Order {
     return (this.view.members[entry.rank] as { node: NodeId }).node;
   }
 
-  /** There is more to deliver than one step may. */
+  /** Whether an entry is ready for delivery but exceeded the limit per step. */
   get hasMore(): boolean {
     if (this.frozen || !this.active || this.delivered >= this.log.received) return false;
     const entry = this.log.get(this.delivered + 1);
@@ -294,8 +303,9 @@ export class Order {
   }
 
   /**
-   * The view's end: everything up to the cut is delivered, first what may be delivered as ever, then, told that the view
-   * ends and who survives, the rest. Own messages without a place are rejected.
+   * Ends the view by delivering everything up to the cut: first the entries that meet their delivery guarantee, then
+   * `viewEnding` with the survivors, then the rest as transitional. Local messages that were never ordered are
+   * rejected.
    */
   end(cut: number, survivors: readonly NodeId[]): void {
     this.#deliveriesLeft = forever;
@@ -307,7 +317,7 @@ export class Order {
 
   // ------------------------------------------------------------ gaps and receipts
 
-  /** Asks for what is missing: the sequencer, and each third time some other member. */
+  /** Requests missing entries from the sequencer. Every third request goes to another member instead. */
   askForGaps(): void {
     if (this.frozen || !this.active || this.#gapSince === forever) return;
     const { now, self, random } = this.#context;
@@ -328,7 +338,7 @@ export class Order {
     this.#outbox.toNodeEverywhere(target, { type: 'gap', view: this.view.tag, ranges });
   }
 
-  /** Answers a gap report with what is held, in frames that fit `budget`. */
+  /** Answers a gap report with the entries that this node has, in frames that fit `budget`. */
   answerGap(to: NodeId, ranges: readonly Range[], budget: number, entriesMax = gapAnswerEntries): void {
     let left = entriesMax;
     let bytesLeft = gapAnswerBytes;
@@ -371,7 +381,10 @@ export class Order {
     }
   }
 
-  /** A receipt to the sequencer where members wait for it, or much has come. Heartbeats carry the same marks. */
+  /**
+   * Sends a receipt to the sequencer if delivery depends on it or many entries have arrived. Heartbeats carry the same
+   * watermarks.
+   */
   sendReceipt(): void {
     if (this.frozen || !this.active || this.isSequencer) return;
     const { received } = this.log;

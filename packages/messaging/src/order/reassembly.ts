@@ -1,9 +1,9 @@
 /**
- * Joins the fragments of messages. As the order is first-in-first-out per origin, an origin's fragments follow each
- * other, and at a view's end all survivors hold the same incomplete ones.
+ * Reassembles fragmented messages. The total order is FIFO per origin, so each origin's fragments arrive in sequence,
+ * and all survivors hold the same incomplete messages when a view ends.
  *
- * What is dropped for its size must be dropped by every member alike, so the decision depends on nothing but the order
- * itself: the bound is a constant, and what counts is the sum over all origins since the view began.
+ * Every member must drop the same oversized messages. The decision therefore depends only on the order itself: the
+ * limits are constants, and they apply to the bytes in reassembly across all origins in this view.
  */
 import type { OrderedEntry } from '../wire/frames.ts';
 import { messageBytesCeiling, reassemblyBytes } from '../wire/limits.ts';
@@ -18,7 +18,10 @@ export class Reassembly {
   readonly #parts = new Map<number, Part>();
   #bytes = 0;
 
-  /** Takes the next entry of the order. The message, once whole; 'dropped' at the end of one that was too much. */
+  /**
+   * Consumes the next ordered entry. At a last fragment, returns the complete message, or 'dropped' if it exceeded a
+   * limit.
+   */
   take(entry: OrderedEntry): Uint8Array | 'dropped' | undefined {
     if (entry.first && entry.last) return entry.bytes;
     let part = this.#parts.get(entry.rank);

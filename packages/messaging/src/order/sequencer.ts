@@ -1,9 +1,10 @@
 /**
- * Orders the messages of a view, on its first member: gives submissions their sequence, announces how far all members have
- * the entries and how far a quorum of disks has them, and reminds members of the tail.
+ * The sequencer, which runs on the first member of a view. It assigns sequence numbers to submissions, announces the
+ * stable and durable watermarks, and sends tail probes.
  *
- * Fairness: origins take turns of at most 64 entries or 64 KiB, the sequencer's own messages among them; without that
- * its own traffic starved everyone else's. Window: at most 2048 entries or 4 MiB that some member lacks; then it waits.
+ * Fairness: origins, including the sequencer itself, take turns of at most 64 entries or 64 KiB. Otherwise the
+ * sequencer's own traffic would starve the others. Flow control: ordering pauses while 2048 entries or 4 MiB are not
+ * yet stable.
  */
 import type { NodeId } from '@systole/kernel';
 import { entryHead, orderedHead } from '../wire/codec-tables.ts';
@@ -21,14 +22,17 @@ import type { Order } from './order.ts';
 import type { Outbox } from '../transport/outbox.ts';
 
 const tailDelays = [5, 15, 45] as const;
-/** A submission gap is reported not more often than this. */
+/** Minimum interval between two reports of a submission gap. */
 const submissionGapMs = 2;
-/** A member that holds everyone up so long is put out of the view; but it may be silent for as long as others may. */
+/**
+ * A member that blocks delivery for this long is evicted. Raised to the lease if that is longer, so that it never
+ * undercuts the heartbeat timeout.
+ */
 const laggardMs = 3000;
 
 interface Intake {
   readonly node: NodeId;
-  /** The local number that comes next into the queue. */
+  /** The next local number expected from this origin. */
   next: number;
   readonly early: Map<number, Entry>;
   queue: Entry[];
@@ -40,7 +44,7 @@ interface Intake {
 interface Receipt {
   received: number;
   durable: number;
-  /** Since when it has not advanced although it lacks something. */
+  /** When the member last made progress while it was behind; `forever` if it is up to date. */
   behindSince: number;
 }
 
@@ -52,7 +56,7 @@ export class Sequencer {
   readonly #intakes: Intake[];
   readonly #receipts: Receipt[];
   #turn = 0;
-  /** Sequence marks and byte marks of what not all members have: bytes up to and including each sequence. */
+  /** Total size of the entries that are not stable yet. Entries up to `#accounted` have been subtracted. */
   #unstableBytes = 0;
   #accounted = 0;
   #announcedStable = 0;
@@ -82,7 +86,10 @@ export class Sequencer {
     this.#receipts = order.view.members.map(() => ({ received: 0, durable: 0, behindSince: forever }));
   }
 
-  /** Entries an origin sent. Out of order they are kept, within bounds; beyond, dropped, and come again. */
+  /**
+   * Accepts entries from an origin. Out-of-order entries are buffered up to a limit; the rest are dropped and will be
+   * retransmitted.
+   */
   submission(rank: number, entries: readonly Entry[]): void {
     const intake = this.#intakes[rank] as Intake;
     for (const entry of entries) {
@@ -107,9 +114,9 @@ export class Sequencer {
     }
   }
 
-  /** A member's own account of what it has, by receipt or heartbeat. */
+  /** Records a member's watermarks, from a receipt or a heartbeat. */
   receipt(rank: number, received: number, durable: number): void {
-    if (Math.max(received, durable) > this.#order.log.received) return; // no member has what does not exist
+    if (Math.max(received, durable) > this.#order.log.received) return; // impossible: the entry has not been ordered yet
     const receipt = this.#receipts[rank] as Receipt;
     if (received > receipt.received) {
       receipt.received = received;
@@ -120,14 +127,17 @@ export class Sequencer {
     if (durable > receipt.durable) receipt.durable = durable;
   }
 
-  /** Orders what may be ordered, and announces. Once a turn of the host's loop. `budget`: bytes of a datagram's frames. */
+  /**
+   * Orders queued submissions and announces the watermarks, once per event-loop turn. `budget` is the space for frames
+   * in one datagram.
+   */
   flush(budget: number): void {
     if (this.#order.frozen || !this.#order.active) return;
     this.#orderOwn();
     this.#mark();
     const ordered = this.#orderTurns(budget);
     if (ordered) {
-      this.#mark(); // a view of one has everything at once
+      this.#mark(); // in a singleton view, entries are stable immediately
       this.#tailStep = 0;
       this.#tailAt = this.#context.now + tailDelays[0];
     }
@@ -139,7 +149,7 @@ export class Sequencer {
     else this.#remind();
   }
 
-  /** This node's own messages take the same way as everyone's. */
+  /** Feeds this node's own submissions through the same path as those of other members. */
   #orderOwn(): void {
     const entries = this.#order.submissions.takeUnsent();
     if (entries.length > 0) this.submission(0, entries);
@@ -157,7 +167,7 @@ export class Sequencer {
     order.durable = Math.max(order.durable, this.#durableMark());
   }
 
-  /** The highest mark that members with a quorum of the votes have reached on disk. */
+  /** The highest sequence number that members with a quorum of the votes have stored. */
   #durableMark(): number {
     if (this.#order.lastWaiting <= this.#order.durable) return this.#order.durable;
     const marks = [...new Set(this.#receipts.map(({ durable }) => durable))].toSorted((a, b) => b - a);
@@ -239,7 +249,10 @@ export class Sequencer {
     });
   }
 
-  /** The last message lost is found by this, in 5 ms, not by the next one. */
+  /**
+   * Sends a tail probe, so that the loss of the last message is detected within 5 ms instead of when the next one is
+   * sent.
+   */
   #remind(): void {
     if (this.#context.now < this.#tailAt) return;
     if (this.#order.stable >= this.#order.log.received) {
@@ -252,7 +265,7 @@ export class Sequencer {
     this.#tailAt = delay === undefined ? forever : this.#context.now + delay;
   }
 
-  /** The members that hold the window up too long. */
+  /** Returns the members that have blocked the window for too long. */
   laggards(): NodeId[] {
     const { stable, log } = this.#order;
     if (log.received - stable < windowEntries / 2 && this.#order.lastWaiting <= stable) return [];

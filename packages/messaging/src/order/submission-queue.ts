@@ -1,9 +1,10 @@
 /**
- * A node's own messages on their way to a place in the order of the present view.
+ * The queue of locally submitted messages that have not been ordered yet in the current view.
  *
- * Each message is cut into entries with consecutive local numbers and kept until it is seen ordered. Repetition is
- * go-back-N with one timer for the oldest: timers of their own for each entry gave tails of seconds under loss.
- * What has no place when the view ends is rejected to the application, never carried over: so its fate is known.
+ * Each message is split into entries with consecutive local numbers, which are retained until they appear in the total
+ * order. Retransmission is go-back-N with a single timer for the oldest entry; per-entry timers caused tail latencies
+ * of seconds under loss. Messages still unordered when the view ends are rejected, never carried over, so the
+ * application always knows their outcome.
  */
 import type { NodeId } from '@systole/kernel';
 import { entryHead, frameHead } from '../wire/codec-tables.ts';
@@ -26,9 +27,9 @@ import type { ViewTag } from '../view/view.ts';
 const rtoStart = 20;
 const rtoFloor = 5;
 const rtoCeiling = 200;
-/** A reported gap is answered at once, but not more often than this. */
+/** Minimum interval between two retransmissions triggered by gap reports. */
 const gapAnswerMs = 2;
-/** Entries and bytes under way: what the sequencer would keep out of order. */
+/** Limits on entries and bytes in flight, kept within the sequencer's out-of-order buffer. */
 const flightEntries = outOfOrderEntries - 64;
 const flightBytes = outOfOrderBytes - 16 * 1024;
 
@@ -45,13 +46,13 @@ export class SubmissionQueue {
   readonly #outbox: Outbox;
   readonly #view: ViewTag;
   readonly #sequencer: NodeId;
-  /** Entries without a place, oldest first; the first `#sent` of them have been sent. */
+  /** Unordered entries, oldest first from `#head`. The first `#sent` of them are in flight. */
   #queue: Waiting[] = [];
   #head = 0;
   #sent = 0;
   #flightBytes = 0;
   #nextLocal = 1;
-  /** Ordered, not yet delivered: local number of the last fragment → handle. */
+  /** Messages that are ordered but not yet delivered: local number of the last fragment → handle. */
   readonly #ordered = new Map<number, Handle>();
   #seenLocal = 0;
   #messages = 0;
@@ -72,7 +73,7 @@ export class SubmissionQueue {
     return { entries: this.#queue.length - this.#head, bytes: this.#bytes };
   }
 
-  /** Takes a message, or says why not. */
+  /** Queues a message, or returns the reason for rejecting it. */
   submit(
     service: Service,
     body: Uint8Array,
@@ -107,7 +108,7 @@ export class SubmissionQueue {
     return undefined;
   }
 
-  /** The entries that may leave now: all of them new, within what the sequencer keeps. */
+  /** Returns the unsent entries that fit the in-flight limits, and marks them as sent. */
   takeUnsent(): Entry[] {
     const entries: Entry[] = [];
     while (this.#head + this.#sent < this.#queue.length && this.#sent < flightEntries) {
@@ -121,7 +122,9 @@ export class SubmissionQueue {
     return entries;
   }
 
-  /** Sends what is new, and all again if the oldest has waited too long. `budget`: bytes of a datagram's frames. */
+  /**
+   * Sends new entries, and retransmits if the oldest has timed out. `budget` is the space for frames in one datagram.
+   */
   flush(budget: number): void {
     this.#send(this.takeUnsent(), budget, false);
     const oldest = this.#queue[this.#head];
@@ -132,7 +135,7 @@ export class SubmissionQueue {
     }
   }
 
-  /** The sequencer lacks local number `next`. */
+  /** Handles a report that the sequencer is missing local number `next`. */
   gap(next: number, budget: number): void {
     if (this.#context.now - this.#lastGapAnswer < gapAnswerMs) return;
     const oldest = this.#queue[this.#head];
@@ -173,7 +176,10 @@ export class SubmissionQueue {
     }
   }
 
-  /** Own entry `local` has its place. Entries are ordered in their local order, so all before it have theirs. */
+  /**
+   * Records that local entry `local` has been ordered. Ordering is FIFO per origin, so all earlier entries have been
+   * too.
+   */
   seen(local: number): void {
     if (local <= this.#seenLocal) return;
     this.#seenLocal = local;
@@ -197,7 +203,7 @@ export class SubmissionQueue {
         if (waiting.handle !== undefined) this.#ordered.set(waiting.entry.local, waiting.handle);
       }
     }
-    // What is left of the queue has waited less than its order shows: its timer starts with this answer.
+    // The sequencer is making progress, so do not let the next entry time out immediately.
     const oldest = this.#queue[this.#head];
     if (oldest !== undefined && oldest.sentAt !== forever)
       oldest.sentAt = Math.max(oldest.sentAt, this.#context.now - this.#rto + 2);
@@ -211,14 +217,14 @@ export class SubmissionQueue {
     }
   }
 
-  /** The handle of the own message whose last fragment has this local number, once. */
+  /** Removes and returns the handle of the message whose last fragment has this local number. */
   delivered(local: number): Handle | undefined {
     const handle = this.#ordered.get(local);
     this.#ordered.delete(local);
     return handle;
   }
 
-  /** The view is over: what was not delivered never will be. */
+  /** Rejects all undelivered messages when the view ends. */
   end(): void {
     for (const handle of this.#ordered.values()) this.#reject(handle);
     for (const { handle } of this.#queue.slice(this.#head)) if (handle !== undefined) this.#reject(handle);

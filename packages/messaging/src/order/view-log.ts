@@ -1,17 +1,17 @@
 /**
- * The order of one view as this node holds it: entries by sequence, and the marks that move along it.
+ * This node's log of one view: entries by sequence number, and their watermarks.
  *
- *     base ≤ delivered, stable        entries up to base are forgotten: everyone has them and we delivered them
- *     received                        everything up to here is held (or forgotten)
- *     highest                         the largest sequence known to exist
+ *     base ≤ delivered, stable        entries up to base are discarded: they are stable and have been delivered
+ *     received                        all entries up to here have been received
+ *     highest                         the highest sequence number known to exist
  */
 import type { OrderedEntry, Range } from '../wire/frames.ts';
 import { windowEntries } from '../wire/limits.ts';
 
 export interface LogEntry extends OrderedEntry {
-  /** The whole message, at its last fragment, once everything before it is held. */
+  /** The complete message. Set on its last fragment, once all earlier entries have been received. */
   message: Uint8Array | undefined;
-  /** The message was too much for reassembly: known alike at every member, delivered at none. */
+  /** The message exceeded the reassembly limit. Every member reaches the same conclusion, and none delivers it. */
   dropped: boolean;
 }
 
@@ -26,7 +26,7 @@ export class ViewLog {
     return this.#entries.size;
   }
 
-  /** The furthest sequence that any window allows from here. */
+  /** The highest sequence number that the flow-control window makes possible. */
   get reach(): number {
     return this.received + 2 * windowEntries;
   }
@@ -35,7 +35,7 @@ export class ViewLog {
     return this.#entries.get(sequence);
   }
 
-  /** False: held already, or further ahead than any window allows. */
+  /** Returns false if the entry is a duplicate or lies beyond `reach`. */
   store(sequence: number, entry: OrderedEntry): boolean {
     if (sequence <= this.received || sequence > this.reach || this.#entries.has(sequence)) {
       return false;
@@ -56,14 +56,14 @@ export class ViewLog {
     return true;
   }
 
-  /** Moves `received` one on if the next entry is held, and returns it. */
+  /** Advances `received` by one if the next entry is present, and returns that entry. */
   advance(): LogEntry | undefined {
     const entry = this.#entries.get(this.received + 1);
     if (entry !== undefined) this.received += 1;
     return entry;
   }
 
-  /** What is held beyond `received`. */
+  /** Returns up to `limit` ranges of entries that are present beyond `received`. */
   beyond(limit: number): Range[] {
     const ranges: Range[] = [];
     let from = 0;
@@ -79,7 +79,7 @@ export class ViewLog {
     return ranges;
   }
 
-  /** What is missing up to `last`. */
+  /** Returns up to `limit` ranges of entries that are missing, up to sequence number `last`. */
   missing(last: number, limit: number): Range[] {
     const ranges: Range[] = [];
     let from = 0;
@@ -95,7 +95,7 @@ export class ViewLog {
     return ranges;
   }
 
-  /** Everything up to here is delivered, and every member has it. */
+  /** Discards entries up to `upTo`, which must be both stable and delivered. */
   forget(upTo: number): void {
     for (let sequence = this.base + 1; sequence <= upTo; sequence++) {
       const entry = this.#entries.get(sequence);

@@ -1,9 +1,11 @@
 /**
- * What this node knows of each other node: its incarnation and sessions, when it was heard, what it says it hears.
+ * The failure detector's state for each peer: its incarnation and sessions, when it was last heard, and which nodes it
+ * hears.
  *
- * A session is proven once a heartbeat in it has echoed a heartbeat of ours that was sent no earlier than the moment
- * the session was first seen. Recorded traffic cannot do that, so it never makes a dead node look alive; and as the
- * echo must keep advancing, a peer that has gone deaf is recognised as well. The echo is the challenge: no extra frames.
+ * A session is *proven* once one of its heartbeats echoes a heartbeat that this node sent no earlier than when it first
+ * saw the session. Replayed traffic cannot do that, so it never makes a dead node appear alive. The echo must keep
+ * advancing, which also exposes a peer that can send but not receive. The echo serves as a challenge-response without
+ * extra frames.
  */
 import type { NodeId } from '@systole/kernel';
 import { type EngineContext, never } from '../context/engine-context.ts';
@@ -21,36 +23,36 @@ export interface Session {
   readonly window: ReplayWindow;
   readonly incarnation: number;
   readonly number: number;
-  /** Own heartbeat number when it was first seen. */
+  /** This node's heartbeat number when the session was first seen. */
   readonly firstSeen: number;
   proven: boolean;
-  /** When a newer session of the same incarnation appeared; it stays valid five seconds longer. */
+  /** When a newer session of the same incarnation appeared. This one remains valid for another five seconds. */
   supersededAt: number;
 }
 
-/** One peer on one link. */
+/** The state of one link to one peer. */
 export interface PeerLink {
   address: Address | undefined;
-  /** When a datagram last came from there. */
+  /** When a datagram last arrived from `address`. */
   addressHeard: number;
-  /** It reports that it hears us on this link, and we hear it there. */
+  /** Whether this node and the peer hear each other on this link. */
   up: boolean;
   echoes: number;
   lastMulticast: number;
   lastUnicast: number;
-  /** When it last reported having heard our multicast, our unicast. */
+  /** When the peer last reported receiving our multicast and our unicast, respectively. */
   multicastEchoed: number;
   unicastEchoed: number;
-  /** Multicast does not reach it: send unicast. */
+  /** Multicast does not reach the peer, so unicast is used. */
   fallback: boolean;
   fallbackSince: number;
-  /** Newest heartbeat number that came on this link, and the share of those missing. */
+  /** The newest heartbeat number received on this link. `loss` is the smoothed fraction of heartbeats missed. */
   newest: number;
   loss: number;
   rtt: number | undefined;
   probesLost: number;
   probeSentAt: number;
-  /** Until then probes follow each other quickly: data do not arrive, and heartbeats do. */
+  /** MTU probes are sent rapidly until this time, because data is being lost while heartbeats get through. */
   doubtedUntil: number;
   reduced: boolean;
   reducedAt: number;
@@ -77,19 +79,19 @@ const newPeerLink = (): PeerLink => ({
   reducedAt: never,
 });
 
-/** Heartbeats missing in a row beyond this are an outage, not loss. */
+/** A longer run of missing heartbeats counts as an outage and is excluded from the loss rate. */
 const outage = 8;
 
 export class Peer {
   readonly node: NodeId;
-  /** 0: never met. */
+  /** 0 until the peer has been heard. */
   incarnation = 0;
   sessions: Session[] = [];
   /** Highest session number of this incarnation. */
   sessionNumber = 0;
   protocolMin = 0;
   protocolMax = 0;
-  /** Of a peer that speaks no protocol that this node does. */
+  /** Set if the peer has no protocol version in common with this node. */
   release: 'earlier' | 'later' | undefined;
   revision = 0;
   proven = false;
@@ -97,26 +99,35 @@ export class Peer {
   /** The newest heartbeat of a proven session. */
   heartbeat: HeartbeatFrame | undefined;
   heartbeatAt = never;
-  /** Newest heartbeat number that arrived in any session of this incarnation, and when: what we echo. */
+  /**
+   * The newest heartbeat number received in any session of this incarnation, and its arrival time. This is the number
+   * that we echo.
+   */
   arrivedNumber = 0;
   arrivedAt = never;
-  /** When the newest of our heartbeats that it echoed was sent. */
+  /** Send time of our newest heartbeat that the peer has echoed. */
   echoedSentAt = never;
   /** This incarnation has reported a quorate view, so it knows the numbers of all earlier ones. */
   hasBeenQuorate = false;
-  /** Its latest heartbeat lists us as heard. */
+  /** Whether the peer's latest heartbeat lists this node as heard. */
   listsMe = false;
-  /** Send time of our newest heartbeat that it echoed while in our present view, active and not promised. */
+  /**
+   * Send time of our newest heartbeat that the peer echoed while active and unpromised in our current view. The quorum
+   * lease runs from here.
+   */
   confirmedAt = never;
-  /** Nodes it said it cannot hear, until a heartbeat of it newer than the given number. */
+  /** Nodes that the peer reported as unreachable. Each entry expires with a heartbeat newer than the stored number. */
   readonly cannotHear = new Map<NodeId, number>();
   readonly links: PeerLink[];
-  /** Wall clock of the peer minus monotonic clock of ours, at its latest heartbeat. */
+  /** The peer's wall clock minus our monotonic clock, as of its latest heartbeat. */
   wallOffset: number | undefined;
   lastStaleReply = never;
   lastTakenReply = never;
   unknownKeyAt = never;
-  /** Keys derived in this second for unknown sessions: for datagrams from its address, and from anywhere else. */
+  /**
+   * Key derivations for unknown sessions in the current second, counted separately for the peer's known address and for
+   * all others.
+   */
   readonly derivations = { home: { count: 0, since: never }, elsewhere: { count: 0, since: never } };
   readonly #retired: (readonly [high: number, low: number])[] = [];
 
@@ -125,7 +136,7 @@ export class Peer {
     this.links = Array.from({ length: 8 }, newPeerLink);
   }
 
-  /** A session of an earlier incarnation: refused from now on without the cost of its key. */
+  /** Marks a session of an earlier incarnation, so that it is rejected without deriving its key. */
   retire([high, low]: readonly [number, number]): void {
     this.#retired.push([high, low]);
     if (this.#retired.length > sessionsPerPeer) this.#retired.shift();
@@ -136,8 +147,9 @@ export class Peer {
   }
 
   /**
-   * The node has another incarnation: nothing of the old one is kept, addresses apart. Only the sessions of an earlier
-   * incarnation are refused unread: a later one that gives way here may be right after all, and is judged by each of its datagrams.
+   * Switches to another incarnation and discards all state except addresses. The old sessions are retired only if their
+   * incarnation is lower. A higher incarnation that is displaced may still turn out to be the legitimate one, so its
+   * datagrams continue to be examined.
    */
   restart(incarnation: number): void {
     if (incarnation > this.incarnation) for (const { high, low } of this.sessions) this.retire([high, low]);
@@ -163,7 +175,7 @@ export class Peer {
     }
   }
 
-  /** Notes heartbeat `number` on a link: gaps in the numbers are the link's loss, smoothed over some 200. */
+  /** Updates the link's loss rate from gaps in the heartbeat numbers, averaged over about 200 heartbeats. */
   countOn(link: PeerLink, number: number): void {
     if (number <= link.newest) return;
     const missing = number - link.newest - 1;
@@ -185,7 +197,7 @@ export class Peers {
     this.configure();
   }
 
-  /** Follows the node list; peers that stay keep what is known of them. */
+  /** Applies the configured node list, preserving the state of peers that remain. */
   configure(): void {
     const others = this.#context.nodes.filter((node) => node !== this.#context.self);
     this.#list = others.map((node) => this.#byNode.get(node) ?? new Peer(node));
@@ -198,7 +210,7 @@ export class Peers {
     }
   }
 
-  /** In ascending order of node. */
+  /** All peers, in ascending order of node id. */
   get all(): readonly Peer[] {
     return this.#list;
   }
@@ -208,8 +220,9 @@ export class Peers {
   }
 
   /**
-   * How long this peer may be silent before it is suspected: the floor, more if it announced stalls of its own (they
-   * come again), more if its best link loses so much that the floor would be reached by bad luck once in 10^7.
+   * The adaptive heartbeat timeout for a peer. It starts at `suspect`, and is raised if the peer has announced pauses
+   * (which tend to recur), or if loss on its best link would otherwise cause a false suspicion with a probability above
+   * 10^-7.
    */
   limit(peer: Peer): number {
     const { suspectMs, suspectMaxMs, heartbeatMs } = this.#context.timing;
@@ -232,7 +245,9 @@ export class Peers {
     return this.#context.now - peer.lastHeard;
   }
 
-  /** Whoever was heard from there, and on no other link, is silent from now on. Answers whether there was one. */
+  /**
+   * Immediately suspects every peer at one of `hosts` that has no other working link. Returns whether there was any.
+   */
   gone(link: number, hosts: readonly string[]): boolean {
     const silent = this.#list.filter(
       (peer) =>
@@ -248,12 +263,14 @@ export class Peers {
     return peer.proven && this.#context.now - peer.lastHeard <= this.limit(peer);
   }
 
-  /** It lists us as heard, and what it echoed is recent. */
+  /** Whether the peer lists this node as heard, with a recent echo. */
   hearsMe(peer: Peer): boolean {
     return peer.listsMe && this.#context.now - peer.echoedSentAt <= this.freshFor(peer);
   }
 
-  /** How old its echo of us may be. A peer that may be silent for longer cannot have echoed anything later. */
+  /**
+   * Maximum age of the peer's echo. It grows with the peer's timeout, because a silent peer cannot send newer echoes.
+   */
   freshFor(peer: Peer): number {
     const { freshMs, heartbeatMs } = this.#context.timing;
     return Math.max(freshMs, this.limit(peer) + 2 * heartbeatMs);
@@ -263,7 +280,7 @@ export class Peers {
     return this.isHeard(peer) && this.hearsMe(peer);
   }
 
-  /** Whether this node, in this incarnation, is heard; true for ourselves. */
+  /** Whether this incarnation of the node is reachable. True for the local node's own incarnation. */
   hears(node: NodeId, incarnation: number): boolean {
     if (node === this.#context.self) return incarnation === this.#context.incarnation;
     const peer = this.#byNode.get(node);

@@ -1,13 +1,14 @@
 /**
- * Notices that this node itself was paused: its step came later than it had asked for.
+ * Tracks local pauses, detected as steps that run later than scheduled.
  *
- * The worst lateness of the last minute is announced in heartbeats, and peers give this node that much more time. A
- * shorter memory let the same node be suspected falsely again and again. That of the first two seconds after the start is
- * announced for ten seconds only, or every start would slow detection down for a minute; not at all would be wrong as well:
- * a slow machine was paused once more just after it had joined, was fenced, and did the same after its next boot.
+ * Heartbeats announce the longest pause of the last minute, and peers extend their timeout for this node accordingly.
+ * With a shorter window, the same node would be falsely suspected again and again. Pauses in the first two seconds
+ * after startup are announced for only ten seconds, so that a start does not slow failure detection for a minute. They
+ * cannot be ignored altogether: a slow machine would pause again just after joining, be fenced, and repeat that after
+ * every boot.
  *
- * A pause beyond `suspect_max`, such as a snapshot, is not announced: no limit would cover the next one, and announcing it
- * would only slow down the detection of a crash.
+ * A pause longer than `suspect_max`, such as a snapshot, is not announced. No timeout would cover the next one, and
+ * announcing it would only delay the detection of a crash.
  */
 import { type EngineContext, never } from '../context/engine-context.ts';
 
@@ -28,7 +29,7 @@ export class Stalls {
     this.#context = context;
   }
 
-  /** A step came `lateMs` after it was due. */
+  /** Records that a step ran `lateMs` after its deadline. */
   note(lateMs: number): void {
     const { now, startedAt } = this.#context;
     if (lateMs <= 0 || lateMs > this.#context.timing.suspectMaxMs) return;
@@ -45,7 +46,7 @@ export class Stalls {
     if (lateMs > (this.#worst[index] as number)) this.#worst[index] = lateMs;
   }
 
-  /** The worst of the last minute, at most 900 ms. */
+  /** The longest pause of the last minute, capped at 900 ms. */
   announced(): number {
     const { now, startedAt } = this.#context;
     const oldest = Math.floor(now / slotMs) - slots;

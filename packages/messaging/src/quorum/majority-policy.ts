@@ -1,6 +1,6 @@
 /**
- * The simplest quorum policy: more than half of a fixed base's votes, no device, no options. For tests of messaging,
- * and the reference for what the interface asks of the real one.
+ * The simplest quorum policy: a strict majority of a fixed base, without a device or options. Used in messaging's
+ * tests, and as the reference implementation of the interface.
  */
 import type { Base, NodeId, QuorumMemory } from '@systole/kernel';
 import type { Decision, QuorumPolicy } from '../context/quorum-policy.ts';

@@ -1,14 +1,14 @@
 /**
- * Whether this node may act: the decision for the view, and the lease under it.
+ * Tracks whether this node may act: the quorum decision for the view, combined with a lease.
  *
- * The decision is the policy's, made once all members have the view, from the memories that its installation carried.
- * The lease is ours: a node is quorate only while members with enough votes have, within a lease, echoed a heartbeat of
- * it from inside this very view, active and not promised to another. A member that promises elsewhere stops echoing so;
- * hence the old side is `uncertain` at the latest a lease after that promise, on its own clock, and the new side knows
- * from when on it is alone: `exclusiveAfterMs`.
+ * The policy makes the decision when the view is activated, from the memories in its installation. The lease is
+ * maintained here. A node holds quorum only while members with enough votes have, within the lease period, echoed one
+ * of its heartbeats while active in this same view and not promised to another. A member that promises elsewhere stops
+ * confirming. The old partition therefore becomes `uncertain` at most one lease after that promise, by its own clock,
+ * and the new partition knows when it has become exclusive (`exclusiveAfterMs`).
  *
- * The memory is saved in the background. A node's vote counts, here and at its peers, while the record on its disk covers the
- * view (`saved-record.ts`).
+ * The memory is saved in the background. A node's vote counts, locally and at its peers, only while its saved record
+ * covers the view (`saved-record.ts`).
  */
 import type { NodeId, QuorumMemory, QuorumReport } from '@systole/kernel';
 import { type EngineContext, forever, never } from '../context/engine-context.ts';
@@ -19,14 +19,14 @@ import type { SavedRecordTracker } from './saved-record.ts';
 import type { View, ViewTag } from '../view/view.ts';
 import { noView, sameTag } from '../view/view-tag.ts';
 
-/** Clocks may differ by a percent, and a margin for the steps in between. */
+/** Allows for 1% clock drift, plus a margin for processing delays. */
 const exclusiveAfter = (leaseMs: number): number => Math.ceil(1.01 * leaseMs) + 50;
 
 /**
- * A new view that may act only with the device's vote waits so long for it before it counts as lost: an arbiter hears of
- * the view at once, waits 1.5 s at most for voters that it has not heard, and says no as long as the last reports of those
- * who are gone speak for the view before. (Simulator, seed 30006: services were stopped at each failover of two nodes and
- * an arbiter, and started again.) Stonith's `withoutQuorumMs` must be longer.
+ * How long a new view that depends on the device's vote waits for it before quorum counts as lost. An arbiter learns of
+ * the view immediately, but waits up to 1.5 s for voters that it has not heard from, and denies the vote while the last
+ * reports of departed nodes still support the previous view. Without this wait, every failover in a two-node cluster
+ * with an arbiter would stop and restart resources. `withoutQuorumMs` in package `stonith` must be longer.
  */
 const deviceWaitMs = 2000;
 
@@ -35,9 +35,9 @@ export class QuorumTracker {
   readonly #peers: Peers;
   readonly #saved: SavedRecordTracker;
   readonly #recordOf: (memory: QuorumMemory) => StateRecord;
-  /** The disk may still have an older one. */
+  /** The current quorum memory. The copy on disk may be older. */
   memory: QuorumMemory;
-  /** This run of the engine has been in a view with enough votes. */
+  /** Whether this run of the engine has been in a view with enough votes. */
   hasBeenQuorate = false;
   #reports: readonly QuorumReport[] = [];
   #view: View | undefined;
@@ -50,13 +50,13 @@ export class QuorumTracker {
   #deviceUntil = never;
   #deviceView: ViewTag = noView;
   #deviceExclusiveMs = 0;
-  /** The device knows that the members of this view alone have the newest state, or keeps no such note. */
+  /** The device has recorded that only this view's members have the newest state, or does not track that. */
   #isNoted = false;
-  /** The last view whose state the application has on disk. */
+  /** The last view whose state the application has stored. */
   #storedView: ViewTag = noView;
   #newestOn: readonly NodeId[] | undefined;
   #decidedWithDevice = false;
-  /** The view may act with the device's vote, and not without it. */
+  /** The view is quorate only with the device's vote. */
   #isDeviceNeeded = false;
   #leaseEnds = forever;
   #isStale = true;
@@ -97,12 +97,12 @@ export class QuorumTracker {
     return this.#state.state === 'held';
   }
 
-  /** The view may act by its votes; lease and disk apart. */
+  /** Whether the view has enough votes, disregarding the lease and the disk. */
   get isViewQuorate(): boolean {
     return this.#view !== undefined && !this.#frozen && this.decision?.ok === true;
   }
 
-  /** This node confirms the view, to itself and in its heartbeats. */
+  /** Whether this node's vote counts in the view, both locally and in its heartbeats. */
   get isVoteCounted(): boolean {
     return this.#view === undefined || this.#saved.covers(this.#view.tag.number, this.memory);
   }
@@ -121,8 +121,8 @@ export class QuorumTracker {
   }
 
   /**
-   * Whether an entry is durable on the disks of these nodes (ascending). The device's vote has no disk behind it: it counts only
-   * where all members have the entry and the device knows that no other node has.
+   * Whether an entry stored by `nodes` (ascending) is durable. The device has no copy of the entry, so its vote counts
+   * only if all members have stored it and the device has recorded them as the only holders of the newest state.
    */
   isDurableOn(nodes: readonly NodeId[]): boolean {
     const { policy } = this.#context;
@@ -131,18 +131,21 @@ export class QuorumTracker {
     return this.#view?.members.every(({ node }) => nodes.includes(node)) === true && this.#isNoted;
   }
 
-  /** Passed on with the grant: the sequencer may have no path to the device. */
+  /** Forwarded in heartbeats along with the grant, because the sequencer may be unable to reach the device. */
   get isUnnoted(): boolean {
     return !this.#isNoted && this.#deviceGranted;
   }
 
-  /** A device must not count this node among those that have the state of this view. */
+  /** Whether this node has yet to store the state of `view`. Until it has, a device must not record it as a holder. */
   isUnstored(view: ViewTag): boolean {
     if (this.memory.base.deviceVotes === 0) return false;
     return !sameTag(view, this.#storedView) || this.#saved.lineage < view.number;
   }
 
-  /** The members that a device may count so: none before this node is one of them, since earlier releases never say no. */
+  /**
+   * The members that a device may record as holders. Empty until this node is one of them, because older releases never
+   * set `unstored`.
+   */
   storedOn({ tag, members }: View): readonly NodeId[] {
     if (this.memory.base.deviceVotes === 0 || this.isUnstored(tag)) return [];
     const hasStored = (node: NodeId): boolean => {
@@ -152,25 +155,25 @@ export class QuorumTracker {
     return members.map(({ node }) => node).filter((node) => node === this.#context.self || hasStored(node));
   }
 
-  /** Without the device's vote this view would be no quorum. */
+  /** Whether the view would lose quorum without the device's vote. */
   get reliesOnDevice(): boolean {
     if (this.#view === undefined || !this.#deviceGranted) return false;
     const nodes = this.#view.members.map(({ node }) => node).toSorted((a, b) => a - b);
     return !this.#context.policy.enough(nodes, this.memory, false, this.decision);
   }
 
-  /** Whether nodes (ascending) would, for all this node knows: for choosing whom to merge with. */
+  /** Whether `nodes` (ascending) would be quorate, as far as this node knows. Used to choose a merge target. */
   wouldBeQuorum(nodes: readonly number[]): boolean {
     return this.#context.policy.enough(nodes, this.memory, false, undefined);
   }
 
-  /** This node promised, or installed a view that is not active: nothing is certain. */
+  /** Suspends quorum because this node has promised to an attempt, or has installed a view that is not active yet. */
   freeze(): void {
     this.#frozen = true;
     this.evaluate();
   }
 
-  /** A new view: what members confirmed of the one before counts no more. */
+  /** Discards the confirmations of the previous view. */
   installed(): void {
     for (const peer of this.#peers.all) peer.confirmedAt = never;
   }
@@ -205,14 +208,14 @@ export class QuorumTracker {
     this.evaluate();
   }
 
-  /** Makes `memory` this node's immediately, and saves it if it is new. `done` is called when it is on disk. */
+  /** Adopts `memory` immediately, and saves it if it has changed. `done` is called when it is on disk. */
   change(memory: QuorumMemory, done?: () => void): void {
     if (done === undefined && JSON.stringify(memory) === JSON.stringify(this.memory)) return;
     this.memory = memory;
     this.#saved.save(this.#recordOf(memory), done);
   }
 
-  /** The operator's word, or a base that moved on: decided again with it in place of what this node reported. */
+  /** Replaces this node's memory and its report after an operator's change, then decides again. */
   replaceMemory(memory: QuorumMemory): void {
     this.change(memory);
     this.#reports = this.#reports.map((report) =>
@@ -221,19 +224,19 @@ export class QuorumTracker {
     if (!this.#frozen) this.#decide();
   }
 
-  /** Something was promised in this node's name that it does not know of. */
+  /** Marks this node as amnesic: state that it does not have was acknowledged under its name. */
   forgets(): void {
     this.change({ ...this.memory, hasForgotten: true });
   }
 
-  /** The state of this view is on disk: what this node had forgotten it has again. */
+  /** Records that the state of `view` is on disk, which ends any amnesia. */
   remembers(view: ViewTag): void {
     this.#storedView = view;
     const { hasForgotten, ...memory } = this.memory;
     if (hasForgotten === true) this.change(memory);
   }
 
-  /** The base moved on by an ordered change: every member replaces it at the same place of the order. */
+  /** Applies an agreed change of the base. Every member does so at the same position in the total order. */
   rebase(memory: QuorumMemory): void {
     this.change(memory);
     this.#reports = this.#reports.map((report) => {
@@ -258,15 +261,16 @@ export class QuorumTracker {
   }
 
   /**
-   * A member tells of its grant, but not how long those who had the vote before may still believe in it: never longer than
-   * the lease that it has now, since the device waits for their silence before it gives the vote to others.
+   * Handles a grant forwarded by a member. The heartbeat does not say how long the previous holder's lease may still
+   * run. The remaining lease is an upper bound, because the device waits for the previous holder to fall silent before
+   * it moves the vote.
    */
   deviceGrantPassedOn(view: ViewTag, until: number, isNoted: boolean): void {
     const left = this.#deviceGranted ? 0 : exclusiveAfter(Math.max(0, until - this.#context.now));
     this.#deviceGrant(view, until, left, isNoted);
   }
 
-  /** A grant for the present view, from the device or passed on by a member. */
+  /** Records a grant for the current view, received from the device or forwarded by a member. */
   #deviceGrant(view: ViewTag, until: number, exclusiveAfterMs: number, isNoted: boolean): void {
     if (this.#view === undefined || !sameTag(view, this.#view.tag) || until <= this.#context.now) return;
     const before = this.#deviceGranted;
@@ -278,7 +282,9 @@ export class QuorumTracker {
     if (!before) this.#decide();
   }
 
-  /** The nodes whose confirmation is younger than the lease, ascending; notes when the next of them runs out. */
+  /**
+   * Returns the nodes (ascending) whose confirmation is within the lease, and records when the first of those expires.
+   */
   #leaseNodes(view: View): number[] {
     const nodes: number[] = [];
     const ownAt = this.isVoteCounted ? forever : never;
@@ -293,32 +299,38 @@ export class QuorumTracker {
     return nodes.toSorted((a, b) => a - b);
   }
 
-  /** This node slept for so long while its clock stood: what it holds for confirmed a moment ago is older than that. */
+  /**
+   * Invalidates confirmations after a suspend of `ms`. The monotonic clock stood still, so they are older than they
+   * appear.
+   */
   slept(ms: number): void {
     for (const peer of this.#peers.all) peer.confirmedAt = never;
     this.#deviceUntil -= ms;
     this.evaluate();
   }
 
-  /** A member has confirmed. What is held by older words is looked at again just before they run out, so that this wakes nobody. */
+  /**
+   * Handles a new confirmation. While quorum is held, re-evaluation is deferred until shortly before the lease expires,
+   * to avoid extra wake-ups.
+   */
   confirmed(): void {
     const { now, timing } = this.#context;
     if (!this.isHeld || this.#leaseEnds - now <= 3 * timing.heartbeatMs) this.#isStale = true;
   }
 
-  /** A member has promised to go elsewhere, or has gone: it will not confirm again, and what it said before is void. */
+  /** Revokes the confirmation of a member that has promised to another attempt or moved to another view. */
   withdrawn(peer: Peer): void {
     if (peer.confirmedAt === never) return;
     peer.confirmedAt = never;
     this.#isStale = true;
   }
 
-  /** Brings the state up to now, if anything can have changed since the last time. */
+  /** Re-evaluates the state if it may have changed. */
   refresh(): void {
     if (this.#isStale || this.#context.now >= this.nextDeadline()) this.evaluate();
   }
 
-  /** Brings the state up to now. */
+  /** Re-evaluates the state. */
   evaluate(): void {
     const view = this.#view;
     this.#isStale = false;
@@ -326,7 +338,7 @@ export class QuorumTracker {
     const decision = this.decision;
     if (this.#context.nameTakenUntil !== undefined) {
       this.#leaseEnds = forever;
-      return this.#become('lost', view, 'another machine has the name of this node in the cluster');
+      return this.#become('lost', view, "another machine is using this node's name");
     }
     if (this.#frozen) {
       this.#leaseEnds = forever;
@@ -357,7 +369,10 @@ export class QuorumTracker {
     return this.#state.state === 'uncertain' ? this.#state.since + this.#context.timing.uncertainMs : forever;
   }
 
-  /** Services keep running while quorum is uncertain, so that state has a time limit. Then `no-quorum-policy` applies. */
+  /**
+   * Resources keep running while quorum is uncertain, so that state has a time limit. After it, `no-quorum-policy`
+   * applies.
+   */
   #becomeUncertain(view: View, reason: string): void {
     this.#hasTimedOut ||= this.#context.now >= this.#uncertainUntil;
     if (!this.#hasTimedOut) return this.#become('uncertain', view, reason);

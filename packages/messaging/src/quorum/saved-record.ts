@@ -1,9 +1,9 @@
 /**
- * Tracks what this node's membership record holds on disk, and decides whether the node's vote counts in a view.
+ * Tracks which membership record is on disk, and decides whether this node's vote counts in a view.
  *
- * Nothing waits for a save. Instead, each record reserves the next `reservedViews` view numbers: the node may confirm those
- * views without writing again, and after a restart it assumes that it did (`membership/restart-floor.ts`).
- * The safety argument is in docs/design/decisions/0022-quorum-without-a-disk.md.
+ * Nothing waits for a save. Instead, each record reserves the next `reservedViews` view numbers: the node may confirm
+ * those views without writing again, and after a restart it assumes that it did (`membership/restart-floor.ts`). The
+ * safety argument is in docs/design/decisions/0022-quorum-without-a-disk.md.
  */
 import type { QuorumMemory } from '@systole/kernel';
 import type { EngineContext } from '../context/engine-context.ts';
@@ -38,7 +38,7 @@ export class SavedRecordTracker {
   save(record: StateRecord, done?: () => void): void {
     const token = this.#nextToken++;
     const save = { token, record, done };
-    // A disk that never answers must not make the list grow: the newest record replaces those that nobody waits for.
+    // A hung disk must not make the list grow: the newest record supersedes those that have no callback.
     if (this.#pending.length >= reservedViews) this.#pending = this.#pending.filter((one) => one.done !== undefined);
     this.#pending.push(save);
     this.#context.emit({ type: 'save', token, record });

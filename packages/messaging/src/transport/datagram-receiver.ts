@@ -1,6 +1,7 @@
 /**
- * Receives datagrams: checks the header, then the seal, then incarnation and session. Each refusal has a counter.
- * Nothing unauthenticated costs more than one derivation of a key, and those are rationed per claimed sender.
+ * Validates incoming datagrams: first the header, then the authentication tag, then the incarnation and session. Each
+ * kind of rejection has a counter. An unauthenticated datagram costs at most one key derivation, and derivations are
+ * rate-limited per claimed sender.
  */
 import { decodeFrames } from '../wire/decode.ts';
 import { type EngineContext, forever } from '../context/engine-context.ts';
@@ -22,21 +23,21 @@ export interface AcceptedDatagram {
   readonly linkId: number;
   readonly flags: number;
   readonly frames: readonly Frame[];
-  /** The peer is another incarnation than the one known so far. */
+  /** The peer's incarnation has changed. */
   readonly restarted: boolean;
-  /** A session never seen before. */
+  /** This is the first datagram of the session. */
   readonly isNew: boolean;
 }
 
-/** An old session stays valid so long after a newer one of the same incarnation appeared. */
+/** How long a session remains valid after a newer one of the same incarnation appears. */
 const overlapMs = 5000;
 
 const staleReplyMs = 1000;
-/** Who speaks in a name that is taken is told sooner: it may be about to act alone. */
+/** A machine that claims a name in use is answered more often, because it may be about to act on its own. */
 const takenReplyMs = 100;
-/** Heartbeats of a peer that may be missing before it is believed to have moved. */
+/** Number of heartbeat intervals without traffic from a peer's known address before a new address is adopted. */
 const addressHeartbeats = 3;
-/** What an unknown key tells is worth a line of the log so often; such datagrams can be sent without any key. */
+/** Minimum interval between log messages about an unknown key. Such datagrams can be forged without any key. */
 const unknownKeyAgainMs = 60_000;
 
 const isSameAddress = (a: Address | undefined, b: Address): boolean => a?.host === b.host && a.port === b.port;
@@ -109,7 +110,7 @@ export class DatagramReceiver {
     const isRight = isEarlier && this.#names.isEarlierHolder(peer, prefix.incarnation, header.link, datagram.from);
     if (isEarlier && !isRight) {
       if (this.#isOfAnotherCluster(plain)) this.#nameIsTaken(peer);
-      // What another machine says is read on: it may be of a cluster that has this node's name.
+      // Keep decrypting datagrams from another machine: they may show a cluster that is using this node's name.
       if (!this.#names.isElsewhere(peer, header.link, datagram.from)) peer.retire(header.session);
       this.#answerStaleSession(peer, header, datagram.from);
       return undefined;
@@ -154,7 +155,7 @@ export class DatagramReceiver {
     };
   }
 
-  /** Without a common protocol neither takes the other into its view. */
+  /** Records the peer's protocol versions. Nodes without a common version never share a view. */
   #noteProtocol(peer: Peer, { protocolMin, protocolMax }: Prefix): void {
     peer.protocolMin = protocolMin;
     peer.protocolMax = protocolMax;
@@ -166,8 +167,9 @@ export class DatagramReceiver {
   }
 
   /**
-   * Where a peer is. A datagram that was recorded, or held back, and is played from elsewhere must not draw our unicast
-   * there: an address is left only when nothing has come from it for some heartbeats. A new incarnation may have moved at once.
+   * Updates a peer's address. A replayed or delayed datagram from another address must not redirect our unicast
+   * traffic, so the address changes only after the old one has been silent for several heartbeats. A new incarnation
+   * may move immediately.
    */
   #noteAddress(link: PeerLink, from: Address, restarted: boolean): void {
     const { now, timing } = this.#context;
@@ -205,9 +207,10 @@ export class DatagramReceiver {
   }
 
   /**
-   * Where all machines of a cluster were copied, and the copies run, those that were there before find each other at their usual
-   * addresses and would begin the same cluster once more. So a heartbeat counts that says: we have quorum, and this node is
-   * with us, as another machine. This node's own previous run, of which its peers may not yet know the end, is no other machine.
+   * Whether a heartbeat comes from a quorate cluster that includes another machine under this node's name. If all
+   * machines were cloned and the clones are running, the originals would otherwise find each other at their usual
+   * addresses and form the same cluster a second time. This node's own previous run, whose end the peers may not have
+   * noticed yet, does not count as another machine.
    */
   #isOfAnotherCluster(plain: Uint8Array): boolean {
     const { self, incarnation, previousIncarnation } = this.#context;
@@ -221,7 +224,7 @@ export class DatagramReceiver {
     );
   }
 
-  /** Another machine speaks in the name of one that is there. */
+  /** Rejects a machine that claims the name of an established peer. */
   #answerClaim(peer: Peer, header: Header, from: Address): void {
     this.#context.counters.add('duplicateNode');
     this.#names.claimed(peer, header.link, from);
@@ -230,7 +233,10 @@ export class DatagramReceiver {
     this.#answerStale(peer, header.link, from);
   }
 
-  /** A session of an earlier incarnation. If that one still runs, the answer tells it so: it goes to where the datagram came from. */
+  /**
+   * Rejects a session of an earlier incarnation. The reply goes to the source address, in case that incarnation is
+   * still running.
+   */
   #answerStaleSession(peer: Peer, header: Header, from: Address): void {
     this.#context.counters.add('staleIncarnation');
     if (this.#context.now - peer.lastStaleReply < staleReplyMs) return;
@@ -243,8 +249,9 @@ export class DatagramReceiver {
   }
 
   /**
-   * Datagrams of senders without the key make us derive a few keys a second at most. Where the peer was heard last has a ration of
-   * its own: else a flood in its name from elsewhere would keep out its next session, and so the peer.
+   * Derives the key of an unknown session, subject to a rate limit that bounds the cost of forged datagrams. The peer's
+   * known address has a separate quota; otherwise a flood from elsewhere could block the peer's next session and so
+   * exclude the peer.
    */
   #derive(peer: Peer, header: Header, from: Address): Session['cipher'] | undefined {
     const { counters, configuration, now, seal } = this.#context;
@@ -273,7 +280,9 @@ export class DatagramReceiver {
     if (!isPrimary) this.#context.emit({ type: 'keyInUse', keyId, node: peer.node });
   }
 
-  /** A peer that is not heard and a key that is not here: most likely one of the two has missed a change of the key. */
+  /**
+   * Reports an unreachable peer that uses an unknown key. Most likely, one of the two nodes has missed a key rotation.
+   */
   #noteUnknownKey(peer: Peer, keyId: number): void {
     const { now, configuration } = this.#context;
     if (this.#peers.isHeard(peer) || now - peer.unknownKeyAt < unknownKeyAgainMs) return;
@@ -299,7 +308,7 @@ export class DatagramReceiver {
       incarnation: peer.incarnation,
       number,
       firstSeen: this.#context.heartbeatNumber,
-      // A later session of an incarnation that has been proven needs no proof of its own: so a new key or salt makes no pause.
+      // A later session of a proven incarnation needs no new challenge, so rekeying causes no interruption.
       proven: peer.proven,
       supersededAt: forever,
     };
@@ -308,7 +317,7 @@ export class DatagramReceiver {
     return session;
   }
 
-  /** Keys that are no longer listed open nothing any more. */
+  /** Drops the sessions of keys that are no longer configured. */
   forgetKeys(): void {
     const ids = new Set(this.#context.configuration.keys.map(({ id }) => id));
     for (const peer of this.#peers.all) {

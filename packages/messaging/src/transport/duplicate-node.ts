@@ -1,11 +1,10 @@
 /**
- * Notices another machine that runs under this node's id: a copied disk, or a slip in the configuration. It is told in the log;
- * which of the two has the name is the other members' decision (`name-holders.ts`).
+ * Detects another machine running under this node's id, because of a cloned disk or a configuration mistake, and logs
+ * it. The other members decide which machine keeps the name (`name-holders.ts`).
  *
- * Its datagrams are authentic, of another session and another incarnation. That alone would also be true of recorded ones; but
- * a live node's heartbeats echo the peers' newest heartbeats, as we hear them ourselves, and no recording can. To be safe
- * from our own previous run, whose last datagrams may still be under way after a quick restart, the proof has to be
- * repeated two seconds later.
+ * The duplicate's datagrams are authentic, with a different session and incarnation. So are replayed datagrams, but
+ * only a live node can echo the peers' latest heartbeats. The evidence must recur two seconds later, to rule out this
+ * node's previous run, whose last datagrams may still be in flight after a quick restart.
  */
 import { decodeFrames } from '../wire/decode.ts';
 import { type EngineContext, never } from '../context/engine-context.ts';
@@ -21,7 +20,7 @@ const considerEachMs = 200;
 const apartMs = 2000;
 const forgetMs = 30_000;
 const reportAgainMs = 60_000;
-/** An echo is live if it is at most so many heartbeats behind what we heard ourselves. */
+/** An echo is live if it lags the newest heartbeat that we received by at most this many. */
 const liveWithin = 20;
 
 export class DuplicateNodeDetector {
@@ -33,7 +32,9 @@ export class DuplicateNodeDetector {
   #firstProofAt = never;
   #reportedAt = never;
 
-  /** `nameIsTaken`: the other machine has quorum, or this one waits for the name. */
+  /**
+   * `nameIsTaken` is called if the other machine has quorum, or if it is heard while this one is waiting for the name.
+   */
   constructor(context: EngineContext, peers: Peers, outbox: Outbox, nameIsTaken: () => void) {
     this.#context = context;
     this.#peers = peers;
@@ -41,7 +42,10 @@ export class DuplicateNodeDetector {
     this.#nameIsTaken = nameIsTaken;
   }
 
-  /** A datagram of the cluster in this node's name. At most five a second are looked into: each costs a key. */
+  /**
+   * Examines a datagram that carries this node's id. At most five per second are examined, because each requires a key
+   * derivation.
+   */
   consider(header: Header, bytes: Uint8Array, from: Address): void {
     const { now, configuration, counters, incarnation, seal, self } = this.#context;
     if (this.#outbox.isOwnSession(header.session) || now - this.#consideredAt < considerEachMs) return;
@@ -52,7 +56,7 @@ export class DuplicateNodeDetector {
     if (plain === undefined || plain.length < prefixBytes) return;
     const theirs = readPrefix(plain).incarnation;
     if (this.#context.nameTakenUntil !== undefined) {
-      // Who has the name is there, whether or not another member is left to say so (simulator, seed 421).
+      // Traffic from the name's holder shows that it is alive, even if no other member remains to report that.
       if (theirs !== noIncarnation) this.#nameIsTaken();
       return;
     }
@@ -69,8 +73,9 @@ export class DuplicateNodeDetector {
   }
 
   /**
-   * Where the other machine is alone no echo proves that it lives. But a heartbeat that was sent since this node started is
-   * neither recorded nor of its own previous run. The incarnation is the time of the start.
+   * Whether the frame is a quorate heartbeat sent after this node started. A duplicate that is alone has no echoes to
+   * prove liveness, but such a heartbeat is neither a replay nor from our previous run. The incarnation serves as the
+   * start time.
    */
   #hasQuorumNow(frame: Frame): boolean {
     return frame.type === 'heartbeat' && frame.active && frame.quorate && frame.wall > this.#context.incarnation;

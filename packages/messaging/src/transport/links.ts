@@ -1,19 +1,18 @@
 /**
- * Which paths there are to each peer, which of them work, and so where a frame goes.
+ * Tracks the health of each link to each peer, and chooses the paths for outgoing frames.
  *
- * A peer is up on a link while each of the two reports that it hears the other there. A node counts as heard if any link
- * brings something of it, so losing a link never changes the membership; it only changes where data are sent:
- * - `passive`: the best link on which all other members are up, else each member on its own best link;
- * - `active`: every link; receivers drop what they have;
- * - `rotate`: one good link after the other.
- * Heartbeats and frames of a change of view go on all links whatever their state.
+ * A peer is up on a link while both ends report hearing each other there. A node is reachable if any link carries its
+ * traffic, so losing a link never changes the membership. It only changes where data is sent:
+ * - `passive`: the best link on which all other members are up, or failing that, each member's own best link;
+ * - `active`: every link; receivers drop duplicates;
+ * - `rotate`: the working links, round-robin.
  *
- * What has to be repeated (submissions, answers to gap reports, tails) goes on all links: so a link that died a moment
- * ago costs one repetition, not a detection time.
+ * Heartbeats and view-change frames use all links regardless of their state. So do retransmissions (submissions, gap
+ * replies and tails), so a link that has just failed costs one retransmission rather than a detection timeout.
  *
- * In mode `auto` heartbeats also go to each peer by unicast once a second, and with each heartbeat as soon as its last
- * echoes lack our multicast: so a switch that forgets the group costs no view. A peer that reports our unicast but for
- * three seconds no multicast is served by unicast from then on, until it reports multicast again.
+ * In `auto` mode, heartbeats are also unicast to each peer once a second, and every time if the peer's last echoes show
+ * no multicast. A switch that drops the multicast group therefore causes no view change. A peer that reports unicast
+ * but no multicast for three seconds is served by unicast until it reports multicast again.
  */
 import type { NodeId } from '@systole/kernel';
 import type { LinkConfiguration } from '../context/configuration.ts';
@@ -23,7 +22,7 @@ import { datagramOverhead } from '../wire/limits.ts';
 import type { Peer, PeerLink, Peers } from '../peers/peers.ts';
 import type { Address } from '../view/view.ts';
 
-/** One datagram's way out. */
+/** The link and destination of one datagram. */
 export interface Target {
   readonly link: number;
   readonly to: Address | 'multicast';
@@ -32,14 +31,14 @@ export interface Target {
 const multicastLostMs = 3000;
 const multicastRetryMs = 10_000;
 const rejoinMs = 30_000;
-/** What is sent on a link whose path swallows larger packets. */
+/** The packet size used on a path that silently drops larger packets (an MTU black hole). */
 const reducedMtu = 1200;
 const probeMs = 30_000;
 const reducedRetryMs = 600_000;
-/** So many times within so long the same node asked for data that were sent to it. */
+/** An MTU black hole is suspected when a node needs this many retransmissions within the window below. */
 const askedTimes = 4;
 const askedWithinMs = 500;
-/** Then its paths are in doubt for so long, and probed so often. */
+/** The node's paths are then probed for this long, at the interval below. */
 const doubtMs = 1000;
 const doubtProbeMs = 40;
 const failuresToDown = 3;
@@ -47,7 +46,7 @@ const failedHoldMs = 1000;
 
 interface LinkState {
   configuration: LinkConfiguration;
-  /** The host says the interface is there. */
+  /** Whether the host reports the interface as up. */
   up: boolean;
   mtu: number;
   failures: number;
@@ -61,7 +60,7 @@ export class Links {
   readonly #context: EngineContext;
   readonly #peers: Peers;
   #states: LinkState[] = [];
-  /** When each node last asked again. */
+  /** The times of the recent retransmissions to each node. */
   readonly #asked = new Map<NodeId, readonly number[]>();
   #doubtedUntil = never;
   #turn = 0;
@@ -122,20 +121,20 @@ export class Links {
     if (state.failures === failuresToDown) this.#context.report('linkFailing', { link, code });
   }
 
-  /** Three failed sends in a row take a link out of the choice for data; it is tried again after a second. */
+  /** Three consecutive send failures disable a link for data. It is retried after a second. */
   #usable(state: LinkState): boolean {
     if (!state.up) return false;
     if (state.failures < failuresToDown) return true;
     return this.#context.now - state.failedAt >= failedHoldMs;
   }
 
-  /** A heartbeat of `peer` came on link `id`, and says what of ours arrived there. */
+  /** Records that heartbeat `number` from `peer` arrived on link `id`. */
   heard(peer: Peer, id: number, number: number): void {
     const link = peer.links[id] as PeerLink;
     peer.countOn(link, number);
   }
 
-  /** The peer's newest echo of us: per link, what of ours it hears. */
+  /** Processes the peer's latest echo, which reports the links on which it receives our multicast and unicast. */
   echoed(peer: Peer, echo: Echo): void {
     const { arrivedAt } = this.#context;
     for (const { configuration } of this.#states) {
@@ -144,7 +143,7 @@ export class Links {
       if ((echo.multicastLinks & bit) !== 0) link.multicastEchoed = arrivedAt;
       if ((echo.unicastLinks & bit) !== 0) {
         link.unicastEchoed = arrivedAt;
-        if (link.multicastEchoed === never) link.multicastEchoed = arrivedAt; // its three seconds begin
+        if (link.multicastEchoed === never) link.multicastEchoed = arrivedAt; // starts the three-second multicast timeout
       }
       if (((echo.multicastLinks | echo.unicastLinks) & bit) === 0) continue;
       link.echoes += 1;
@@ -163,7 +162,7 @@ export class Links {
     );
   }
 
-  /** Bits of the links on which `peer`'s multicast or unicast arrived lately. */
+  /** Bit masks of the links on which the peer's multicast and unicast have arrived recently. */
   arrivals(peer: Peer): { multicastLinks: number; unicastLinks: number } {
     const { now, timing } = this.#context;
     let multicastLinks = 0;
@@ -176,7 +175,7 @@ export class Links {
     return { multicastLinks, unicastLinks };
   }
 
-  /** Once a heartbeat: which links went down, which peers lost multicast. */
+  /** Detects failed links and lost multicast. Called once per heartbeat. */
   review(): void {
     const { now } = this.#context;
     for (const state of this.#states) {
@@ -210,7 +209,7 @@ export class Links {
     }
   }
 
-  /** Bytes of frames that fit a datagram on every link. */
+  /** The number of bytes available for frames in a datagram that fits every link. */
   budget(): number {
     let budget = 60_000;
     for (const { configuration, mtu } of this.#states) {
@@ -221,7 +220,10 @@ export class Links {
     return Math.max(budget, 256);
   }
 
-  /** Ways to every node on every link; `byUnicastToo`: also by unicast where multicast is the rule. */
+  /**
+   * Targets that reach every node on every link. `byUnicastToo` adds unicast targets on links that normally use
+   * multicast.
+   */
   toAll(byUnicastToo: boolean): Target[] {
     const targets: Target[] = [];
     for (const state of this.#states) {
@@ -250,7 +252,10 @@ export class Links {
     }
   }
 
-  /** It has told lately that our multicast does not arrive: until that is certain, heartbeats go both ways. */
+  /**
+   * Whether the peer's recent echoes show no multicast from us. Until that is confirmed, heartbeats use both multicast
+   * and unicast.
+   */
   #isDoubtful({ multicastEchoed }: PeerLink): boolean {
     const { now, timing } = this.#context;
     return multicastEchoed !== never && now - multicastEchoed > 2 * timing.heartbeatMs;
@@ -268,7 +273,7 @@ export class Links {
     return this.#states.length === 1 || (peer.links[state.configuration.id] as PeerLink).up;
   }
 
-  /** Ways for data to these nodes. */
+  /** Targets for sending data to these nodes, according to the link mode. */
   toMembers(nodes: readonly NodeId[]): Target[] {
     const peers = nodes.flatMap((node) => this.#peers.get(node) ?? []);
     if (peers.length === 0) return [];
@@ -288,7 +293,7 @@ export class Links {
     return targets;
   }
 
-  /** All ways for data to these nodes: for what is repeated. */
+  /** Targets for these nodes on every link, used for retransmissions. */
   toMembersEverywhere(nodes: readonly NodeId[]): Target[] {
     const peers = nodes.flatMap((node) => this.#peers.get(node) ?? []);
     const targets: Target[] = [];
@@ -297,7 +302,7 @@ export class Links {
     return targets;
   }
 
-  /** The best way for data to one node; every way while none is known to work. */
+  /** The best target for sending data to one node, or all targets if no link is known to work. */
   toNode(node: NodeId): Target[] {
     const peer = this.#peers.get(node);
     if (peer === undefined) return [];
@@ -310,7 +315,7 @@ export class Links {
     return states.flatMap((state) => this.#toPeer(state, peer) ?? []);
   }
 
-  /** Every way to one node. */
+  /** Targets for one node on every link. */
   toNodeEverywhere(node: NodeId): Target[] {
     const peer = this.#peers.get(node);
     if (peer === undefined) return [];
@@ -318,8 +323,8 @@ export class Links {
   }
 
   /**
-   * What was sent to the node was asked for again: once is loss, again and again may be a path that swallows large
-   * packets. That is found out now, not with the next probe in half a minute (simulator, seed 20210).
+   * Records a retransmission to the node. One indicates ordinary loss, but several may indicate an MTU black hole. The
+   * path is then probed immediately, because the regular probe may be 30 seconds away.
    */
   askedAgain(node: NodeId): void {
     const { now } = this.#context;
@@ -334,12 +339,12 @@ export class Links {
     this.#doubtedUntil = now + doubtMs;
   }
 
-  /** Some path is in doubt: probes are due more often than each second. */
+  /** Whether any path is suspected of an MTU black hole, so that probes are due more than once a second. */
   get isInDoubt(): boolean {
     return this.#doubtedUntil > this.#context.now;
   }
 
-  /** The peers and links on which a probe of the full size is due; the caller sends them. */
+  /** Returns the peers and links for which a full-size MTU probe is due. The caller sends the probes. */
   probesDue(): { peer: Peer; link: number; size: number }[] {
     const { now } = this.#context;
     const due: { peer: Peer; link: number; size: number }[] = [];

@@ -1,12 +1,13 @@
 /**
- * One name, one machine. A machine that was copied with its state and key speaks in the name of another, and each of its
- * datagrams is authentic. Who is there keeps the name: a later incarnation that speaks from elsewhere is not taken for a restart, but is
- * told that the name is taken, and waits (`waiting-for-name.ts`).
+ * Ensures that each node name is held by one machine. A machine cloned with its state and key sends authentic datagrams
+ * under another machine's name. The incumbent keeps the name: a higher incarnation from a different address is not
+ * treated as a restart, but is rejected and must wait (`waiting-for-name.ts`).
  *
- * A name is free again when the layers above know its holder to be down: left in order with nothing running, fenced, or given up
- * where nothing is fenced. Silence frees no name. The holder may only be paused, and the newcomer, on which nothing runs, would pass for
- * the same machine after a boot: what the holder runs would be started a second time. Where both were there at once the holder may
- * also restart or boot meanwhile.
+ * A name is released when the upper layers know that its holder is down: it shut down gracefully with nothing running,
+ * was fenced, or was declared lost in a cluster without fencing. Silence never releases a name. The holder may only be
+ * paused; the newcomer, which runs nothing, would look like the same machine after a reboot, and the holder's resources
+ * would be started a second time. If both machines were seen at once, the holder also keeps its name across a restart
+ * or reboot.
  */
 import type { NodeId } from '@systole/kernel';
 import type { EngineContext } from '../context/engine-context.ts';
@@ -14,17 +15,23 @@ import type { KnownHost } from '../context/contract.ts';
 import type { Address, Member } from '../view/view.ts';
 import type { Peer, PeerLink, Peers } from '../peers/peers.ts';
 
-/** So long after its last word a holder that has gone still has the name, if another machine claimed it while it was there. */
+/**
+ * How long a departed holder keeps its name after it was last heard, if another machine claimed the name while it was
+ * running.
+ */
 const returnMs = 300_000;
-/** A holder that is heard so long after the first claim was there at the same time, and is not the same machine at a new address. */
+/**
+ * A holder still heard this long after the first claim was running concurrently, so the claimant is not the same
+ * machine at a new address.
+ */
 const togetherMs = 1000;
-/** A claim that has not been repeated for so long is over. */
+/** A claim expires if it is not repeated for this long. */
 const claimMs = 10_000;
 const reportAgainMs = 60_000;
 
 /**
- * After its start a node waits so long for those whom it knows from before, and lets in no other machine of their names: it may
- * only not hear them yet.
+ * For this long after startup, a node rejects known peers' names from new addresses, because the real peers may not
+ * have been heard yet.
  */
 const expectedMs = 20_000;
 
@@ -38,11 +45,11 @@ interface Claim {
 export class NameHolders {
   readonly #context: EngineContext;
   readonly #peers: Peers;
-  /** Incarnations that were in a view with this node, and are not known to have ended. */
+  /** Incarnations that have shared a view with this node and are not known to be down. */
   readonly #established = new Map<NodeId, number>();
   readonly #claims = new Map<NodeId, Claim>();
 
-  /** From before the start of this node, and since. */
+  /** Known addresses by node and link, including those saved before this node started. */
   readonly #hosts = new Map<string, KnownHost>();
 
   constructor(context: EngineContext, peers: Peers, known: readonly KnownHost[] = []) {
@@ -55,7 +62,7 @@ export class NameHolders {
     return [...this.#hosts.values()];
   }
 
-  /** What is on this node's disk was written at another address: this may be a copy of the machine that has its name. */
+  /** Whether this node's saved state was written at another address, in which case this machine may be a clone. */
   get hasMoved(): boolean {
     const { configuration, self } = this.#context;
     const places = configuration.links.flatMap(({ id, host }) => {
@@ -65,19 +72,19 @@ export class NameHolders {
     return places.length > 0 && !places.includes(true);
   }
 
-  /** This node has just started and knows the peer from another host, from which it may be heard soon. */
+  /** Whether this node has just started and expects the peer at an address other than `from`. */
   isExpectedElsewhere({ node }: Peer, link: number, from: Address): boolean {
     const known = this.#hosts.get(`${node}/${link}`);
     return known !== undefined && known.host !== from.host && this.#context.now - this.#context.startedAt < expectedMs;
   }
 
-  /** The peer is known by that link, and from another host. */
+  /** Whether the peer's known address on this link differs from `from`. */
   isElsewhere({ links }: Peer, link: number, from: Address): boolean {
     const { address } = links[link] as PeerLink;
     return address !== undefined && address.host !== from.host;
   }
 
-  /** Whether a datagram of another incarnation of the peer, from there, comes from a machine that has no right to its name. */
+  /** Whether another incarnation of the peer that sends from `from` must be rejected because the name is in use. */
   isTaken(peer: Peer, link: number, from: Address): boolean {
     if (!this.isElsewhere(peer, link, from)) return false;
     if (this.#peers.isHeard(peer) || this.#established.get(peer.node) === peer.incarnation) return true;
@@ -87,15 +94,18 @@ export class NameHolders {
   }
 
   /**
-   * Of two incarnations that speak from different places the earlier one is right, where another member hears it now: this
-   * node has met the newcomer first. From the same place an earlier one is the previous run of one machine: its datagram was
-   * held back on the way.
+   * Whether a lower incarnation at a different address is the legitimate holder. It is if another member currently
+   * hears it, which means that this node met the newcomer first. A lower incarnation at the same address is just a
+   * delayed datagram from the previous run.
    */
   isEarlierHolder(peer: Peer, incarnation: number, link: number, from: Address): boolean {
     return this.isElsewhere(peer, link, from) && this.isHeardByOthers(peer, incarnation);
   }
 
-  /** Another member hears that incarnation of the peer now, and this node has not been in a view with another one. */
+  /**
+   * Whether another member currently hears this incarnation of the peer, and this node has not shared a view with a
+   * different one.
+   */
   isHeardByOthers(peer: Peer, incarnation: number): boolean {
     if (this.#established.get(peer.node) === peer.incarnation) return false;
     return this.#peers.all.some(
@@ -118,7 +128,7 @@ export class NameHolders {
       this.#context.report('nameClaimed', { node, from: from.host, holder: links[link]?.address?.host ?? '' });
   }
 
-  /** From where another machine claims the node's name at present. */
+  /** The address of another machine that currently claims the node's name, if any. */
   claimOf(node: NodeId): Address | undefined {
     const claim = this.#claims.get(node);
     return claim !== undefined && this.#context.now - claim.at < claimMs ? claim.from : undefined;
@@ -137,19 +147,19 @@ export class NameHolders {
     }
   }
 
-  /** It is known to be down. */
+  /** Releases the name of a node that is known to be down. */
   nodeDown(node: NodeId): void {
     this.#established.delete(node);
     for (const [key, known] of this.#hosts) if (known.node === node) this.#hosts.delete(key);
   }
 
-  /** The operator lets in the machine that claims it. */
+  /** Admits the machine that claims the name, at the operator's request. */
   readmit(node: NodeId): void {
     this.nodeDown(node);
     this.#claims.delete(node);
   }
 
-  /** Another incarnation has the name now. */
+  /** Records that a new incarnation now holds the name. */
   restarted({ node }: Peer, from: Address): void {
     this.#established.delete(node);
     if (this.#claims.get(node)?.from.host === from.host) this.#claims.delete(node);

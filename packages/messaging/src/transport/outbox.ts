@@ -1,7 +1,8 @@
 /**
- * Frames on their way out: collected by where they go, bundled into as few datagrams as fit, sealed, sent at the flush.
+ * Outgoing frames. They are queued by destination, then packed into as few datagrams as possible, encrypted and sent on
+ * `flush`.
  *
- * Bundling is by turn of the host's loop, not by a delay: whatever one turn produced leaves together.
+ * Batching is per event-loop turn and uses no delay timer: everything that one turn produces is sent together.
  */
 import { invariant, type NodeId } from '@systole/kernel';
 import { freshBytes } from '../wire/bytes.ts';
@@ -25,7 +26,7 @@ const everyone = -3;
 const membersEverywhere = -4;
 const everywhere = 65536;
 
-/** A new session, and so a new key, at the latest after so many datagrams or so long. */
+/** A session, and with it the session key, is replaced after this many datagrams or after `sessionMsMax`. */
 const sessionDatagramsMax = 2 ** 40;
 const sessionMsMax = 24 * 3_600_000;
 
@@ -35,10 +36,10 @@ export class Outbox {
   #frames = new Map<number, Uint8Array[]>();
   #onLink: { link: number; to: NodeId | Address; frame: Uint8Array; canWait: boolean }[] = [];
   #count = 0;
-  /** The members data go to. */
+  /** The other members of the view, which receive ordered data. */
   #members: readonly NodeId[] = [];
   #allByUnicastToo = false;
-  /** What goes to all says nothing that anyone must know at once. */
+  /** Whether all queued broadcast frames are deferrable. */
   #allCanWait = true;
   #cipher: SessionCipher | undefined;
   #session: readonly [number, number] = [0, 0];
@@ -46,7 +47,7 @@ export class Outbox {
   #sessionSince = 0;
   #describes: Configuration | undefined;
   #counter = 0;
-  /** What all datagrams of the session begin with; link and counter are filled in. */
+  /** The header and prefix shared by all datagrams of the session. The link and counter are filled in per datagram. */
   readonly #head = new Uint8Array(headerBytes + prefixBytes);
 
   constructor(context: EngineContext, links: Links) {
@@ -55,7 +56,10 @@ export class Outbox {
     this.newSession();
   }
 
-  /** Random session, derived key, counter from 1. At start, for another primary key, and each day. */
+  /**
+   * Starts a session with a random id, a derived key and a fresh counter. Called at startup, when the primary key
+   * changes, and daily.
+   */
   newSession(): void {
     const { configuration, random, seal, self } = this.#context;
     const bytes = random.bytes(8);
@@ -72,7 +76,7 @@ export class Outbox {
     this.#describeSelf();
   }
 
-  /** The prefix says what the configuration says of this node: again when that changes. */
+  /** Writes the prefix from the current configuration. Must be called again when the configuration changes. */
   #describeSelf(): void {
     const { incarnation, nameTakenUntil, configuration } = this.#context;
     writePrefix(this.#head, headerBytes, {
@@ -86,7 +90,7 @@ export class Outbox {
     this.#describes = configuration;
   }
 
-  /** Whether a datagram in this node's name is of its present session: its own, looped back. */
+  /** Whether a datagram belongs to this node's current session, meaning that it is our own multicast looped back. */
   isOwnSession([high, low]: readonly [number, number]): boolean {
     return high === this.#session[0] && low === this.#session[1];
   }
@@ -95,7 +99,7 @@ export class Outbox {
     this.#members = nodes.filter((node) => node !== this.#context.self);
   }
 
-  /** What was sent to the node has to be sent once more. */
+  /** Records a retransmission to the node, for MTU black hole detection. */
   sentAgain(node: NodeId): void {
     this.#links.askedAgain(node);
   }
@@ -104,45 +108,45 @@ export class Outbox {
     return this.#count === 0;
   }
 
-  /** To every node, on every link. `canWait`: see `wire/packet.ts`. */
+  /** Sends to every node on every link. `canWait` marks the datagram as deferrable (`wire/packet.ts`). */
   toAll(frame: Frame, byUnicastToo = false, canWait = false): void {
     this.#allByUnicastToo ||= byUnicastToo;
     this.#allCanWait &&= canWait;
     this.#add(all, encodeFrame(frame), true);
   }
 
-  /** To the other members of the view. */
+  /** Sends to the other members of the view. */
   toMembers(frame: Frame): void {
     if (this.#members.length > 0) this.#add(members, encodeFrame(frame), false);
   }
 
-  /** To the other members, on every link: for what is repeated. */
+  /** Sends to the other members on every link. Used for retransmissions. */
   toMembersEverywhere(frame: Frame): void {
     if (this.#members.length > 0) this.#add(membersEverywhere, encodeFrame(frame), false);
   }
 
-  /** To every other node, as data: on one way each. */
+  /** Sends data to every other configured node, on the links that the link mode selects. */
   toEveryone(frame: Frame): void {
     this.#add(everyone, encodeFrame(frame), false);
   }
 
-  /** To one node, on the best link. */
+  /** Sends to one node on the best link. */
   toNode(node: NodeId, frame: Frame): void {
     this.#add(node, encodeFrame(frame), false);
   }
 
-  /** To one node, on every link: for what a change of view waits for, and gap reports. */
+  /** Sends to one node on every link. Used for view-change frames and gap reports. */
   toNodeEverywhere(node: NodeId, frame: Frame): void {
     this.#add(everywhere + node, encodeFrame(frame), true);
   }
 
-  /** To one node on one link: pings and probes, which are about the link. */
+  /** Sends to one node on a specific link. Used for pings and probes, which measure that link. */
   onLink(link: number, node: NodeId, frame: Frame, canWait = false): void {
     this.#onLink.push({ link, to: node, frame: encodeFrame(frame), canWait });
     this.#count += 1;
   }
 
-  /** To where a datagram came from, whatever node is known to be there. */
+  /** Sends to a specific address, regardless of which node is known to be there. */
   toAddress(link: number, to: Address, frame: Frame): void {
     this.#onLink.push({ link, to, frame: encodeFrame(frame), canWait: false });
     this.#count += 1;
@@ -150,7 +154,7 @@ export class Outbox {
 
   #add(where: number, frame: Uint8Array, isMembership: boolean): void {
     if (this.#count >= outboxFrames && !isMembership) {
-      this.#context.counters.add('framesDropped'); // data come again by their retransmission
+      this.#context.counters.add('framesDropped'); // dropped data frames are retransmitted later
       return;
     }
     const list = this.#frames.get(where);
@@ -159,7 +163,7 @@ export class Outbox {
     this.#count += 1;
   }
 
-  /** Seals and emits everything that waits. */
+  /** Encrypts and emits all queued frames. */
   flush(): void {
     if (this.#count === 0) return;
     if (this.#counter >= sessionDatagramsMax || this.#context.now - this.#sessionSince >= sessionMsMax)
@@ -182,7 +186,10 @@ export class Outbox {
     this.#allCanWait = true;
   }
 
-  /** A frame that can wait, for every node on every link, to be given to `transmit` later or never. */
+  /**
+   * Encrypts a deferrable frame for every node on every link. The caller may pass the result to `transmit` later, or
+   * discard it.
+   */
   sealForAll(frame: Frame): readonly Transmission[] {
     const encoded = encodeFrame(frame);
     return this.#links.toAll(false).map((target) => this.#seal([encoded], encoded.length, target, true));

@@ -1,27 +1,27 @@
 /**
- * What a node does that is told that its name is taken: another machine runs as this node, and was there before. It waits: it
- * takes part in nothing, holds no quorum, and asks now and then, without an incarnation, whether the name is free. So no peer
- * takes such a question for a sign that the node runs.
+ * The behaviour of a node whose name is already in use by another machine. The node waits: it joins no view, holds no
+ * quorum, and periodically asks whether the name is free. These queries carry no incarnation, so no peer mistakes them
+ * for a sign that the node is running.
  *
- * A node whose disk was written at another address asks as well before it begins: it may be a copy. Who has the name may just be
- * silent, or known to none of those whom the copy would meet first (simulator, seeds 405719, 405768).
+ * A node whose state was saved at another address also asks before it starts, because it may be a clone. The real
+ * holder may be temporarily silent, or unknown to the peers that the clone would meet first.
  *
- * Who has the name is heard as well, also where no other member is left to say so (`duplicate-node.ts`).
+ * The holder's own traffic counts as an answer too, in case no other member remains to give one (`duplicate-node.ts`).
  *
- * A single answer may be about a datagram of an earlier incarnation that was late; the second one counts. A member of an active
- * view with others has the name, whatever it is told.
+ * A single rejection may refer to a delayed datagram from an earlier incarnation, so two are required. A member of an
+ * active view with other nodes ignores rejections.
  */
 import type { NodeId } from '@systole/kernel';
 import { type EngineContext, never } from '../context/engine-context.ts';
 import type { Peer } from '../peers/peers.ts';
 
-/** The incarnation of a question: no run of a daemon has it. */
+/** The incarnation used in name queries. No running daemon has it. */
 export const noIncarnation = 0;
 
-/** Two words at least so far apart, and within so long. */
+/** The two rejections must be at least `apartMs` and at most `togetherMs` apart. */
 const apartMs = 100;
 const togetherMs = 5000;
-/** Without a word for so long the name is free. */
+/** The name counts as free after this long without a rejection. */
 const patienceMs = 7000;
 export const questionMs = 2000;
 const reportAgainMs = 60_000;
@@ -31,7 +31,7 @@ export class WaitingForName {
   readonly #changed: () => void;
   #firstAt = never;
   #reportedAt = never;
-  /** It only asks: no other machine of its name has been heard of. */
+  /** True while the node is only checking its name, and no conflict has been reported. */
   isUntold = false;
 
   constructor(context: EngineContext, changed: () => void) {
@@ -39,19 +39,19 @@ export class WaitingForName {
     this.#changed = changed;
   }
 
-  /** Before anything else: nobody has said yet whether the name is taken. */
+  /** Starts the name check at startup, before any peer has reported a conflict. */
   ask(): void {
     this.#context.nameTakenUntil = this.#context.now + patienceMs;
     this.isUntold = true;
     this.#context.report('nameAsked', {});
   }
 
-  /** A peer says that another machine has this node's name. */
+  /** Handles a peer's report that another machine is using this node's name. */
   told({ node, listsMe }: Peer): void {
     if (!listsMe || this.#context.nameTakenUntil !== undefined) this.heard(node);
   }
 
-  /** It is certain of what another machine says, which calls itself `by`. */
+  /** Handles evidence of a name conflict that came from the machine named `by`. */
   heard(by: NodeId): void {
     const { now, nameTakenUntil } = this.#context;
     if (nameTakenUntil !== undefined) {
@@ -88,7 +88,7 @@ export class WaitingForName {
     this.#changed();
   }
 
-  /** It may be about to wait: nothing is begun before that is clear. */
+  /** Whether one rejection has just arrived. The node must not form a view until it knows whether a second follows. */
   get isInDoubt(): boolean {
     return this.#context.now - this.#firstAt < 10 * apartMs;
   }

@@ -1,14 +1,14 @@
-/** The names of views: a number that grows, and a hash that tells apart attempts of equal number. */
+/** View tags: an increasing number, and a hash that distinguishes attempts with the same number. */
 import type { NodeId } from '@systole/kernel';
 import type { Identity } from './view.ts';
 import type { ViewTag } from './view.ts';
 
-/** Names no view. */
+/** The tag that means "no view". */
 export const noView: ViewTag = { number: 0, hash: 0 };
 
 export const sameTag = (a: ViewTag, b: ViewTag): boolean => a.number === b.number && a.hash === b.hash;
 
-/** The tag of the view that `initiator` proposes: a node that is told the members can check it. */
+/** Computes the tag of the view that `initiator` proposes. Any node that knows the members can verify it. */
 export function tagOf(number: number, initiator: NodeId, incarnation: number, members: readonly Identity[]): ViewTag {
   let hash = 0x811c9dc5;
   const mix = (value: number): void => {

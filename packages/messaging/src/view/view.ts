@@ -1,15 +1,15 @@
-/** What a view of the membership is: its name, its members, and where they speak from. */
+/** Types that describe a membership view: its tag, its members and their addresses. */
 import type { NodeId } from '@systole/kernel';
 
-/** Names one membership view: its number grows at every node, and the hash tells apart views of equal number. */
+/** Identifies a view. The number increases at every node, and the hash distinguishes views with the same number. */
 export interface ViewTag {
-  /** 1 … 2^48 − 1; 0 names no view. */
+  /** 1 … 2^48 − 1; 0 means no view. */
   readonly number: number;
-  /** 32 bits over number, initiator, its incarnation and the members. */
+  /** A 32-bit hash of the number, the initiator, its incarnation and the members. */
   readonly hash: number;
 }
 
-/** One run of a node's daemon: a restarted node is another member. */
+/** One run of a node's daemon. A restarted node counts as a different member. */
 export interface Identity {
   readonly node: NodeId;
   readonly incarnation: number;
@@ -18,17 +18,20 @@ export interface Identity {
 export interface Member extends Identity {
   /** The view this member came from. */
   readonly previous: ViewTag;
-  /** Number of the last active quorate view this member has been in; 0: none. The highest holds the newest state. */
+  /**
+   * Number of the last active, quorate view that this member was in; 0 if none. The member with the highest has the
+   * newest state.
+   */
   readonly lineage: number;
 }
 
 export interface View {
   readonly tag: ViewTag;
-  /** In order of rank: members[0] is the sequencer, which orders the messages. Oldest members first. */
+  /** The members in rank order, oldest first. `members[0]` is the sequencer. */
   readonly members: readonly Member[];
-  /** The protocol spoken in this view: the highest that all members know. */
+  /** The protocol version used in this view: the highest that all members support. */
   readonly protocol: number;
-  /** Bits of the optional features that all members have. */
+  /** Bit mask of the optional features that all members support. */
   readonly features: number;
 }
 
@@ -37,6 +40,6 @@ export interface Address {
   readonly port: number;
 }
 
-/** The highest quorate view that any member has been in. `own`: this node's, which may have risen since the view was made. */
+/** The highest lineage of any member. `own` is this node's, which may have increased since the view was formed. */
 export const lineageOf = ({ members }: View, own: number): number =>
   Math.max(own, ...members.map(({ lineage }) => lineage));

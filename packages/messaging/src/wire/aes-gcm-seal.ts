@@ -1,11 +1,12 @@
 /**
- * The production seal: AES-256-GCM under a key of its own for every session of every node.
+ * The production seal: AES-256-GCM with a separate key for each session of each node.
  *
  *     K = HKDF-SHA-256(cluster key, salt = SHA-256(cluster name), info = "systole/1/datagram" ‖ node ‖ session)
- *     nonce = 0000 ‖ counter, additional data = the 32 bytes of the header
+ *     nonce = 0000 ‖ counter, additional data = the 32-byte header
  *
- * A nonce cannot repeat: the key is unique per (node, session), the counter within it. AES rather than ChaCha20 because
- * processors have instructions for it (7.9 µs against 9.7 for 1300 bytes); key objects are made once a session.
+ * A nonce never repeats under a key: the key is unique per (node, session), and the counter is unique within the
+ * session. AES is preferred to ChaCha20 because CPUs accelerate it (7.9 µs versus 9.7 µs for 1300 bytes). Key objects
+ * are created once per session.
  */
 import { createCipheriv, createDecipheriv, createHash, createSecretKey, hkdfSync } from 'node:crypto';
 import { headerBytes, tagBytes } from './packet.ts';
@@ -13,7 +14,7 @@ import type { Seal, SessionCipher } from './seal.ts';
 
 const algorithm = 'aes-256-gcm';
 
-/** The key of 32 bytes of one session of one node. */
+/** Derives the 32-byte key for one session of one node. */
 export function sessionKey(...[{ key }, clusterName, node, [high, low]]: Parameters<Seal['cipher']>): Uint8Array {
   const info = Buffer.alloc(28);
   info.write('systole/1/datagram', 0, 'latin1');
@@ -56,7 +57,7 @@ export const cryptoSeal: Seal = {
         try {
           decipher.final();
         } catch {
-          return undefined; // the tag does not fit: counted by the caller as unauthenticated
+          return undefined; // authentication failed; the caller counts it
         }
         return plain;
       },

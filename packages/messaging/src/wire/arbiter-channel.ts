@@ -1,8 +1,9 @@
 /**
- * Sealed datagrams between a member and a program outside the membership, such as the arbiter on a third site: the header,
- * seal and replay window of the members' datagrams around one opaque body. No views, no order, no repetition.
+ * Encrypted datagrams between a member and a non-member such as the arbiter. The channel wraps one opaque body in the
+ * same header, encryption and replay protection as member traffic. It provides no views, ordering or retransmission.
  *
- * A third site must not be able to pose as a member, so it holds a key derived from the cluster key, not the key itself.
+ * The arbiter must not be able to impersonate a member, so it holds a key derived from the cluster key instead of the
+ * key itself.
  */
 import { invariant, type NodeId, type Random } from '@systole/kernel';
 import {
@@ -18,10 +19,10 @@ import {
 import { ReplayWindow } from './replay-window.ts';
 import type { ClusterKey, Seal, SessionCipher } from './seal.ts';
 
-/** The sender in the arbiter's datagrams; members have ids from 1. */
+/** The sender id in the arbiter's datagrams. Member ids start at 1. */
 export const arbiterId: NodeId = 0;
 
-/** With the overhead it fits an unfragmented datagram on any path. */
+/** Maximum body size. Including overhead, it fits in an unfragmented datagram on any path. */
 export const arbiterMessageBytesMax = 1100;
 
 export type DatagramRefusal =
@@ -32,7 +33,7 @@ export type DatagramRefusal =
   | 'unknownKey'
   | 'unauthenticated'
   | 'replayed'
-  /** Another machine has the sender's name. */
+  /** Another machine is using the sender's name. */
   | 'nameTaken'
   | 'tooMany';
 
@@ -49,24 +50,28 @@ interface Session {
 interface Arrival {
   readonly host: string;
   readonly now: number;
-  /** Other members confirm what this body says of its sender: that machine has the name, whichever was heard before. */
+  /**
+   * Whether other members corroborate the body. If so, its sender holds the name, whichever machine was heard before.
+   */
   readonly isConfirmed?: (body: Uint8Array) => boolean;
 }
 
-/** After so long without a datagram of it a member may restart at another address: before, that is another machine. */
+/**
+ * A member may restart at another address after this much silence. Any earlier, it is treated as a different machine.
+ */
 const returnMs = 300_000;
 
-/** Sessions remembered per sender; a restart of the sender begins another, the oldest is forgotten. */
+/** Sessions retained per sender. Each restart of the sender adds one, and the oldest is dropped. */
 const sessionsMax = 4;
-/** Senders remembered: more ids than a cluster may have. */
+/** Maximum number of senders tracked, which exceeds the maximum cluster size. */
 const sendersMax = 64;
 
 interface ArbiterChannelOptions {
   readonly clusterName: string;
   readonly self: NodeId;
-  /** The first is sealed with; all are accepted. */
+  /** All keys are accepted. The primary key encrypts. */
   readonly keys: readonly ClusterKey[];
-  /** Grows with every start of this program, so that recorded datagrams of an earlier run are refused. */
+  /** Increases with every start of this program, so that replayed datagrams from an earlier run are rejected. */
   readonly incarnation: number;
   readonly seal: Seal;
   readonly random: Random;
@@ -126,8 +131,8 @@ export class ArbiterChannel {
   }
 
   /**
-   * Takes anything. The cheap tests come first; nothing that is not authentic is remembered. With `arrival` a copy of a member's
-   * machine does not get that member's vote.
+   * Validates and decrypts untrusted input. Cheap checks come first, and unauthenticated datagrams leave no state.
+   * Passing `arrival` prevents a clone of a member's machine from obtaining that member's vote.
    */
   open(datagram: Uint8Array, arrival?: Arrival): OpenedDatagram {
     const header = readHeader(datagram);
@@ -154,7 +159,7 @@ export class ArbiterChannel {
     return { ok: true, from: header.sender, body };
   }
 
-  /** Against a run of the sender other than the one that was heard last. */
+  /** Returns the reason, if any, to reject an incarnation of the sender other than the last one heard. */
   #objection(sender: NodeId, incarnation: number, arrival: Arrival | undefined): DatagramRefusal | undefined {
     const present = this.#incarnations.get(sender) ?? 0;
     if (incarnation < present) return 'replayed';

@@ -1,18 +1,18 @@
 /**
- * Reading and writing big-endian fields. The reader is total: past the end it answers zeros and remembers that it
- * failed; a count is checked against what is left before anything is allocated for it.
+ * Big-endian readers and writers. The reader never throws: past the end of its input it returns zeros and sets
+ * `failed`. It checks each count against the remaining input before allocating.
  */
 
 const two32 = 2 ** 32;
 
-/** Bytes of the piece that small ones are cut from: some forty full datagrams. */
+/** Size of the slab from which small buffers are allocated: about forty full datagrams. */
 const slabBytes = 64 * 1024;
 
 /**
- * A source of zeroed bytes that are not used elsewhere. Small ones are cut from a larger piece: an allocation of its own outside
- * the heap for each frame and datagram cost more than filling them, and made the collector run twice as often.
+ * Returns an allocator of zeroed buffers. Small buffers are carved from a slab, because a separate off-heap allocation
+ * per frame and datagram costs more than filling it, and doubles the frequency of garbage collection.
  *
- * A piece is kept as long as anything that was cut from it: what is kept longer than the rest has a source of its own.
+ * A slab stays alive as long as any buffer in it, so long-lived buffers should use their own allocator.
  */
 export function byteSource(): (size: number) => Uint8Array {
   let slab = new ArrayBuffer(0);
@@ -42,14 +42,14 @@ export class ByteReader {
   #bytes: Uint8Array = nothing;
   #at = 0;
   #end = 0;
-  /** Something was read that is not there: the whole input is malformed. */
+  /** Set by a read past the end or of an invalid value. The whole input is then malformed. */
   failed = false;
 
   constructor(bytes: Uint8Array = nothing, start = 0) {
     this.begin(bytes, start);
   }
 
-  /** Forgets what was read before. */
+  /** Resets the reader to a new input. */
   begin(bytes: Uint8Array, start: number): void {
     this.#bytes = bytes;
     this.#at = start;
@@ -61,13 +61,13 @@ export class ByteReader {
     return this.#end - this.#at;
   }
 
-  /** Until `leavePart()` there is nothing but the next `length` bytes. */
+  /** Restricts reading to the next `length` bytes until `leavePart()` is called. */
   enterPart(length: number): void {
     if (length > this.left) this.failed = true;
     else this.#end = this.#at + length;
   }
 
-  /** Goes on behind the part, however much of it was read. */
+  /** Skips to the end of the part, however much of it was read. */
   leavePart(): void {
     this.#at = this.#end;
     this.#end = this.#bytes.length;
@@ -109,14 +109,14 @@ export class ByteReader {
     return at < 0 ? new Uint8Array(0) : this.#bytes.subarray(at, at + length);
   }
 
-  /** Whether `count` elements of at least `size` bytes can follow; fails the reader if not. */
+  /** Whether `count` elements of at least `size` bytes fit in the remaining input. Sets `failed` if not. */
   fits(count: number, size: number): boolean {
     if (!this.failed && count * size <= this.left) return true;
     this.failed = true;
     return false;
   }
 
-  /** A list whose elements take at least `size` bytes each. */
+  /** Reads `count` elements of at least `size` bytes each. */
   list<T>(count: number, size: number, read: () => T): T[] {
     if (!this.fits(count, size)) return [];
     const elements: T[] = [];
@@ -181,7 +181,7 @@ export class ByteWriter {
     this.length = 0;
   }
 
-  /** A copy of what was written. */
+  /** Returns a copy of the bytes written. */
   copy(): Uint8Array {
     const copied = freshBytes(this.length);
     copied.set(this.#bytes.subarray(0, this.length));

@@ -1,4 +1,4 @@
-/** What both directions of the codec know: the code of each frame, the order of closed sets, sizes of heads. */
+/** Constants shared by the encoder and decoder: frame type codes, enumeration orders and header sizes. */
 import type { EntryKind, Frame, NodeState, RefusalReason, Service } from './frames.ts';
 
 export const frameCode = {
@@ -42,10 +42,10 @@ export const refusals = [
   'configuration',
 ] as const satisfies readonly RefusalReason[];
 
-/** Bytes of a frame's own head. */
+/** Size of a frame header in bytes. */
 export const frameHead = 4;
-/** Bytes an `ordered` frame takes beside its entries, and each entry beside its bytes. */
+/** Overhead in bytes of an `ordered` frame, and (below) of each entry in it. */
 export const orderedHead = frameHead + 10 + 12 + 2;
 export const entryHead = 9;
-/** The largest number of two bytes: the length of a frame’s body, and of counts in it. */
+/** The largest 16-bit value, which limits the length of a frame body and the counts in it. */
 export const longest = 65535;

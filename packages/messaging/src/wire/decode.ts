@@ -1,9 +1,9 @@
 /**
- * Bytes to frames, the way back of `encode.ts`.
+ * The frame decoder, the inverse of `encode.ts`.
  *
- * Decoding is a total function: any bytes give frames or `undefined` (malformed), never an exception, never an
- * allocation larger than the input warrants. Unknown frame types are skipped and bytes behind the known fields of a
- * body ignored, so that a newer node may say more than an older one understands.
+ * Decoding is a total function: any input yields frames, or `undefined` if it is malformed. It never throws, and
+ * allocates only in proportion to the input. For forward compatibility, unknown frame types are skipped and trailing
+ * bytes in a body are ignored.
  */
 import type { NodeId } from '@systole/kernel';
 import { ByteReader } from './bytes.ts';
@@ -140,11 +140,11 @@ function readInstallation(from: ByteReader): Frame {
   const features = from.u32();
   const memories = readMemories(from);
   if (memories.length !== members.length) from.failed = true;
-  const left = from.left > 0 ? readIdentities(from) : []; // an older node does not say
+  const left = from.left > 0 ? readIdentities(from) : []; // older releases omit this field
   return { type: 'installation', attempt, members, groups, protocol, features, memories, left };
 }
 
-/** The frame of this code, or undefined if the code is not known. `from` spans exactly the body. */
+/** Decodes one frame body, which `from` must span exactly. Returns undefined for an unknown code. */
 function readBody(code: number, from: ByteReader): Frame | undefined {
   switch (code) {
     case frameCode.heartbeat:
@@ -225,10 +225,13 @@ function readBody(code: number, from: ByteReader): Frame | undefined {
   }
 }
 
-/** One for all: a full collection that finds no reader alive throws away all compiled code that has used one. */
+/**
+ * A single long-lived reader. If a full garbage collection finds no reader alive, V8 discards all optimized code that
+ * used one.
+ */
 const shared = new ByteReader();
 
-/** All frames from `start` on, or undefined if any of them is malformed: then none of them counts. */
+/** Decodes all frames from `start` on. Returns undefined if any frame is malformed, which invalidates all of them. */
 export function decodeFrames(bytes: Uint8Array, start = 0): Frame[] | undefined {
   const frames: Frame[] = [];
   const from = shared;

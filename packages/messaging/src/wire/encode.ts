@@ -1,7 +1,8 @@
 /**
- * Frames to bytes. Each frame: type u8, flags u8 (0), length u16, body; all big-endian.
+ * The frame encoder. Each frame is type u8, flags u8 (0), length u16 and body, all big-endian.
  *
- * Written by hand: a heartbeat costs 0.4 µs where msgpack and JSON cost 2 to 3, and there is nothing else to trust.
+ * It is hand-written: a heartbeat takes 0.4 µs, compared with 2 to 3 µs for MessagePack or JSON, and there is no
+ * dependency to trust.
  */
 import type { NodeId } from '@systole/kernel';
 import { ByteWriter } from './bytes.ts';
@@ -197,7 +198,10 @@ function writeBody(to: ByteWriter, frame: Frame): void {
 
 const shared = new ByteWriter();
 
-/** The frame with its head. A body above 65535 bytes is a mistake of ours: callers keep to the limits. */
+/**
+ * Encodes a frame with its header. A body above 65535 bytes is a programming error, because callers must observe the
+ * limits.
+ */
 export function encodeFrame(frame: Frame): Uint8Array {
   shared.reset();
   shared.u8(frameCode[frame.type]);

@@ -1,21 +1,22 @@
 /**
- * What nodes say to each other. One interface a frame; their bytes are in encode.ts, their meaning in docs/design/protocol.md.
+ * The frames that nodes exchange, one interface per frame. `encode.ts` defines their encoding, and
+ * docs/design/protocol.md their meaning.
  *
- * Every frame of a change of view carries `attempt`: the tag the new view will have. It names number, initiator, the
- * initiator's incarnation and the members at once, so that an answer can never be taken for one to another attempt.
+ * Every view-change frame carries `attempt`, the tag that the new view will have. The tag covers the number, the
+ * initiator, its incarnation and the members, so a reply can never be attributed to the wrong attempt.
  */
 import type { NodeId, QuorumMemory } from '@systole/kernel';
 import type { Identity, ViewTag } from '../view/view.ts';
 
 /**
- * What delivery of a message promises.
- * - `agreed`: the same order everywhere; a node that crashes may have seen it alone.
- * - `safe`: every member of the view has it before any delivers it.
- * - `durable`: as safe, and members with a quorum of the votes have it on disk.
+ * The delivery guarantee of a message.
+ * - `agreed`: delivered in the same order everywhere. A node that crashes may be the only one to have delivered it.
+ * - `safe`: every member of the view has received it before any member delivers it.
+ * - `durable`: safe, and also stored by members with a quorum of the votes.
  */
 export type Service = 'agreed' | 'safe' | 'durable';
 
-/** Both ends included. */
+/** An inclusive range of sequence numbers. */
 export interface Range {
   readonly from: number;
   readonly to: number;
@@ -23,13 +24,13 @@ export interface Range {
 
 /** What the sender of a heartbeat knows of one peer. */
 export interface Echo extends Identity {
-  /** The newest heartbeat of it that arrived. */
+  /** The number of the newest heartbeat received from the peer. */
   readonly number: number;
-  /** 65535: as long or longer. */
+  /** Time since the peer was last heard, saturating at 65535. */
   readonly silenceMs: number;
-  /** It is heard: its session is proven fresh and its silence within the limit. */
+  /** Whether the peer is reachable: its session is proven and its heartbeat timeout has not expired. */
   readonly heard: boolean;
-  /** Links on which its multicast, and its unicast, arrived lately, as bits. */
+  /** Bit masks of the links on which the peer's multicast and unicast have arrived recently. */
   readonly multicastLinks: number;
   readonly unicastLinks: number;
 }
@@ -47,9 +48,12 @@ export interface HeartbeatFrame {
   readonly applicationStalled: boolean;
   /** The sender does not confirm this view: it has promised to another, or its vote still waits for its disk. */
   readonly promised: boolean;
-  /** There is a quorum device, and the application's state of this view is not on the sender's disk yet. */
+  /** There is a quorum device, and the sender has not yet stored the application state of this view. */
   readonly unstored: boolean;
-  /** The sender has the device's grant, and no word that this view's members are noted there. */
+  /**
+   * The sender has the device's grant, but no confirmation that the device has recorded this view's members as holders
+   * of the newest state.
+   */
   readonly unnoted: boolean;
   readonly view: ViewTag;
   readonly members: readonly NodeId[];
@@ -58,15 +62,15 @@ export interface HeartbeatFrame {
   readonly highest: number;
   readonly stable: number;
   readonly durable: number;
-  /** The sender's own mark of what it has on disk. */
+  /** The sequence number up to which the sender has stored all durable entries. */
   readonly ownDurable: number;
   readonly stallMs: number;
   readonly generation: number;
   readonly revision: number;
   readonly lineage: number;
-  /** What is left of the device's grant for this view; 0: none known. */
+  /** Time remaining on the device's grant for this view; 0 if none is known. */
   readonly deviceLeaseMs: number;
-  /** The sender's wall clock, milliseconds since 1970; 0: unknown. */
+  /** The sender's wall clock in milliseconds since the Unix epoch; 0 if unknown. */
   readonly wall: number;
   readonly echoes: readonly Echo[];
 }
@@ -77,7 +81,7 @@ export interface ProposalFrame {
   readonly members: readonly Identity[];
 }
 
-/** A member's state, frozen when it promised. */
+/** A member's state at the time of its promise. */
 export interface Report {
   readonly view: ViewTag;
   readonly active: boolean;
@@ -114,7 +118,7 @@ export interface Holder {
   readonly ranges: readonly Range[];
 }
 
-/** The members that come from one view, and how much of its order they must have before it ends. */
+/** The members that come from the same view, and the cut up to which they must deliver before it ends. */
 export interface Group {
   readonly view: ViewTag;
   readonly members: readonly NodeId[];
@@ -139,9 +143,12 @@ export interface InstallationFrame {
   readonly groups: readonly Group[];
   readonly protocol: number;
   readonly features: number;
-  /** One a member, in its order. */
+  /** One quorum memory per member, in the order of `members`. */
   readonly memories: readonly QuorumMemory[];
-  /** Members that have told the initiator that they leave. What a member has heard itself would differ from one to the next. */
+  /**
+   * Members that announced their departure to the initiator. All members use this list, because their own observations
+   * may differ.
+   */
   readonly left: readonly Identity[];
 }
 
@@ -155,10 +162,13 @@ interface ActivationFrame {
   readonly view: ViewTag;
 }
 
-/** `application`: a fragment of a message. `departure`: the origin leaves. `baseChange`: quorum's, durable. */
+/**
+ * `application`: a message fragment. `departure`: the origin is leaving. `baseChange`: a durable change of the quorum
+ * base.
+ */
 export type EntryKind = 'application' | 'departure' | 'baseChange';
 
-/** A submission on its way to its place in the order. */
+/** A message fragment as submitted to the sequencer. */
 export interface Entry {
   readonly local: number;
   readonly service: Service;
@@ -182,7 +192,7 @@ interface SubmissionFrame {
 export interface OrderedFrame {
   readonly type: 'ordered';
   readonly view: ViewTag;
-  /** Sequence of the first entry; the others follow it. */
+  /** Sequence number of the first entry. The others are numbered consecutively. */
   readonly first: number;
   readonly stable: number;
   readonly durable: number;
@@ -220,7 +230,7 @@ interface SubmissionGapFrame {
 export interface PingFrame {
   readonly type: 'ping' | 'pong';
   readonly token: number;
-  /** The pinging node's clock modulo 2^32, returned as it came. */
+  /** The sender's clock modulo 2^32. The pong returns it, plus the time that the ping was queued at the receiver. */
   readonly sent: number;
 }
 

@@ -1,48 +1,65 @@
-/** Every bound of the protocol, with its reason. What happens at each is said beside it, and in docs/design/protocol.md. */
+/**
+ * The protocol's limits, each with its rationale and the behaviour when it is reached. See also
+ * docs/design/protocol.md.
+ */
 
-/** Entries a view may hold that not all members have: the sequencer then waits. */
+/** Maximum number of entries that are not yet stable. At the limit, the sequencer pauses. */
 export const windowEntries = 2048;
-/** Their bytes. */
+/** Maximum total size of those entries. */
 export const windowBytes = 4 * 1024 * 1024;
-/** Submissions the sequencer keeps out of order for one origin; those beyond are dropped and come again. */
+/** Out-of-order submissions that the sequencer buffers per origin. Further ones are dropped and retransmitted. */
 export const outOfOrderEntries = 512;
 export const outOfOrderBytes = 256 * 1024;
-/** Entries and bytes an origin may have waiting for their place; then `queueFull`. One message larger than the bytes is taken when nothing waits. */
+/**
+ * Maximum number and total size of an origin's unordered messages; beyond that, submissions fail with `queueFull`. An
+ * empty queue accepts one message of any permitted size.
+ */
 export const pendingEntries = 1024;
 export const pendingBytes = 8 * 1024 * 1024;
 /**
- * Bytes of a fragment. With its frame it fits a datagram of 1200 bytes over IPv6: what was cut while paths took more must
- * still get through when one of them takes less, or no member could recover the view (simulator, seed 20210).
+ * Maximum size of a fragment. With its frame it fits in a 1200-byte IPv6 packet. Fragments created while the path MTU
+ * was larger must still get through after it shrinks, or no member could complete recovery of the view.
  */
 export const entryBytesMax = 1048;
-/** An unreliable message travels in one frame. */
+/** Maximum size of an unreliable message, which must fit in one frame. */
 export const unreliableBytesMax = 1100;
-/** A message may be at most so large whatever the configuration says. */
+/** Hard limit on the size of a message, regardless of the configuration. */
 export const messageBytesCeiling = 16 * 1024 * 1024;
-/** All messages in reassembly together; an origin's message beyond it is dropped whole, and reported. */
+/** Maximum total size of the messages in reassembly. A message that exceeds it is dropped entirely and reported. */
 export const reassemblyBytes = 32 * 1024 * 1024;
-/** Entries one gap report is answered with. */
+/** Maximum number of entries in the reply to one gap report. */
 export const gapAnswerEntries = 32;
-/** Bytes such an answer may have. */
+/** Maximum size of that reply. */
 export const gapAnswerBytes = 64 * 1024;
-/** Entries an origin repeats at a time. */
+/** Maximum number of entries that an origin retransmits at a time. */
 export const resendEntries = 64;
-/** Entries and bytes of one origin that the sequencer orders before the next origin's turn. */
+/** Entries and bytes that the sequencer orders for one origin before moving on to the next. */
 export const turnEntries = 64;
 export const turnBytes = 64 * 1024;
-/** Ranges named in a gap report, a promise or a plan; what is beyond comes with the next. */
+/** Maximum number of ranges in a gap report, promise or recovery plan. Further ranges are covered by the next one. */
 export const rangesMax = 64;
-/** Deliveries of one step; the rest follow in the next, at once. */
+/** Maximum number of deliveries per step. The rest follow immediately in the next step. */
 export const deliveriesPerStep = 64;
-/** Frames waiting for the flush; data beyond are dropped (they are repeated), membership frames never. */
+/**
+ * Maximum number of queued frames. Further data frames are dropped and later retransmitted; membership frames are never
+ * dropped.
+ */
 export const outboxFrames = 4096;
-/** Sessions remembered for one peer: the present, the previous for its overlap, and one that is not proven yet. */
+/**
+ * Sessions retained per peer: enough for the current one, the previous one during its overlap, and one not yet proven.
+ */
 export const sessionsPerPeer = 4;
-/** Unknown sessions of one claimed sender that are derived a second: derivation is what a forger can make us pay. */
+/**
+ * Key derivations per second for unknown sessions of one claimed sender. This bounds the CPU time that forged datagrams
+ * can consume.
+ */
 export const derivationsPerSecond = 20;
-/** View numbers have 48 bits; nothing honest comes near, and a wrong one must not leave too few. */
+/**
+ * Highest acceptable view number. The field has 48 bits; correct nodes never get close, and a faulty one must not
+ * exhaust the range.
+ */
 export const numberMax = 2 ** 47;
-/** Sequence numbers end the view by force above this: 32 bits never wrap. */
+/** A view change is forced above this sequence number, so that the 32-bit field never wraps. */
 export const sequenceCeiling = 2 ** 32 - 2 ** 20;
 /** Largest datagram accepted or built. */
 export const datagramBytesMax = 60_000;

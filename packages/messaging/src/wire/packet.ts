@@ -1,11 +1,11 @@
 /**
- * The outside of a datagram: a header in clear, authenticated with the rest, and, first thing inside, a prefix.
+ * The datagram envelope: an authenticated cleartext header, and a prefix at the start of the encrypted part.
  *
- *     0 magic u16 · 2 version u8 · 3 patience u8 · 4 clusterTag u32 · 8 keyId u16 · 10 sender u16 · 12 link u8 · 13 zero ×3 ·
- *     16 session u64 · 24 counter u64 · 32 sealed: prefix (16 bytes), frames · 16 bytes of tag
+ *     0 magic u16 · 2 version u8 · 3 deferrable u8 · 4 clusterTag u32 · 8 keyId u16 · 10 sender u16 · 12 link u8 ·
+ *     13 zero ×3 · 16 session u64 · 24 counter u64 · 32 encrypted: prefix (16 bytes), frames · 16-byte tag
  *
- * The header is all that is looked at before the seal has been opened. Its `patience` is 1 if the datagram says nothing
- * that its receiver must know at once: the kernel may keep it until the receiver wakes for something else.
+ * Only the header is examined before authentication. `deferrable` is 1 if the datagram contains nothing urgent, so the
+ * kernel may queue it until the receiver wakes for another reason.
  */
 import type { NodeId } from '@systole/kernel';
 import { u16At, u32At } from './bytes.ts';
@@ -16,7 +16,7 @@ export const prefixBytes = 16;
 const magic = 0x5359;
 const headerVersion = 1;
 const patienceAt = 3;
-/** How each datagram begins that can wait: its first four bytes as a number. */
+/** The first four bytes of every deferrable datagram, as a number. */
 export const patientBeginning = 0x53590101;
 export const canWait = (datagram: Uint8Array): boolean =>
   datagram.length >= headerBytes && u32At(datagram, 0) === patientBeginning;
@@ -30,10 +30,10 @@ export interface Header {
   readonly counter: number;
 }
 
-/** What every datagram says of its sender. */
+/** Information about the sender that every datagram carries. */
 export interface Prefix {
   readonly incarnation: number;
-  /** Sessions of one incarnation are numbered: an older one is refused once a newer one is known. */
+  /** Orders the sessions of an incarnation. An older session is rejected once a newer one is known. */
   readonly sessionNumber: number;
   readonly protocolMin: number;
   readonly protocolMax: number;
@@ -74,7 +74,7 @@ export function writeHeader(bytes: Uint8Array, header: Header): void {
   writeVariable(bytes, header.link, header.counter, false);
 }
 
-/** The fields of a header that differ from datagram to datagram of a session. */
+/** Writes the header fields that vary between the datagrams of a session. */
 export function writeVariable(bytes: Uint8Array, link: number, counter: number, canWait: boolean): void {
   bytes[patienceAt] = canWait ? 1 : 0;
   bytes[12] = link;
@@ -85,7 +85,7 @@ export function writeVariable(bytes: Uint8Array, link: number, counter: number, 
   }
 }
 
-/** The prefix at the start of an opened plaintext of at least 16 bytes. */
+/** Reads the prefix from a plaintext of at least 16 bytes. */
 export function readPrefix(plain: Uint8Array): Prefix {
   return {
     incarnation: u16At(plain, 0) * 2 ** 32 + u32At(plain, 2),

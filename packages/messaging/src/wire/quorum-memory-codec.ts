@@ -1,6 +1,7 @@
 /**
- * Quorum memories on the wire. An installation carries one a member, nearly always alike, so bases and member lists
- * stand in a table once and are pointed at: 31 members take 400 bytes, not 9000.
+ * Wire encoding of quorum memories. An installation carries one per member, and they are usually identical, so bases
+ * and member lists are written once to a table and referenced by index. For 31 members that takes 400 bytes instead of
+ * 9000.
  */
 import type { Base, NodeId, QuorumMemory, Voter } from '@systole/kernel';
 import type { ByteReader, ByteWriter } from './bytes.ts';

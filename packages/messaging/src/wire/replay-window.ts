@@ -1,6 +1,6 @@
 /**
- * Remembers which counters of a session have been seen: each counts once, and those further than 4096 behind the
- * highest count no more. A ring of bits; 512 bytes a session.
+ * A sliding anti-replay window for one session. Each counter is accepted once, and counters more than 4096 behind the
+ * highest are rejected. It is a circular bitmap of 512 bytes.
  */
 const size = 4096;
 
@@ -8,7 +8,10 @@ export class ReplayWindow {
   #highest = 0;
   #seen = new Uint32Array(size / 32);
 
-  /** Whether `counter` may still be accepted. Changes nothing: only an opened datagram may mark. */
+  /**
+   * Whether `counter` may be accepted. Has no side effects, because only an authenticated datagram may advance the
+   * window.
+   */
   isFresh(counter: number): boolean {
     if (counter < 1) return false;
     if (counter > this.#highest) return true;
@@ -17,7 +20,7 @@ export class ReplayWindow {
     return ((this.#seen[bit >>> 5] as number) & (1 << (bit & 31))) === 0;
   }
 
-  /** `counter` is fresh and its datagram was authentic. */
+  /** Records a fresh `counter` after its datagram has been authenticated. */
   mark(counter: number): void {
     if (counter > this.#highest) {
       if (counter - this.#highest >= size) this.#seen.fill(0);

@@ -1,7 +1,6 @@
 /**
- * The seal around every datagram, as an interface: the core derives keys and asks to seal and open, and never sees how.
- * Production uses AES-256-GCM (aes-gcm-seal.ts); most simulations use `identitySeal`, which costs nothing and still
- * notices corruption.
+ * The interface for authenticated encryption of datagrams. Production uses AES-256-GCM (`aes-gcm-seal.ts`). Most
+ * simulations use `identitySeal`, which is much cheaper and still detects corruption.
  */
 import type { NodeId } from '@systole/kernel';
 
@@ -16,18 +15,21 @@ export interface ClusterKey {
 /** Seals or opens the datagrams of one session of one node under one cluster key. */
 export interface SessionCipher {
   /**
-   * Seals `length` bytes of `datagram` from offset 32 on in place; the header before them is authenticated as it is.
-   * The 16 bytes after them become the tag. A counter must never come twice.
+   * Encrypts `length` bytes of `datagram` in place, starting at offset 32, and writes the tag to the 16 bytes that
+   * follow. The header is authenticated but not encrypted. A counter must never be reused.
    */
   seal(datagram: Uint8Array, length: number, counter: number): void;
-  /** The plaintext behind the header, or undefined if a bit of header, text or tag is not as sealed. */
+  /** Returns the plaintext, or undefined if the header, ciphertext or tag fails authentication. */
   open(datagram: Uint8Array, counter: number): Uint8Array | undefined;
 }
 
 export interface Seal {
-  /** The first four bytes of a digest of the cluster's name: tells clusters on one group apart before any decryption. */
+  /**
+   * The first four bytes of a hash of the cluster name. Separates clusters that share a multicast group without
+   * decrypting.
+   */
   readonly clusterTag: (clusterName: string) => number;
-  /** `session` is 64 random bits as two unsigned halves. Costs tens of microseconds: keep the result. */
+  /** `session` is a random 64-bit id as two unsigned halves. Takes tens of microseconds, so cache the result. */
   readonly cipher: (
     key: ClusterKey,
     clusterName: string,
@@ -43,8 +45,8 @@ function checksum(bytes: Uint8Array, end: number, salt: number): number {
 }
 
 /**
- * A seal for simulations: no secrecy, but a tag over everything and the key's first bytes, so that corruption, a wrong
- * key and a wrong session are refused as the real seal would.
+ * A seal for simulations. It does not encrypt, but its checksum covers the datagram and the first bytes of the key, so
+ * it rejects corruption, wrong keys and wrong sessions as the real seal would.
  */
 export const identitySeal: Seal = {
   clusterTag: (name) => {

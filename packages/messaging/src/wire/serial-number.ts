@@ -1,5 +1,5 @@
 /**
- * Heartbeats are counted without end and written with 32 bits: after 6.8 years of 50 ms the written number begins again.
- * What is meant is the number nearest to one that is known.
+ * Serial number arithmetic for heartbeat numbers, whose 32-bit wire format wraps after 6.8 years at 50 ms. Returns the
+ * full number nearest to `known` whose low 32 bits are `written`.
  */
 export const nearestSerial = (written: number, known: number): number => known + ((written - known) | 0);

@@ -1,8 +1,8 @@
 /**
- * Which of the views that report to the arbiter deserves its vote. A pure function of the reports.
+ * Ranks the views that compete for the arbiter's vote. A pure function of the members' reports.
  *
- * `ffsplit` (fifty-fifty split) votes only where half of the votes are already there, so the cluster works without the
- * arbiter as long as it has a majority. `lastManStanding` votes for any part, so one node and the arbiter are enough.
+ * `ffsplit` (fifty-fifty split) votes only for a view that already has half of the votes, so a cluster with a majority
+ * works without the arbiter. `lastManStanding` votes for any partition, so one node and the arbiter are enough.
  */
 import { byCodeUnit, byNumber, inTurn, type NodeId } from '@systole/kernel';
 import { compareBase, nodeVotes, sumOfVotes } from '../base/base.ts';
@@ -10,19 +10,19 @@ import type { TieBreaker } from '../base/options.ts';
 import type { ArbiterReport } from './messages.ts';
 import { type ViewName, viewKey } from '../base/view-name.ts';
 
-/** A view as its reporters tell it. */
+/** A view, as described by the members that report it. */
 export interface Candidate {
   readonly view: ViewName;
   readonly reporters: readonly ArbiterReport[];
-  /** Any reporter's; they agree on all that is compared. */
+  /** A representative report. All reporters agree on the fields that are compared. */
   readonly report: ArbiterReport;
   /** Votes of the members that do not report another view. */
   readonly votes: number;
-  /** Votes of all voters of its base, the device apart. */
+  /** Total votes of the view's base, excluding the device. */
   readonly of: number;
 }
 
-/** The views that may have the vote, best first; `granted` is the number of the view last granted. */
+/** Returns the eligible views, best first. `granted` is the number of the last view that was granted the vote. */
 export function rankedCandidates(reports: readonly ArbiterReport[], granted: number): readonly Candidate[] {
   return candidates(reports).filter(isEligible).toSorted(bestFirst(granted));
 }
@@ -71,7 +71,7 @@ function bestFirst(granted: number): (a: Candidate, b: Candidate) => number {
 const score = ({ reporters }: Candidate): number =>
   reporters.reduce((sum, { heuristics }) => sum + 1 + (heuristics === 'pass' ? 1 : heuristics === 'fail' ? -1 : 0), 0);
 
-/** Whether the tie goes to `a`: the first listed (or lowest, highest) node of both is in it. */
+/** Whether `a` wins the tie: it contains the first listed (or lowest, or highest) node of the two views combined. */
 function hasTieNode(a: Candidate, b: Candidate): boolean {
   const mine = a.report.members;
   const all = [...mine, ...b.report.members].toSorted(byNumber);

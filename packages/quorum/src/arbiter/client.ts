@@ -1,8 +1,9 @@
 /**
- * A member's side of the arbiter: reports each 250 ms and at every change, and turns the answers into one verdict.
+ * The arbiter client on each member. It sends a report every 250 ms and on every change, and combines the replies into
+ * one verdict.
  *
- * With several arbiters a majority of them must grant. A lease counts from when the report was *sent*, so however long
- * the answer took, it ends here before it ends at the arbiter.
+ * With several arbiters, a majority must grant the vote. A lease is measured from when the report was *sent*, so it
+ * always expires here before it expires at the arbiter, however long the reply took.
  */
 import { type Base, byNumber, type NodeId } from '@systole/kernel';
 import type { DeviceOptions } from '../base/options.ts';
@@ -26,9 +27,9 @@ export type ArbiterClientInput =
   | { readonly type: 'tick' };
 
 type ArbiterClientEffect =
-  /** To the arbiter of this index. */
+  /** Send a report to the arbiter with this index. */
   | { readonly type: 'report'; readonly arbiter: number; readonly report: ArbiterReport }
-  /** What the arbiters together say of the present view; `leaseUntil` is an instant of this node's clock. */
+  /** The combined verdict on the current view. `leaseUntil` is on this node's monotonic clock. */
   | {
       readonly type: 'deviceVerdict';
       readonly view: ViewName;
@@ -42,7 +43,7 @@ type ArbiterClientEffect =
     };
 
 const REPORT_INTERVAL_MS = 250;
-/** Reports whose sending time is remembered for an answer: 8 s of them. */
+/** Number of reports whose send time is retained for matching replies: 8 seconds' worth. */
 const SENT_MAX = 32;
 
 interface ArbiterClientOptions {
@@ -124,7 +125,7 @@ export class ArbiterClient {
     if (view === undefined || sentAt === undefined || arbiter < 0 || arbiter >= this.#options.arbiters) return [];
     if (verdict.view.number !== view.view.number || verdict.view.hash !== view.view.hash) return [];
     const known = this.#answers.get(arbiter);
-    if (known !== undefined && known.verdict.number > verdict.number) return []; // overtaken
+    if (known !== undefined && known.verdict.number > verdict.number) return []; // superseded by a newer reply
     const until = verdict.vote === 'grant' ? sentAt + verdict.leaseMs : sentAt;
     this.#answers.set(arbiter, { verdict, until, exclusiveAt: now + verdict.exclusiveAfterMs });
     const { mustExceed } = verdict;

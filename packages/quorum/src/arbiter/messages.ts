@@ -1,23 +1,27 @@
 /**
- * What a member tells the arbiter and what it is told. JSON inside sealed datagrams; both decoders take anything.
+ * Messages between members and the arbiter: JSON inside encrypted datagrams. Both decoders accept arbitrary input
+ * safely.
  *
- * A report says everything the arbiter must know about the cluster, its algorithm included: the third site holds one
- * derived key a cluster and no configuration of it.
+ * A report carries everything that the arbiter needs to know about the cluster, including the algorithm. The arbiter
+ * therefore holds one derived key per cluster and no cluster configuration.
  */
 import type { Base, NodeId, Voter } from '@systole/kernel';
 import { totalVotes } from '../base/base.ts';
 import type { TieBreaker } from '../base/options.ts';
 import type { ViewName } from '../base/view-name.ts';
 
-/** `none`: no heuristics configured. */
+/** The result of the node's heuristics; `none` if none are configured. */
 export type Heuristics = 'pass' | 'fail' | 'none';
 
 export interface ArbiterReport {
   readonly node: NodeId;
-  /** Of this client, growing; the verdict repeats it, so that the lease counts from when the report was sent. */
+  /**
+   * The client's report counter. The verdict echoes it, so that the lease can be measured from when the report was
+   * sent.
+   */
   readonly number: number;
   readonly view: ViewName;
-  /** Ascending. */
+  /** The view's members in ascending order. */
   readonly members: readonly NodeId[];
   readonly active: boolean;
   readonly base: Base;
@@ -26,43 +30,46 @@ export interface ArbiterReport {
   readonly heuristics: Heuristics;
   readonly algorithm: 'ffsplit' | 'lastManStanding';
   readonly tieBreaker: TieBreaker;
-  /** Whether a view that goes on from the one last granted is preferred. */
+  /** Whether to prefer a view that descends from the one last granted. */
   readonly keepsLineage: boolean;
-  /** The members that have the CIB of this view on disk. Absent: a release that tells neither this nor knows `mustExceed`. */
+  /**
+   * The members that have stored this view's CIB. Absent in reports from older releases, which also ignore
+   * `mustExceed`.
+   */
   readonly storedOn?: readonly NodeId[];
-  /** Something is to be acknowledged that only the members of this view will have. */
+  /** The view is about to acknowledge a change that only its members will have. */
   readonly acknowledgesAlone?: true;
-  /** The operator goes on without what only absent nodes have. */
+  /** The operator has chosen to proceed without state that only absent nodes have. */
   readonly goesOnWithout?: true;
 }
 
 export interface ArbiterVerdict {
-  /** Which report this answers. */
+  /** The number of the report that this verdict answers. */
   readonly number: number;
   readonly view: ViewName;
   readonly vote: 'grant' | 'deny' | 'wait';
-  /** With `grant`: how long it holds from the sending of the report. */
+  /** For `grant`: the lease duration, measured from when the report was sent. */
   readonly leaseMs: number;
-  /** With `grant`: for so long an earlier grant to others may still hold. */
+  /** For `grant`: how long an earlier grant to another view may still be valid. */
   readonly exclusiveAfterMs: number;
   readonly grantNumber: number;
-  /** A sentence for `systole quorum status`. */
+  /** A human-readable explanation for `systole quorum status`. */
   readonly reason: string;
-  /** With `grant`: the arbiter has on its disk that this view's members alone have what is newest. */
+  /** For `grant`: the arbiter has durably recorded that only this view's members have the newest state. */
   readonly isNoted?: boolean;
-  /** With `deny`: only these nodes have what is newest, and none of them is in this view. */
+  /** For `deny`: the only nodes that have the newest state. None of them is in this view. */
   readonly newestOn?: readonly NodeId[];
-  /** With `wait`: the same members get the vote in a view with a higher number than this. */
+  /** For `wait`: the same members will get the vote once they form a view with a number above this. */
   readonly mustExceed?: number;
 }
 
-const BYTES_MAX = 4096; // 32 voters and members as JSON are below 2000
+const BYTES_MAX = 4096; // a report with 32 voters and members takes under 2000 bytes
 const NODES_MAX = 64;
 
 export const encodeReport = (report: ArbiterReport): Uint8Array => new TextEncoder().encode(JSON.stringify(report));
 export const encodeVerdict = (verdict: ArbiterVerdict): Uint8Array => new TextEncoder().encode(JSON.stringify(verdict));
 
-/** Undefined for anything that is not a whole, consistent report. */
+/** Returns undefined unless the input is a complete and consistent report. */
 export function decodeReport(bytes: Uint8Array): ArbiterReport | undefined {
   const given = parsed(bytes);
   if (given === undefined) return undefined;

@@ -1,16 +1,18 @@
 /**
- * The arbiter's side for one cluster: takes reports in, gives the vote to one view at a time, as a lease.
+ * The arbiter's state machine for one cluster. It collects reports and leases its vote to one view at a time.
  *
- * A grant is on disk before it is told, so a restart cannot give the vote twice. It belongs to a view, not to a node:
- * one member with a path to the arbiter passes it on to the others. The vote moves at once when every member of the
- * granted view is seen in another; when some are silent it moves with `exclusiveAfterMs`, the rest of their lease; after
- * a restart of the arbiter only the same lineage gets it for one lease.
+ * A grant is saved before it is sent, so a restart cannot give the vote away twice. A grant belongs to a view, not a
+ * node: any member that can reach the arbiter forwards it to the others. The vote moves immediately once every member
+ * of the granted view has reported another view. If some are silent, it moves with `exclusiveAfterMs` set to the rest
+ * of their lease. For one lease period after the arbiter restarts, only a descendant of the granted view can get the
+ * vote.
  *
- * The vote has no disk with the cluster's state behind it. So before a view that needs the vote acknowledges a change, the
- * arbiter notes that its members alone have what is newest; a view without any of them gets no vote, unless an operator says so.
- * Nor does one whose number is not above that of the last view that had it (`base/newest-on.ts`).
+ * The arbiter stores no cluster state. So before a view that depends on the vote acknowledges a change, the arbiter
+ * notes that only its members have the newest state. A view with none of them is denied the vote unless an operator
+ * overrides that. A view's number must also exceed that of the last view granted (`base/newest-on.ts`).
  *
- * Rejected: answering a view before every voter is accounted for (the first reporter of a split would win by speed).
+ * The arbiter does not grant a new view until every voter has reported or timed out. Otherwise the fastest side of a
+ * split would win, not the best.
  */
 import { byNumber, type NodeId } from '@systole/kernel';
 import { type Candidate, rankedCandidates } from './choose.ts';
@@ -39,18 +41,18 @@ export interface GrantRecord extends Newest {
 type ArbiterInput = { readonly type: 'report'; readonly report: ArbiterReport } | { readonly type: 'tick' };
 
 export type ArbiterEffect =
-  /** On disk before any later effect is carried out. */
+  /** Must be on disk before any later effect is executed. */
   | { readonly type: 'save'; readonly record: GrantRecord }
   | { readonly type: 'verdict'; readonly to: NodeId; readonly verdict: ArbiterVerdict };
 
 export const GRANT_LEASE_MS = 3000;
-/** What the arbiter adds to a lease, so that its end is later here than at the client: 1 % of drift and 50 ms. */
+/** Adds 1% for clock drift, plus 50 ms, so that the lease expires later at the arbiter than at the client. */
 const leaseWithMargin = (leaseMs: number): number => Math.ceil(leaseMs * 1.01) + 50;
-/** A node that has not reported for so long is silent: four reports. */
+/** A node counts as silent after this long without a report (four report intervals). */
 const SILENT_MS = 1000;
-/** Longest wait for voters that neither report nor have been silent long enough. */
+/** Maximum wait for voters that have neither reported nor timed out. */
 const ACCOUNT_MS = 1500;
-/** Reports of nodes that have been silent for so long are forgotten. */
+/** A node's last report is discarded after this long. */
 const FORGET_MS = 10_000;
 
 interface Heard {
@@ -59,19 +61,19 @@ interface Heard {
 }
 
 interface Grant extends GrantRecord {
-  /** End of the lease by this clock, margin included. */
+  /** When the lease expires on the arbiter's clock, including the margin. */
   until: number;
-  /** Of the grant before it, which may still be believed in. */
+  /** Until when the holders of earlier grants may still rely on them. */
   readonly othersUntil: number;
 }
 
 export class ArbiterServer {
   readonly #startedAt: number;
   readonly #heard = new Map<NodeId, Heard>();
-  /** Since when each view has been reported: the wait for the others is bounded. */
+  /** When each view was first reported, which bounds the wait for other voters. */
   readonly #viewSince = new Map<string, number>();
   #grant: Grant | undefined;
-  /** Restored from disk: how long the lease of the previous run may last is not known. */
+  /** The grant was restored from disk, so the time remaining on its lease is unknown. */
   #restored: boolean;
 
   constructor(saved: GrantRecord | undefined, now: number) {
@@ -94,8 +96,8 @@ export class ArbiterServer {
   }
 
   /**
-   * Another member reports the same active view. Its name covers the incarnations of all members, so the sender is the machine that
-   * the cluster knows, also where a copy of it was heard first (simulator, seed 1300271).
+   * Whether another member reports the same active view. The view's tag covers the incarnations of all members, so the
+   * sender is then the machine that the cluster accepts, even if the arbiter heard from a clone first.
    */
   isConfirmed(report: ArbiterReport | undefined, now: number): boolean {
     if (report === undefined) return false;
@@ -105,7 +107,7 @@ export class ArbiterServer {
     );
   }
 
-  /** When a voter becomes silent or a wait ends, at the latest. */
+  /** The next time at which a voter becomes silent, a wait ends or the lease expires. */
   wakeAt(now: number): number | undefined {
     if (this.#heard.size === 0) return undefined;
     const times = [...this.#heard.values()].map(({ at }) => at + SILENT_MS);
@@ -145,7 +147,7 @@ export class ArbiterServer {
       newestOn !== undefined
         ? newestElsewhere(newestOn)
         : asking.active
-          ? 'this view has not half of the votes'
+          ? 'this view has fewer than half of the votes'
           : 'this view is not active yet';
     const verdict = verdictFor(asking, asking.active ? 'deny' : 'wait', reason, this.#grant?.grantNumber ?? 0);
     return [
@@ -155,7 +157,7 @@ export class ArbiterServer {
 
   #mayKnowNewest({ report, reporters }: Candidate): boolean {
     const goesOnWithout = reporters.some((one) => one.goesOnWithout === true);
-    // It has been quorate without this vote, and later than the last view that had it.
+    // The view became quorate without this vote, after the last view that was granted it.
     const isLater =
       report.view.number > (this.#grant?.view.number ?? 0) &&
       reporters.some(({ storedOn = [] }) => storedOn.length > 0);
@@ -163,7 +165,7 @@ export class ArbiterServer {
     return isLater || mayKnowNewest(this.#grant ?? {}, { ...report, lineage, goesOnWithout });
   }
 
-  /** What a member of the view that has the vote says of who has what is newest. */
+  /** Updates the note of which nodes have the newest state, from a report by the granted view. */
   #note(report: ArbiterReport): readonly ArbiterEffect[] {
     const grant = this.#grant;
     if (grant === undefined || !hasMoreToNote(grant, report)) return [];
@@ -171,7 +173,7 @@ export class ArbiterServer {
     return [{ type: 'save', record: recordOf(this.#grant) }];
   }
 
-  /** Members of earlier releases would wait for ever: they get the vote under any number. */
+  /** Older releases cannot renumber their view and would wait forever, so they are exempt. */
   #numberToExceed({ view, reporters }: Candidate): number | undefined {
     const canRenumber = reporters.some(({ storedOn }) => storedOn !== undefined);
     return canRenumber ? numberToExceed(view, [this.#grant?.view], this.#grant ?? {}) : undefined;
@@ -200,22 +202,22 @@ export class ArbiterServer {
     };
   }
 
-  /** Why the vote cannot move to `best` yet. */
+  /** Returns the reason, if any, why the vote cannot move to `best` yet. */
   #mustWait(best: Candidate, fresh: readonly ArbiterReport[], now: number): string | undefined {
     const since = this.#viewSince.get(viewKey(best.view)) ?? now;
     const missing = best.report.base.voters.filter(
       ({ node, votes }) => votes > 0 && !this.#isAccounted(node, fresh, now),
     );
     if (missing.length > 0 && now - since < ACCOUNT_MS) {
-      return `waiting for a report of node ${missing.map(({ node }) => node).join(', ')}`;
+      return `waiting for a report from node ${missing.map(({ node }) => node).join(', ')}`;
     }
     const grant = this.#grant;
     if (this.#restored && grant !== undefined && now < grant.until && best.report.lineage < grant.view.number) {
-      return 'the arbiter has restarted, and a lease it gave before may still run';
+      return 'the arbiter has restarted, and an earlier lease may still be valid';
     }
     const holders = fresh.filter((report) => grant !== undefined && viewKey(report.view) === viewKey(grant.view));
     if (grant !== undefined && holders.length > 0 && now < grant.until)
-      return 'the view that holds the vote still reports; its lease must end';
+      return 'the view that holds the vote is still reporting; waiting for its lease to expire';
     const mustExceed = this.#numberToExceed(best);
     return mustExceed === undefined ? undefined : numberTooLow(mustExceed);
   }
@@ -244,7 +246,7 @@ export class ArbiterServer {
       members,
       ...newestWith(before ?? {}, best.report),
     };
-    // A vote that moves twice within a lease leaves the first holder asleep with its own (law S3, seed 1683).
+    // If the vote moves twice within one lease, a paused first holder may still rely on its lease (law S3).
     const othersUntil = Math.max(before?.othersUntil ?? now, allSeenElsewhere ? now : before.until);
     this.#grant = { ...record, until: now + leaseWithMargin(GRANT_LEASE_MS), othersUntil };
     this.#restored = false;

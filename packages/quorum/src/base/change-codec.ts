@@ -1,6 +1,7 @@
 /**
- * A change of the base as bytes: format 1, then the present and the next base, each as generation u16, revision u32,
- * device votes u8, number of voters u8, and per voter node u16 and votes u8. Big-endian. Total: anything else is no change.
+ * Wire encoding of a change of the base: the format byte 1, then the current base and the next. Each base is generation
+ * u16, revision u32, device votes u8, voter count u8, and for each voter node u16 and votes u8, all big-endian.
+ * Decoding returns undefined for any other input.
  */
 import type { Base, Voter } from '@systole/kernel';
 import type { BaseChange } from './change.ts';
@@ -49,7 +50,7 @@ function readBase(view: DataView, start: number): { readonly base: Base; readonl
   const voters: Voter[] = [];
   for (let at = start + HEAD; at < end; at += VOTER) {
     const node = view.getUint16(at);
-    if (node <= (voters.at(-1)?.node ?? 0)) return undefined; // ascending, each once
+    if (node <= (voters.at(-1)?.node ?? 0)) return undefined; // voters must be ascending and unique
     voters.push({ node, votes: view.getUint8(at + 2) });
   }
   const base = {

@@ -1,16 +1,19 @@
 /**
- * Changes of the base, and which one is due.
+ * Changes of the base, and the rules for when one is needed.
  *
- * A change travels as an ordered entry of an active quorate view. Members store it as pending, and adopt it
- * when it is durable: on the disks of a quorum of the old and of the new base. Nobody counts by it before
- * that. A change that may have been chosen in an earlier view is proposed again before any other (Paxos: a new ballot
- * takes over the value of the highest one reported).
+ * A change is an ordered entry in an active, quorate view. Members store it as pending, and adopt it once it is durable
+ * on quorums of both the old and the new base. Until then no node counts votes against the new base alone. A change
+ * that may have been chosen in an earlier view is proposed again before any other, just as a new Paxos ballot adopts
+ * the value of the highest ballot reported.
  */
 import { type Base, byNumber, type NodeId, type Voter } from '@systole/kernel';
 import { totalVotes } from './base.ts';
 import { deviceVotesFor, type QuorumOptions } from './options.ts';
 
-/** The body of a durable entry. `base` is given whole: the entry itself proves that it was chosen. */
+/**
+ * The body of the durable entry. It includes the whole current base, which the entry's existence shows to have been
+ * chosen.
+ */
 export interface BaseChange {
   readonly base: Base;
   readonly next: Base;
@@ -20,9 +23,9 @@ interface DesiredInput {
   readonly base: Base;
   readonly options: QuorumOptions;
   readonly members: readonly NodeId[];
-  /** Nodes that left cleanly, or are about to, since this base. */
+  /** Nodes that have left cleanly, or are about to, since this base was adopted. */
   readonly left: readonly NodeId[];
-  /** The last-man-standing window has passed with these members. */
+  /** Whether the membership has been stable for the last-man-standing window. */
   readonly windowPassed: boolean;
 }
 
@@ -31,7 +34,7 @@ interface DesiredBase {
   readonly reason: string;
 }
 
-/** The base that these members should have; undefined when the present one is right. The revision is one higher. */
+/** Returns the next revision of the base that these members should have, or undefined if the current one is correct. */
 export function desiredBase({ base, options, members, left, windowPassed }: DesiredInput): DesiredBase | undefined {
   const reasons: string[] = [];
   const isVoter = (node: NodeId): boolean => base.voters.some((voter) => voter.node === node);
@@ -43,7 +46,7 @@ export function desiredBase({ base, options, members, left, windowPassed }: Desi
   );
   if (joined.length > 0) reasons.push(`joined: ${listed(joined)}`);
   if (removed.length > 0) reasons.push(`no longer configured: ${listed(removed)}`);
-  if (revoted.length > 0) reasons.push(`other votes: ${listed(revoted)}`);
+  if (revoted.length > 0) reasons.push(`votes changed: ${listed(revoted)}`);
 
   let voters: readonly Voter[] = configured;
   if (options.allowDownscale) {
@@ -60,13 +63,13 @@ export function desiredBase({ base, options, members, left, windowPassed }: Desi
     }
   }
   const deviceVotes = deviceVotesFor(voters, options);
-  if (deviceVotes !== base.deviceVotes) reasons.push(`the device's votes: ${deviceVotes}`);
+  if (deviceVotes !== base.deviceVotes) reasons.push(`device votes: ${deviceVotes}`);
   if (reasons.length === 0) return undefined;
   const next = { generation: base.generation, revision: base.revision + 1, voters, deviceVotes };
   return totalVotes(next) === 0 ? undefined : { base: next, reason: reasons.join('; ') };
 }
 
-/** Takes the leavers out, in ascending order, as long as the votes do not fall below `floor`. */
+/** Removes the departed nodes in ascending order, skipping any whose removal would take the votes below `floor`. */
 function downscaled(voters: readonly Voter[], left: readonly NodeId[], floor: number): readonly Voter[] {
   let kept = voters;
   for (const node of left.toSorted(byNumber)) {

@@ -1,9 +1,11 @@
-/** What a node remembers about quorum: on its disk across restarts, and in its promise to join another view. */
+/** Operations on the quorum memory, which a node stores on disk and includes in each promise to join a view. */
 import { type Base, byNumber, type NodeId, type QuorumMemory, type QuorumReport } from '@systole/kernel';
 import { compareBase, initialBase, isPendingFor, votersWithVotes } from './base.ts';
 import { deviceVotesFor, type QuorumOptions } from './options.ts';
 
-/** The memory of a process that starts. What was saved counts more than the configuration, which changes it by agreement. */
+/**
+ * The memory at startup. A saved base takes precedence over the configuration, which can change it only by consensus.
+ */
 export function memoryAtStart(options: QuorumOptions, saved: QuorumMemory | undefined): QuorumMemory {
   if (saved !== undefined) return { ...saved, waiting: options.waitForAll };
   const base = initialBase(options.founders, deviceVotesFor(options.founders, options));
@@ -11,8 +13,8 @@ export function memoryAtStart(options: QuorumOptions, saved: QuorumMemory | unde
 }
 
 /**
- * The newest base that these nodes know. Of equally new ones that differ (a node that has never been in a quorate view
- * starts from its configuration, which may be younger than the cluster) the base of a node that has been in one.
+ * The newest base in these memories. On a tie, the node with the higher lineage wins: a node that has never been in a
+ * quorate view takes its base from its configuration, which may be more recent than the cluster's.
  */
 export function newestBase(memories: readonly QuorumMemory[]): Base {
   return memories.reduce((newest, memory) => {
@@ -25,9 +27,10 @@ export function newestBase(memories: readonly QuorumMemory[]): Base {
 export const membersOfHighestLineage = (memories: readonly QuorumMemory[]): readonly NodeId[] =>
   memories.reduce((best, memory) => (memory.lineage > best.lineage ? memory : best)).lastQuorateMembers;
 
-/** Moves on to a newer base that is known to be chosen; a pending change that does not follow it is settled by it. */
+/** Adopts a newer base that is known to be chosen, and drops any pending change that is not its successor. */
 export function adopt(memory: QuorumMemory, base: Base): QuorumMemory {
-  // A node that never was in a quorate view has its base from its configuration: any other of that age counts more.
+  // A node that has never been in a quorate view took its base from its configuration, so it also yields to an equal
+  // revision.
   const isBetter = compareBase(base, memory.base) > 0 || (compareBase(base, memory.base) === 0 && memory.lineage === 0);
   if (!isBetter) return memory;
   const { pending, ...rest } = memory;
@@ -36,8 +39,9 @@ export function adopt(memory: QuorumMemory, base: Base): QuorumMemory {
 }
 
 /**
- * Members that may have acknowledged what they no longer know: they say so, or come with nothing to a cluster that has been
- * quorate before this view. (A new node cannot be told from one that was set up again, and has forgotten nothing that counts.)
+ * Returns the amnesic members, which may have lost state that they acknowledged. They either report that themselves, or
+ * join with no history a cluster that has been quorate before. (A new node cannot be distinguished from a reinstalled
+ * one, although it has lost nothing.)
  */
 export function forgetfulOf(reports: readonly QuorumReport[], hasHistory = isOld(reports)): readonly NodeId[] {
   return reports
@@ -45,15 +49,15 @@ export function forgetfulOf(reports: readonly QuorumReport[], hasHistory = isOld
     .map(({ node }) => node);
 }
 
-/** Whether any of them has been in a quorate view. */
+/** Whether any reporter has been in a quorate view. */
 export const isOld = (reports: readonly QuorumReport[]): boolean => reports.some(({ memory }) => memory.lineage > 0);
 
-/** An operator ends the wait of wait_for_all on this node. */
+/** Ends this node's `wait_for_all` wait, at the operator's request. */
 export const proceed = (memory: QuorumMemory): QuorumMemory => ({ ...memory, waiting: false });
 
 /**
- * An operator makes `members` the base of a new generation, without those that are missing. The missing nodes must be fenced or
- * switched off first; when they return, the newer generation wins.
+ * Forces quorum: `members` become the base of a new generation, without the missing nodes. Those must be fenced or
+ * powered off first. When they return, the newer generation wins.
  */
 export function force(memory: QuorumMemory, members: readonly NodeId[], options: QuorumOptions): QuorumMemory {
   const voters = options.voters

@@ -1,27 +1,28 @@
 /**
- * Who has what was acknowledged last, as a quorum device notes it. Its vote has no disk with the configuration behind it: two
- * views that it made quorate may have no member in common. So it notes who alone has what is newest, before anything is
- * acknowledged with its vote, and gives the vote to no view without one of them.
+ * The quorum device's *note* of which nodes have the latest acknowledged changes. The device stores no CIB, so two
+ * views that it made quorate may have no member in common. Before a change is acknowledged with the help of its vote,
+ * the device therefore notes the nodes that alone have the newest state, and afterwards votes only for views that
+ * include one of them.
  *
- * A name is not a disk: a copy of the machine may have had it meanwhile, or an old disk was brought back. So the note also has
- * the number of a view that these nodes remember (simulator, seed 1003033).
+ * A node name does not identify a disk: a clone may have used the name, or an old disk image may have been restored.
+ * The note therefore also contains the number of a view that these nodes must remember.
  *
- * Of two CIBs that of the quorate view with the higher number counts. Views without a member in common choose their numbers
- * without knowing of each other, so the device gives its vote to rising numbers only.
+ * Of two CIBs, the one from the higher-numbered quorate view wins. Disjoint views choose their numbers independently,
+ * so the device grants its vote only to increasing view numbers.
  */
 import { type Base, byNumber, type NodeId } from '@systole/kernel';
 import { sumOfVotes, totalVotes } from './base.ts';
 import { sameView, type ViewName } from './view-name.ts';
 
-/** The note, as all three devices keep it. */
+/** The note, in the form common to all three kinds of device. */
 export interface Newest {
-  /** Absent: any members with enough votes have it. */
+  /** The nodes that have the newest state. Absent if any set of members with enough votes has it. */
   readonly newestOn?: readonly NodeId[];
-  /** Who has it has been in this quorate view, or in a later one. Earlier releases do not note it. */
+  /** A node with the newest state has been in this quorate view or a later one. Older releases do not record it. */
   readonly newestSince?: number;
 }
 
-/** The note alone, of a record that has one. */
+/** Extracts the note from a record that contains one. */
 export const newestIn = ({ newestOn, newestSince }: Newest = {}): Newest => ({
   ...(newestOn === undefined ? {} : { newestOn }),
   ...(newestSince === undefined ? {} : { newestSince }),
@@ -33,45 +34,52 @@ export const isSameNewest = (a: Newest, b: Newest): boolean =>
 interface Claimant {
   readonly members: readonly NodeId[];
   readonly base: Base;
-  /** The highest quorate view that any of them has been in. */
+  /** The highest quorate view that any of the members has been in. */
   readonly lineage: number;
-  /** The operator goes on without what only absent nodes have. */
+  /** The operator has chosen to proceed without state that only absent nodes have. */
   readonly goesOnWithout?: boolean;
 }
 
 const needNoDevice = (nodes: readonly NodeId[], base: Base): boolean => 2 * sumOfVotes(base, nodes) > totalVotes(base);
 
-/** Whether a view may have the vote, as far as that goes. */
+/** Whether the note allows this view to have the vote. */
 export function mayKnowNewest({ newestOn, newestSince = 0 }: Newest, claimant: Claimant): boolean {
   const { members, base, lineage, goesOnWithout = false } = claimant;
   if (newestOn === undefined || goesOnWithout) return true;
-  // A cluster that was set up anew remembers no view of the one before it.
+  // A cluster that was rebuilt from scratch remembers no view of its predecessor, but may proceed if it needs no
+  // device.
   const remembers = lineage >= newestSince || needNoDevice(members, base);
   return remembers && members.some((node) => newestOn.includes(node));
 }
 
-/** The nodes of which one must join a view that may not have it. Where its own members are named, any other may know more. */
+/**
+ * For a denied view: the nodes of which at least one must join it. If the note names only its own members, any absent
+ * voter may have newer state.
+ */
 export function newestOutside({ newestOn = [] }: Newest, { members, base }: Claimant): readonly NodeId[] {
   const isAbsent = (node: NodeId): boolean => !members.includes(node);
   return newestOn.some(isAbsent) ? newestOn.filter(isAbsent) : base.voters.map(({ node }) => node).filter(isAbsent);
 }
 
-/** Why it may not. */
+/** The reason given for such a denial. */
 export const newestElsewhere = (newestOn: readonly NodeId[]): string =>
-  `what was acknowledged last is on node ${newestOn.join(', ')} alone`;
+  `the latest acknowledged changes are only on node ${newestOn.join(', ')}`;
 
-/** A view that may act. */
+/** A quorate view, with the progress of its members in storing its CIB. */
 export interface StoringView {
   readonly view: ViewName;
   readonly members: readonly NodeId[];
   readonly base: Base;
-  /** The members that have its CIB on disk. Absent: their release does not tell, and all count. */
+  /** The members that have stored the view's CIB. Absent for older releases, in which case all members count. */
   readonly storedOn?: readonly NodeId[];
-  /** All have it, and something is to be acknowledged that only they will have. */
+  /** All members have stored the CIB, and the view is about to acknowledge a change that only they will have. */
   readonly acknowledgesAlone?: boolean;
 }
 
-/** The note once this view may act. A view that needs the vote and changes nothing keeps nobody from having it next. */
+/**
+ * Returns the note as updated for a quorate view. A view that uses the vote but changes nothing excludes no node from
+ * getting it next.
+ */
 export function newestWith(before: Newest, view: StoringView): Newest {
   const { storedOn, base, acknowledgesAlone = false } = view;
   const { number } = view.view;
@@ -82,8 +90,8 @@ export function newestWith(before: Newest, view: StoringView): Newest {
 }
 
 /**
- * A member counts from when the view's CIB is on its disk (simulator, seed 651225). Where none of them had what is newest, an
- * operator has chosen what they have.
+ * A member is added to the note only once it has stored the view's CIB. If no member was in the previous note, an
+ * operator has chosen their state, and it replaces the old one.
  */
 function nodesWith(before: Newest['newestOn'], view: StoringView): Newest['newestOn'] {
   const { members, storedOn = members, acknowledgesAlone = false } = view;
@@ -96,13 +104,13 @@ function nodesWith(before: Newest['newestOn'], view: StoringView): Newest['newes
 export const hasMoreToNote = (noted: Newest, view: StoringView): boolean =>
   !isSameNewest(noted, newestWith(noted, view));
 
-/** The view may acknowledge what only its members will have. */
+/** Whether the note already allows the view to acknowledge changes that only its members will have. */
 export const isNotedAlone = (noted: Newest, view: StoringView): boolean =>
   !hasMoreToNote(noted, { ...view, acknowledgesAlone: true });
 
 /**
- * The number above which the members of `view` must form it anew, since another has had the vote under that one (simulator, seed
- * 651114) or is noted. Undefined: its own is the highest.
+ * Returns the number above which `view` must be re-formed, because another view with at least its number was granted
+ * the vote or is in the note. Undefined if its own number is the highest.
  */
 export function numberToExceed(
   view: ViewName,
@@ -114,6 +122,6 @@ export function numberToExceed(
   return highest >= view.number ? highest : undefined;
 }
 
-/** Why it must. */
+/** The reason given when a view must be renumbered. */
 export const numberTooLow = (mustExceed: number): string =>
-  `view ${mustExceed} has had the vote: this one is formed anew with a higher number`;
+  `view ${mustExceed} has already held the vote; forming a new view with a higher number`;

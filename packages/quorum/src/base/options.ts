@@ -1,28 +1,29 @@
 /**
- * What an operator may set about quorum, and which settings go together.
+ * Quorum settings and their validation.
  *
- * votequorum accepts nearly every combination and disables one half of it with a line in the log. Here a combination
- * that cannot mean what was intended is refused with the reason, and everything left has one meaning.
+ * Corosync's votequorum accepts nearly any combination, and disables one of two conflicting settings with only a log
+ * message. Here a contradictory combination is rejected with a reason, so every accepted configuration has exactly one
+ * meaning.
  */
 import { byNumber, fail, type NodeId, ok, type Result, type Voter } from '@systole/kernel';
 
-/** Which node decides when both halves have the same number of votes. A list is tried in its order. */
+/** The node that decides a tie between two partitions with equal votes. A list is tried in order. */
 export type TieBreaker = 'lowest' | 'highest' | readonly NodeId[];
 
 export interface DeviceSettings {
   readonly kind: 'arbiter' | 'disk' | 'http';
-  /** Default: 1 for ffsplit, voters' votes − 1 for last_man_standing. */
+  /** Defaults to 1 for `ffsplit`, and to the nodes' total votes − 1 for `last_man_standing`. */
   readonly votes?: number;
-  /** Default ffsplit. */
+  /** Defaults to `ffsplit`. */
   readonly algorithm?: 'ffsplit' | 'lastManStanding';
   readonly tieBreaker?: TieBreaker;
 }
 
-/** As an operator writes them; every field but the voters may be left out. */
+/** The settings as the operator writes them. Only `voters` is required. */
 export interface QuorumSettings {
   /** Every configured node with its votes. */
   readonly voters: readonly Voter[];
-  /** The floor for `allowDownscale`; default the sum of all votes, so that nothing shrinks. */
+  /** The minimum total votes under `allowDownscale`. Defaults to the sum of all votes, so that nothing shrinks. */
   readonly expectedVotes?: number;
   readonly twoNode?: boolean;
   readonly waitForAll?: boolean;
@@ -33,11 +34,12 @@ export interface QuorumSettings {
   readonly device?: DeviceSettings;
   readonly dynamicDevice?: boolean;
   /**
-   * The nodes that a cluster without a memory is founded by; default all. A node added to a running cluster is no
-   * founder: it votes once the members have agreed to that, so that several added at once are no cluster of their own.
+   * The nodes that form the initial base of a new cluster; by default all. A node added to a running cluster is not a
+   * founder. It votes only after the members have agreed to that, so several nodes added at once cannot form a cluster
+   * of their own.
    */
   readonly founders?: readonly NodeId[];
-  /** A node's name for reasons and warnings; default its number. */
+  /** Maps a node id to the name used in reasons and warnings. Defaults to the id itself. */
   readonly nameOf?: (node: NodeId) => string;
 }
 
@@ -48,7 +50,7 @@ export interface DeviceOptions {
   readonly tieBreaker: TieBreaker;
 }
 
-/** Settings with their defaults filled in and checked against each other. */
+/** Validated settings with defaults applied. */
 export interface QuorumOptions {
   readonly voters: readonly Voter[];
   readonly expectedVotes: number;
@@ -66,14 +68,16 @@ export interface QuorumOptions {
 
 interface CheckedOptions {
   readonly options: QuorumOptions;
-  /** Allowed, but the operator should know: a sentence each. */
+  /** Warnings about settings that are allowed but risky, one sentence each. */
   readonly warnings: readonly string[];
 }
 
-const LAST_MAN_STANDING_WINDOW_DEFAULT_MS = 10_000; // as votequorum
+const LAST_MAN_STANDING_WINDOW_DEFAULT_MS = 10_000; // the same default as votequorum
 const VOTES_MAX = 255;
 
-/** Fails with every reason at once, each a sentence that names the settings and what to do. */
+/**
+ * Validates the settings and applies defaults. On failure, returns all problems, each naming the setting and the fix.
+ */
 export function quorumOptions(settings: QuorumSettings): Result<CheckedOptions, readonly string[]> {
   const options = withDefaults(settings);
   const refusals = [...invalidValues(settings, options), ...refusedCombinations(settings, options)];
@@ -118,19 +122,19 @@ function invalidValues(settings: QuorumSettings, options: QuorumOptions): readon
   if (twice !== undefined) problems.push(`node ${twice} is listed twice`);
   for (const { node, votes } of options.voters) {
     if (!Number.isInteger(votes) || votes < 0 || votes > VOTES_MAX) {
-      problems.push(`node ${node} has ${votes} votes; a whole number from 0 to ${VOTES_MAX} is possible`);
+      problems.push(`node ${node} has ${votes} votes; use an integer from 0 to ${VOTES_MAX}`);
     }
   }
   if (sum === 0) problems.push('no node has a vote, so there could never be quorum; give at least one node votes: 1');
   if (!Number.isInteger(options.expectedVotes) || options.expectedVotes < 1) {
-    problems.push(`expected_votes is ${options.expectedVotes}; a whole number from 1 is possible`);
+    problems.push(`expected_votes is ${options.expectedVotes}; use an integer of at least 1`);
   } else if (options.expectedVotes > sum) {
     problems.push(
-      `expected_votes is ${options.expectedVotes}, but the listed nodes have ${sum} votes together; list every node`,
+      `expected_votes is ${options.expectedVotes}, but the listed nodes have only ${sum} votes in total; list every node`,
     );
   }
   if (sum > 0 && options.founders.every(({ votes }) => votes === 0))
-    problems.push('no founder of the cluster has a vote');
+    problems.push('no founding node has a vote');
   for (const list of [settings.autoTieBreaker, settings.device?.tieBreaker]) {
     if (typeof list !== 'object') continue;
     const unknown = list.find((node) => !nodes.includes(node));
@@ -139,7 +143,7 @@ function invalidValues(settings: QuorumSettings, options: QuorumOptions): readon
   }
   const deviceVotes = settings.device?.votes;
   if (deviceVotes !== undefined && (!Number.isInteger(deviceVotes) || deviceVotes < 1 || deviceVotes > VOTES_MAX)) {
-    problems.push(`the device has ${deviceVotes} votes; a whole number from 1 to ${VOTES_MAX} is possible`);
+    problems.push(`the device has ${deviceVotes} votes; use an integer from 1 to ${VOTES_MAX}`);
   }
   return problems;
 }
@@ -158,21 +162,21 @@ function refusedCombinations(settings: QuorumSettings, options: QuorumOptions): 
     }
     if (options.lastManStanding) {
       problems.push(
-        'last_man_standing means nothing with two_node, where one vote is already enough; turn one of them off',
+        'last_man_standing has no effect with two_node, where one vote is already enough; turn one of them off',
       );
     }
-    if (options.allowDownscale) problems.push('two_node and allow_downscale exclude each other; turn one of them off');
+    if (options.allowDownscale) problems.push('two_node and allow_downscale are mutually exclusive; turn one of them off');
     if (options.device !== undefined) problems.push('a quorum device replaces two_node; turn two_node off');
   }
   if (options.device !== undefined) {
     if (options.autoTieBreaker !== undefined) {
       problems.push(
-        'a quorum device already breaks ties; turn auto_tie_breaker off (the device has a tie_breaker of its own)',
+        'a quorum device already breaks ties; turn auto_tie_breaker off (the device has its own tie_breaker setting)',
       );
     }
     if (options.lastManStanding && settings.dynamicDevice === false) {
       problems.push(
-        'last_man_standing with a quorum device needs dynamic_device, else the shrinking base keeps the device’s votes',
+        'last_man_standing with a quorum device requires dynamic_device; otherwise the device keeps its votes as the cluster shrinks',
       );
     }
   } else if (settings.dynamicDevice === true) {
@@ -185,18 +189,18 @@ export function quorumWarnings(settings: Omit<QuorumSettings, 'voters'>): readon
   const warnings: string[] = [];
   if (settings.twoNode === true && settings.waitForAll === false) {
     warnings.push(
-      'two_node without wait_for_all: a node that starts alone fences the other, which does the same when it is back, as long as they do not see each other',
+      'two_node without wait_for_all risks a fencing loop: while the nodes cannot reach each other, each one fences the other when it starts',
     );
   }
   if (settings.lastManStanding === true && settings.waitForAll === false) {
     warnings.push(
-      'last_man_standing without wait_for_all: a node left behind may act on an old base after a restart of all',
+      'last_man_standing without wait_for_all: after a full cluster restart, an outdated node may gain quorum with an old set of voters',
     );
   }
   return warnings;
 }
 
-/** How many votes the device has beside these voters: none while their sum is odd, if it is dynamic. */
+/** The device's votes for this set of voters. A dynamic device has none while the voters' total is odd. */
 export function deviceVotesFor(voters: readonly Voter[], options: QuorumOptions): number {
   if (options.device === undefined) return 0;
   const sum = voters.reduce((total, voter) => total + voter.votes, 0);

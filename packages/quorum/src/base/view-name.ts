@@ -1,4 +1,7 @@
-/** How a view of the membership is named to an arbiter or a witness: its number, and a hash that tells apart views of equal number. */
+/**
+ * Identifies a membership view to an arbiter or witness: its number, and a hash that distinguishes views with the same
+ * number.
+ */
 export interface ViewName {
   readonly number: number;
   readonly hash: number;

@@ -1,16 +1,18 @@
 /**
- * May this view act? A pure function of what all its members reported, so that every member comes to the same answer.
+ * The quorum decision for a view. It is a pure function of the members' reports, so every member reaches the same
+ * result.
  *
- * Each member tells, when it promises to join a view, which base of voters it knows, which change of it may be under
- * way, and when it last was in a quorate view. The newest base counts. While a change of it may be under way the view
- * needs enough votes of both (the joint rule): another view may already act on the changed one.
+ * Each member's promise reports the base that it knows, any pending change to it, and its last quorate view. The newest
+ * base applies. While a change is pending, the view needs a quorum of both the old and the new base (joint consensus),
+ * because another view may already be acting on the new one.
  *
- * What is acknowledged is on the disks of a quorum, and any two of those have a member in common. That holds only while
- * this member remembers. So where some have forgotten, the view may act only if they and those who are absent are not
- * enough for a quorum of their own: else one of the absent may be the only one who knows what was acknowledged last.
+ * Every acknowledged change is on the disks of a quorum, and any two quorums intersect. That helps only if the node in
+ * the intersection still has its data. If some members are amnesic, the view may therefore act only if the amnesic and
+ * absent nodes together are not a quorum. Otherwise an absent node may hold the only copy of the latest acknowledged
+ * change.
  *
- * Differences from votequorum, on purpose: the tie breaker wants exactly half, never half − 1; `waiting` is set only
- * when a process starts; a changed base survives restarts.
+ * Deliberate differences from votequorum: the tie breaker requires exactly half of the votes, never half − 1; `waiting`
+ * is set only at process start; and a changed base survives restarts.
  */
 import {
   type Base,
@@ -24,45 +26,48 @@ import { bindingPending, describeBase, sumOfVotes, totalVotes, votersWithVotes, 
 import { forgetfulOf, membersOfHighestLineage, newestBase } from '../base/memory.ts';
 import type { QuorumOptions, TieBreaker } from '../base/options.ts';
 
-/** How the votes of one base count for a set of nodes. */
+/** The result of counting a set of nodes against one base. */
 interface Tally {
   readonly base: Base;
   readonly got: number;
-  /** The fewest votes that suffice here; half of the total when the tie breaker helps. */
+  /** The minimum number of votes required. Half of the total if the tie breaker applies. */
   readonly needed: number;
   readonly total: number;
   readonly enough: boolean;
   readonly by: 'majority' | 'twoNode' | 'tieBreaker' | 'none';
 }
 
-/** The votes, and what they are counted against; `ok` is all but the lease. */
+/** The decision and the counts behind it. `ok` covers everything except the lease. */
 interface Verdict {
   readonly ok: boolean;
   readonly base: Base;
   readonly pending?: PendingBase;
   readonly tally: Tally;
   readonly pendingTally?: Tally;
-  /** Enough votes, but every member waits for all voters, and these have not been seen. */
+  /** The absent voters that block quorum because every member is still in `wait_for_all`. */
   readonly waitingFor: readonly NodeId[];
-  /** Enough votes, but members have forgotten what they acknowledged, and one of these may be the only one to know it. */
+  /**
+   * The absent voters that block quorum because members are amnesic and one of these may hold the only copy of a
+   * change.
+   */
   readonly mayKnowMore: readonly NodeId[];
-  /** One sentence for status and log: the votes, the threshold, and why or why not. */
+  /** A sentence for status output and logs: the votes, the threshold and the reason. */
   readonly reason: string;
 }
 
 interface VerdictInput {
   readonly members: readonly NodeId[];
-  /** One from each member. */
+  /** One report per member. */
   readonly reports: readonly QuorumReport[];
-  /** The cluster had been quorate before this view; by the reports unless given. */
+  /** Whether the cluster was quorate before this view. Derived from the reports by default. */
   readonly hasHistory?: boolean;
   readonly options: QuorumOptions;
   readonly deviceGranted: boolean;
-  /** The device gives its vote to no view without one of these: only they have what was acknowledged last. */
+  /** The only nodes with the latest acknowledged changes. The device votes for no view that excludes all of them. */
   readonly newestOn?: readonly NodeId[];
 }
 
-/** Decides at the activation of a view, and again when the device's answer or the base changes. */
+/** Decides quorum. Called when a view is activated, and whenever the device's verdict or the base changes. */
 export function decide(input: VerdictInput): Verdict {
   const { members, reports, hasHistory, options, deviceGranted, newestOn = [] } = input;
   const memories = reports.map((report) => report.memory);
@@ -99,11 +104,11 @@ export function decide(input: VerdictInput): Verdict {
 }
 
 /**
- * Whether `nodes` carry enough votes of the base and of every change of it that may have been chosen.
+ * Whether `nodes` have a quorum of the base and of any change to it that may have been chosen. Used for the lease, for
+ * durable entries and for choosing merge targets.
  *
- * For the lease, for durable entries and for choosing whom to merge with. A tie is broken by the members of the last
- * quorate view this node was in; inside a quorate view that is this view, which its memory says. (With an older one a
- * stale remainder and a new view could both break the tie.)
+ * The tie breaker is looked up among the members of this node's last quorate view, which inside a quorate view is that
+ * view itself. With an older view, a stale remnant and a new view could both win the tie.
  */
 export function enoughVotes(
   nodes: readonly NodeId[],
@@ -123,7 +128,7 @@ interface TallyInput {
   readonly base: Base;
   readonly options: QuorumOptions;
   readonly deviceGranted: boolean;
-  /** The view whose members a tie breaker's list is looked up in. */
+  /** The members among which a tie-breaker list is resolved. */
   readonly tieFrom: readonly NodeId[];
 }
 
@@ -142,7 +147,7 @@ export function tally({ members, base, options, deviceGranted, tieFrom }: TallyI
   return { base, got, needed: helped ? total / 2 : majority, total, enough: false, by: 'none' };
 }
 
-/** The node that decides a tie in this base, if the options have one. */
+/** The node that decides a tie in this base, if a tie breaker is configured. */
 function tieBreakerNode(setting: TieBreaker | undefined, base: Base, tieFrom: readonly NodeId[]): NodeId | undefined {
   if (setting === undefined) return undefined;
   const voters = votersWithVotes(base);
@@ -159,8 +164,8 @@ function forgottenReason(
 ): string {
   const named = (nodes: readonly NodeId[]): readonly string[] => nodes.map(nameOf).toSorted();
   const [who, whom] = [named(forgetful).join(' and '), named(absent).join(' or ')];
-  const have = forgetful.length === 1 ? 'has all that it has' : 'have all that they have';
-  return `${got} of ${total} votes would do, but ${who} no longer ${have} acknowledged, and the newest configuration may be on ${whom} alone: switch on ${whom}; "systole quorum force" goes on without`;
+  const have = forgetful.length === 1 ? 'has' : 'have';
+  return `${got} of ${total} votes would be enough, but ${who} ${have} lost acknowledged data, and the newest configuration may exist only on ${whom}: start ${whom}, or run "systole quorum force" to continue without it`;
 }
 
 function elsewhereReason(
@@ -169,7 +174,7 @@ function elsewhereReason(
   { nameOf }: QuorumOptions,
 ): string {
   const whom = newestOn.map(nameOf).toSorted().join(' or ');
-  return `${got} of ${total} votes, ${needed} needed; the device keeps its vote, since the last acknowledged changes are on ${whom} alone: switch on ${whom}; "systole quorum proceed" goes on without these changes`;
+  return `${got} of ${total} votes, ${needed} needed; the quorum device withholds its vote because the latest acknowledged changes exist only on ${whom}: start ${whom}, or run "systole quorum proceed" to continue without these changes`;
 }
 
 function reasonFor(
@@ -188,11 +193,11 @@ function reasonFor(
   const ofDevice = deviceGranted ? ', with the device’s vote' : ', without the device’s vote';
   const device = now.base.deviceVotes === 0 ? '' : ofDevice;
   if (waitingFor.length > 0) {
-    return `${votes} would do, but since its start no member has seen all voters (wait_for_all): waiting for ${names(waitingFor)}; "systole quorum proceed" ends the wait`;
+    return `${votes} would be enough, but no member has seen all voters since it started (wait_for_all): waiting for ${names(waitingFor)}; run "systole quorum proceed" to stop waiting`;
   }
   if (!now.enough) return `${votes}, ${now.needed} needed${device}`;
   if (next !== undefined && !next.enough) {
-    return `${votes} of the present base, but a change to ${describeBase(next.base, options.nameOf)} may be under way, and of that it has ${next.got} of ${next.total}, ${next.needed} needed`;
+    return `${votes} of the current voters, but a change to ${describeBase(next.base, options.nameOf)} may be in progress, of which this partition has ${next.got} of ${next.total}, ${next.needed} needed`;
   }
   if (now.by === 'twoNode') return `${votes}: one is enough with two_node`;
   if (now.by === 'tieBreaker') return `${votes}: exactly half, and the tie breaker is among the members`;

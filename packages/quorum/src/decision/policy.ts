@@ -1,9 +1,10 @@
 /**
- * The rules of quorum as one object that messaging plugs in: pure functions of the memory and the view they are given.
+ * The quorum rules, packaged as the policy object that messaging calls. Every method is a pure function of its
+ * arguments.
  *
- * Messaging carries the memories in promises and installations, saves them, measures the lease and
- * orders changes of the base; this package answers. It satisfies messaging's `QuorumPolicy` by its shape alone, so that
- * neither package imports the other.
+ * Messaging carries the memories in promises and installations, saves them, maintains the lease and orders changes of
+ * the base. This package makes the decisions. It satisfies messaging's `QuorumPolicy` structurally, so neither package
+ * imports the other.
  */
 import type { NodeId, PendingBase, QuorumMemory, QuorumReport } from '@systole/kernel';
 import { bindingPending, isPendingFor, votesOf } from '../base/base.ts';
@@ -13,7 +14,7 @@ import { decide, enoughVotes, tally } from './decide.ts';
 import { adopt, forgetfulOf, isOld, memoryAtStart } from '../base/memory.ts';
 import type { QuorumOptions } from '../base/options.ts';
 
-/** As much of a membership view as quorum looks at. */
+/** The part of a membership view that quorum needs. */
 interface QuorumView {
   readonly tag: { readonly number: number };
   readonly members: readonly { readonly node: NodeId }[];
@@ -22,9 +23,9 @@ interface QuorumView {
 interface QuorumDecisionInput {
   readonly view: QuorumView;
   readonly self: NodeId;
-  /** One a member, in the view's order, as the installation carried them. */
+  /** One report per member, in view order, as carried by the installation. */
   readonly reports: readonly QuorumReport[];
-  /** This node's present memory, which takes the place of its own report. */
+  /** This node's current memory, which supersedes its own report. */
   readonly memory: QuorumMemory;
   readonly deviceGranted: boolean;
   readonly newestOn?: readonly NodeId[];
@@ -36,9 +37,9 @@ export interface QuorumDecision {
   readonly votes: number;
   readonly needed: number;
   readonly total: number;
-  /** What this node remembers from now on. */
+  /** This node's new memory. */
   readonly memory: QuorumMemory;
-  /** False with two_node, where the other side may hold quorum as well. */
+  /** False with `two_node`, where the other partition may hold quorum too. */
   readonly exclusive: boolean;
   readonly pending?: PendingBase;
 }
@@ -87,7 +88,7 @@ function decideFor(input: QuorumDecisionInput, options: QuorumOptions): QuorumDe
   const { view, self, memory, deviceGranted, newestOn } = input;
   const members = view.members.map(({ node }) => node);
   const reports = input.reports.map((report) => (report.node === self ? { node: self, memory } : report));
-  // This node's memory may say by now that it was in a quorate view: in this one, and the others as well.
+  // Use the original reports: this node's current memory may already record this very view as quorate.
   const hasHistory = isOld(input.reports);
   const {
     ok,
@@ -104,7 +105,7 @@ function decideFor(input: QuorumDecisionInput, options: QuorumOptions): QuorumDe
     lineage: Math.max(adopted.lineage, view.tag.number),
     lastQuorateMembers: members.toSorted((a, b) => a - b),
     waiting: false,
-    // Until it has the CIB of this view on its disk, what it can tell of the cluster is as little as before.
+    // The node stays amnesic until it has stored the CIB of this view.
     ...(forgetfulOf(reports, hasHistory).includes(self) ? { hasForgotten: true as const } : {}),
   };
   return {
@@ -119,23 +120,27 @@ function decideFor(input: QuorumDecisionInput, options: QuorumOptions): QuorumDe
   };
 }
 
-/** An unfinished change of this or an earlier view comes first (rule 4 in DESIGN.md), and only then what is desired. */
+/** Proposes an unfinished change from an earlier view first (rule 4 in DESIGN.md), and only then a new one. */
 function proposeChange(context: QuorumChangeContext, now: number, options: QuorumOptions): Uint8Array | undefined {
   const { view, memory, reports, left, activeSince } = context;
   const { base } = memory;
   const members = view.members.map(({ node }) => node);
   const unfinished = bindingPending(base, [memory.pending, ...reports.map((report) => report.memory.pending)]);
-  if (unfinished?.viewNumber === view.tag.number) return undefined; // on its way
+  if (unfinished?.viewNumber === view.tag.number) return undefined; // already in progress in this view
   if (unfinished !== undefined) return encodeChange({ base, next: unfinished.base });
   const windowPassed = now - activeSince >= options.lastManStandingWindowMs;
   const next = desiredBase({ base, options, members, left, windowPassed })?.base;
   if (next === undefined) return undefined;
-  // Only a base in which these members still are a quorum, the device apart: growing must not end what grows.
+  // Propose only a base in which these members, with the device's vote, are still a quorum. Growth must not cost
+  // quorum.
   const count = tally({ members, base: next, options, deviceGranted: true, tieFrom: memory.lastQuorateMembers });
   return count.enough ? encodeChange({ base, next }) : undefined;
 }
 
-/** Rule 2 in DESIGN.md: adopt what the entry proves, then keep the change as pending; within one view the first one stays. */
+/**
+ * Rule 2 in DESIGN.md: adopts the base that the entry shows to be chosen, then keeps the change as pending. Within one
+ * view, the first change wins.
+ */
 function changeReceived(body: Uint8Array, memory: QuorumMemory, view: QuorumView): QuorumMemory {
   const change = decodeChange(body);
   if (change === undefined) return memory;

@@ -1,42 +1,51 @@
 /**
- * What sites and arbiters say to each other about tickets. JSON inside sealed datagrams; the decoder takes anything.
+ * Ticket messages between sites and arbiters: JSON inside encrypted datagrams. The decoder accepts arbitrary input
+ * safely.
  *
- * A *loan* is what a voter has agreed to: this ticket is with that site, for a time that each `ask` begins anew. Its `term`
- * grows with each loan, so that nothing that was said about an earlier one counts any more.
+ * A *lease* is a voter's grant of one ticket to one site for a limited time, which each `ask` renews. Every new lease
+ * has a higher `term`, so messages about earlier leases are ignored.
  */
 
-/** A site wants a ticket, or wants to keep it. */
+/** A site's request to acquire or renew a ticket. */
 export interface TicketAsk {
   readonly type: 'ask';
   readonly ticket: string;
   readonly site: string;
   readonly term: number;
-  /** Of this site's DC, growing; the answer repeats it, so that the time counts from when this was sent. */
+  /**
+   * An increasing request number. The answer echoes it, so that the lease can be measured from when the request was
+   * sent.
+   */
   readonly number: number;
   readonly lengthMs: number;
-  /** So long after the end of its time another site must wait: what needs the ticket is being stopped then. */
+  /**
+   * How long other sites must wait after the lease expires, so that the resources that depend on the ticket can stop.
+   */
   readonly afterMs: number;
-  /** An operator has given the ticket to this site, or it has it. Without this, one that was never granted, or revoked, is not lent. */
+  /**
+   * An operator has granted the ticket to this site, or the site already holds it. Required for a ticket that was
+   * revoked or never granted.
+   */
   readonly isEntitled?: true;
   /**
-   * The site could not stop what needs the ticket, so the loan must not expire. The value is the `number` of the first ask that
-   * had this pin: only a later ask removes it. Voters of earlier releases ignore it.
+   * The site could not stop the dependent resources, so the lease must not expire. The value is the `number` of the
+   * first request with this pin; only a later request can remove it. Voters of older releases ignore it.
    */
   readonly pin?: number;
   /** An operator has confirmed that nothing runs at the site that has pinned the ticket. */
   readonly isForced?: true;
 }
 
-/** A site has stopped what needs the ticket, and gives it back, or did not get it from enough voters. */
+/** Releases a ticket, after the site has stopped the dependent resources or has failed to get a majority. */
 export interface TicketReturn {
   readonly type: 'return';
   readonly ticket: string;
   readonly site: string;
   readonly term: number;
   readonly number: number;
-  /** For this site alone, for the length of a loan. */
+  /** Reserves the ticket for this site for one lease period. */
   readonly to?: string;
-  /** Nobody is to take it before an operator grants it again. */
+  /** No site may acquire the ticket until an operator grants it again. */
   readonly isRevoked?: true;
 }
 
@@ -44,30 +53,34 @@ export interface TicketAnswer {
   readonly type: 'answer';
   readonly ticket: string;
   readonly number: number;
-  /** Who answers. */
+  /** The name of the answering voter. */
   readonly voter: string;
   readonly vote: 'lent' | 'refused' | 'returned';
-  /** The highest that this voter knows: a new loan needs a higher one. */
+  /** The highest term that this voter knows. A new lease needs a higher one. */
   readonly term: number;
-  /** With `refused`: who has it, or had it last, and for how long at least nobody else gets it. */
+  /**
+   * For `refused`: the current or last holder. `leftMs` is the minimum time before another site can acquire the ticket.
+   */
   readonly site?: string;
   readonly leftMs?: number;
-  /** With `refused`: only an operator gives it to a site. */
+  /** For `refused`: the ticket must be granted by an operator. */
   readonly isRevoked?: true;
-  /** The voter's loan is pinned: to the asking site with `lent`, to `site` with `refused`. */
+  /** The voter's lease is pinned: to the requesting site for `lent`, to `site` for `refused`. */
   readonly isPinned?: true;
 }
 
 export type TicketMessage = TicketAsk | TicketReturn | TicketAnswer;
 
 const bytesMax = 1024;
-/** Longer loans than a day would leave a service without a site for as long. */
+/**
+ * Upper bound on durations in a message. A lease longer than a day could leave a service without a site for that long.
+ */
 const timeMax = 25 * 3_600_000;
 
 export const encodeTicketMessage = (message: TicketMessage): Uint8Array =>
   new TextEncoder().encode(JSON.stringify(message));
 
-/** Undefined for anything that is not a whole message. */
+/** Returns undefined unless the input is a complete, valid message. */
 export function decodeTicketMessage(bytes: Uint8Array): TicketMessage | undefined {
   const given = parsed(bytes);
   if (given === undefined) return undefined;

@@ -1,43 +1,44 @@
 /**
- * The tickets of one site, as its DC manages them: asks the voters for them, renews them, gives them back, and has a vote
- * itself. All that must outlive this DC is in the site's CIB, which the owner shows (`look`) and changes (`change`).
+ * Ticket management on a site's DC. It acquires, renews and releases leases, and is a voter itself. All state that must
+ * outlive the DC is in the site's CIB, which the caller supplies with `observe` inputs and updates on `change` effects.
  *
- * A ticket is held as long as a majority of the voters has lent it. Each loan counts from before the voter was asked. The CIB
- * says until when by the wall clock, so that every member knows; this DC also counts by its own clock, and revokes.
+ * A site holds a ticket while a majority of the voters have leased it to that site. Each lease is measured from before
+ * the request was sent. The CIB records the wall-clock expiry time, so every member knows it. The DC also tracks it on
+ * its monotonic clock, and revokes the ticket when it expires.
  *
- * Letting a loan expire is safe only if the loss policy then stops the service. While it could not, the site has the voters pin
- * the loan, and takes the ticket up again if it has lapsed here meanwhile.
+ * Letting a lease expire is safe only if the loss policy then stops the service. While it could not, the site asks the
+ * voters to pin the lease, and reacquires the ticket if it has expired locally in the meantime.
  */
 import type { TicketAnswer, TicketAsk, TicketMessage, TicketReturn } from './messages.ts';
 import { type TicketLoan, TicketVoter } from './voter.ts';
 
-/** What an operator has asked of a ticket, and has not come about yet. */
+/** An operator's pending command for a ticket. */
 export type TicketOrder =
-  /** `isForced`: also if another site has pinned it. */
+  /** With `isForced`, acquires the ticket even if another site has pinned it. */
   | { readonly type: 'grant'; readonly isForced?: true }
   | { readonly type: 'revoke' }
-  /** To another site, as soon as what needs it has stopped here. */
+  /** Moves the ticket to another site once the dependent resources have stopped here. */
   | { readonly type: 'move'; readonly to: string };
 
-/** A ticket as the site's CIB has it. */
+/** A ticket's state in the site's CIB. */
 export interface SiteTicket {
   readonly id: string;
   readonly isGranted: boolean;
   readonly isStandby: boolean;
-  /** Of the loan that it was granted with last; absent: never by voters. */
+  /** The term of the last lease under which the ticket was granted. Absent if the voters have never granted it. */
   readonly term?: number;
-  /** Milliseconds since 1970. */
+  /** When the lease expires, in milliseconds since the Unix epoch. */
   readonly expiresAt?: number;
   readonly order?: TicketOrder;
   /** This site's own vote. */
   readonly loan?: TicketLoan;
-  /** Something that needs it runs, or may run. */
+  /** A resource that depends on the ticket is running, or may be. */
   readonly isInUse: boolean;
-  /** If the ticket were lost, its loss policy could not stop what needs it. */
+  /** If the ticket were lost, its loss policy could not stop the dependent resources. */
   readonly needsPin?: boolean;
   /** A majority of the voters has confirmed the pin. */
   readonly isPinned?: boolean;
-  /** The site takes it by itself when no other has it. */
+  /** The site acquires the ticket automatically when no other site holds it. */
   readonly isAutomatic: boolean;
 }
 
@@ -47,11 +48,11 @@ export interface SiteView {
   readonly tickets: readonly SiteTicket[];
   readonly lengthMs: number;
   readonly afterMs: number;
-  /** Milliseconds since 1970. */
+  /** The current wall-clock time, in milliseconds since the Unix epoch. */
   readonly wall: number;
 }
 
-/** What is to be different in the CIB; null removes. */
+/** A change to a ticket's state in the CIB. `null` deletes a field. */
 export interface TicketChange {
   readonly isGranted?: boolean;
   readonly isStandby?: boolean;
@@ -60,15 +61,18 @@ export interface TicketChange {
   readonly expiresAt?: number | null;
   readonly order?: null;
   readonly loan?: TicketLoan;
-  /** What became of the order, or of the ticket, for who looks. */
+  /** For the operator: the outcome of the command, or what happened to the ticket. */
   readonly note?: string | null;
 }
 
 export type SiteInput =
-  /** To be given at each change of the CIB or of who acts, before anything else. */
+  /** The current state. Must be supplied, before any other input, whenever the CIB or `isActing` changes. */
   | { readonly type: 'look'; readonly view: SiteView }
   | { readonly type: 'message'; readonly message: TicketMessage }
-  /** A change is durable and the CIB that was shown since has it, or it will never be. */
+  /**
+   * A change has completed. If `isDone`, it is durable and included in the state last supplied; otherwise it will never
+   * be applied.
+   */
   | { readonly type: 'changed'; readonly number: number; readonly isDone: boolean }
   | { readonly type: 'tick' };
 
@@ -85,45 +89,45 @@ interface HeldTicket {
 
 export interface SiteOptions {
   readonly self: string;
-  /** All that have a vote, this site included. */
+  /** All voters, including this site. */
   readonly voters: readonly string[];
 }
 
-/** Who does not answer is asked again after so long. */
+/** Retry interval for voters that do not answer. */
 const againMs = 1000;
-/** A ticket that was not lent by enough voters in this time is given back, and asked for again later. */
+/** If a majority has not answered within this time, the ticket is released and requested again later. */
 const patienceMs = 5000;
-/** Renewed so often within its time. */
+/** Number of renewals per lease period. */
 const renewals = 3;
-/** Sites that want the same ticket do not ask again at the same time. */
+/** Backoff per position in the voter list, so that competing sites do not retry simultaneously. */
 const apartMs = 3000;
 
-/** One term: from the first question to the end of the loan. */
+/** The state of one term, from the first request until the lease ends. */
 interface Term {
   readonly term: number;
-  /** An operator has given it to this site, or the site has it. */
+  /** An operator has granted the ticket to this site, or the site already holds it. */
   isEntitled: boolean;
-  /** Nobody was to take it by itself. */
+  /** Before this term, the ticket could be granted only by an operator. */
   readonly wasClosed: boolean;
   readonly since: number;
   returnedSince?: number;
-  /** When what each voter has lent ends, by this node's clock. */
+  /** When each voter's lease expires, on this node's monotonic clock. */
   readonly lentUntil: Map<string, number>;
   readonly refused: Map<string, TicketAnswer>;
   readonly returned: Set<string>;
-  /** When each question was asked. */
+  /** The send time of each request, by request number. */
   readonly askedAt: Map<number, number>;
   nextAt: number;
-  /** The pin that asks carry now, and the voters that have confirmed it. */
+  /** The pin that requests currently carry, and the voters that have confirmed it. */
   pin?: { readonly number: number; readonly confirmed: Set<string> } | undefined;
-  /** Of a loan that another DC had asked for, by the CIB. */
+  /** The expiry time, according to the CIB, of a lease that a previous DC acquired. */
   readonly knownUntil: number;
 }
 
 interface Changing {
   readonly number: number;
   readonly loan: TicketLoan | undefined;
-  /** Of the question that the loan answers. */
+  /** The number of the request that the lease answers. */
   readonly asked: number;
   readonly then: (() => void) | undefined;
 }
@@ -133,15 +137,15 @@ export class SiteTickets {
   #view: SiteView | undefined;
   #voter: TicketVoter | undefined;
   readonly #terms = new Map<string, Term>();
-  /** Tickets are not asked for before. */
+  /** The end of each ticket's backoff, before which it is not requested. */
   readonly #restUntil = new Map<string, number>();
-  /** Changes under way, by ticket: nothing else is done with it meanwhile. */
+  /** CIB changes in progress, by ticket. Nothing else is done with a ticket until its change completes. */
   readonly #changing = new Map<string, Changing>();
-  /** Of any loan, as refusals tell it. */
+  /** The highest term seen for each ticket, including in refusals. */
   readonly #highest = new Map<string, number>();
   #effects: SiteEffect[] = [];
   #now = 0;
-  /** Grows over DCs as well, or an answer to the one before could count here. */
+  /** The request counter. It must keep increasing across DCs, or an answer to a previous DC could be accepted here. */
   #number: number;
 
   constructor(options: SiteOptions, firstNumber: number) {
@@ -170,7 +174,7 @@ export class SiteTickets {
     return this.#effects;
   }
 
-  /** When a `tick` is due; undefined: only news matters. */
+  /** When the next `tick` is due; undefined if no timer is needed. */
   wakeAt(now: number): number | undefined {
     if (this.#view?.isActing !== true || this.#view.tickets.length === 0) return undefined;
     const times = this.#view.tickets.flatMap(({ id }) => {
@@ -180,13 +184,13 @@ export class SiteTickets {
     return Math.min(now + againMs, ...times.filter((at) => at > now));
   }
 
-  /** What this site has, and who has lent it, for status. */
+  /** For status output: the tickets that this site holds, and the voters that have granted them. */
   held(now: number): readonly HeldTicket[] {
     return (this.#view?.tickets ?? []).flatMap(({ id, isGranted }) => {
       const term = this.#terms.get(id);
       if (!isGranted || term === undefined) return [];
       const lentBy = this.#lentBy(term, now);
-      // A new DC has yet to ask.
+      // A new DC has not had time to contact the voters.
       const isNew = now - term.since < patienceMs;
       const missing = isNew ? [] : this.#options.voters.filter((voter) => !lentBy.includes(voter));
       return [{ id, lentBy, missing, leftMs: Math.max(0, Math.floor(this.#heldUntil(term) - now)) }];
@@ -215,7 +219,7 @@ export class SiteTickets {
   }
 
   #vote(message: TicketAsk | TicketReturn, now: number): void {
-    // While something is written the question is left: it comes again.
+    // Ignore the request while a change is being written. The sender will retry.
     if (this.#voter === undefined || this.#changing.has(message.ticket)) return;
     const vote = this.#voter.take(message, now);
     if (vote?.loan === undefined) {
@@ -230,20 +234,23 @@ export class SiteTickets {
   #go(ticket: SiteTicket, now: number): void {
     if (this.#changing.has(ticket.id)) return;
     const isPinned = this.#isPinned(ticket);
-    // The CIB stops saying so before the first ask that removes the pin.
+    // Clear the pin in the CIB before sending the first request that removes it.
     if (isPinned !== (ticket.isPinned === true)) this.#change(ticket.id, { isPinned });
     else if (ticket.isGranted && ticket.term !== undefined) this.#hold(ticket, ticket.term, now);
     else if (ticket.order !== undefined && ticket.order.type !== 'grant') this.#giveBack(ticket, now);
     else this.#take(ticket, now);
   }
 
-  /** The loan of this site's own vote, if it is to this site. */
+  /** The lease granted by this site's own vote, if it was granted to this site. */
   #ownLoan(id: string): TicketLoan | undefined {
     const loan = this.#voter?.loanOf(id);
     return loan?.state === 'lent' && loan.site === this.#options.self ? loan : undefined;
   }
 
-  /** Once the ticket has lapsed here, a pin also stays until the service has stopped: no lease covers that time. */
+  /**
+   * After the ticket has expired here, a pin is kept until the service has stopped, because no lease covers that
+   * period.
+   */
   #wantsPin({ id, isGranted, isInUse, needsPin = false }: SiteTicket): boolean {
     if (isGranted) return needsPin;
     const loan = this.#ownLoan(id);
@@ -263,7 +270,7 @@ export class SiteTickets {
       this.#terms.delete(id);
       this.#rest(id, now);
       const count = `${this.#lentBy(term, now).length} of ${this.#options.voters.length}`;
-      this.#change(id, { isGranted: false, expiresAt: null, note: `lost: ${count} voters answer` });
+      this.#change(id, { isGranted: false, expiresAt: null, note: `lost: only ${count} voters responding` });
       return;
     }
     if (order?.type === 'revoke') {
@@ -285,7 +292,7 @@ export class SiteTickets {
       return;
     }
     this.#ask(ticket, term, now);
-    // One change at a time: this site's own vote may be on its way into the CIB now.
+    // One change at a time: the request may just have started writing this site's own vote to the CIB.
     if (this.#changing.has(id)) return;
     const expiresAt = this.#expiresAt(until, now);
     if (expiresAt > (ticket.expiresAt ?? 0) + (this.#view?.lengthMs ?? 0) / (2 * renewals)) {
@@ -293,11 +300,14 @@ export class SiteTickets {
     }
   }
 
-  /** What needed it is being stopped: nobody else gets it before that has come about. */
+  /**
+   * Releases the ticket. The lease is renewed until the dependent resources have stopped, so that no other site gets it
+   * too early.
+   */
   #giveBack(ticket: SiteTicket, now: number): void {
     const { id, order, term: number, isInUse } = ticket;
     if (number === undefined) {
-      this.#change(id, { order: null, note: 'it was not granted here' });
+      this.#change(id, { order: null, note: 'the ticket was not granted to this site' });
       return;
     }
     const term = this.#termOf(ticket, number, now);
@@ -330,7 +340,8 @@ export class SiteTickets {
     const own = this.#ownLoan(id);
     const isReclaiming = own !== undefined && (own.pin !== undefined || this.#wantsPin(ticket));
     let present = this.#terms.get(id);
-    // What was given back is another's by now, and what was asked for without an order may be refused for that.
+    // Start a new term if the ticket was released, or if the request predates the operator's grant and may be refused
+    // for that reason.
     if (present?.returnedSince !== undefined || (isEntitled && present?.isEntitled === false)) {
       this.#terms.delete(id);
       present = undefined;
@@ -359,12 +370,12 @@ export class SiteTickets {
       return;
     }
     this.#terms.delete(id);
-    // Free, and refused only since a later loan is known: the next question has a higher term.
+    // The ticket is free and was refused only because of a higher term. The next request uses a higher one.
     const isOutbid = (answer: TicketAnswer): boolean =>
       answer.term >= present.term && answer.leftMs === 0 && answer.isPinned !== true;
     if (isRefused && !isReclaiming && refusals.some(isOutbid)) return;
     this.#rest(id, now);
-    // What a minority has lent is given back at once, as it was.
+    // Immediately release the leases granted by a minority, restoring the previous state.
     const isClosed = present.wasClosed || refusals.some(({ isRevoked }) => isRevoked === true);
     const message = this.#returnOf(id, present, isClosed ? { isRevoked: true } : {});
     for (const voter of this.#others) this.#send(voter, message);
@@ -377,18 +388,18 @@ export class SiteTickets {
   #whyNot({ refused, lentUntil }: Term): string {
     const holder = [...refused.values()].find(({ site }) => site !== undefined && site !== this.#options.self);
     if (holder?.isPinned === true && holder.leftMs === 0)
-      return `not granted: ${holder.site} has pinned it, and may still run its resources; if they are certainly stopped there: systole site ticket seize ${holder.ticket}`;
+      return `not granted: ${holder.site} has pinned the ticket and may still be running its resources; if you are sure that they are stopped there, run: systole site ticket seize ${holder.ticket}`;
     if (holder?.site !== undefined) {
       const left = Math.ceil((holder.leftMs ?? 0) / 1000);
-      return `not granted: ${holder.site} has it${left > 0 ? `, for ${left} s at least` : ''}`;
+      return `not granted: ${holder.site} holds the ticket${left > 0 ? ` for at least ${left} s` : ''}`;
     }
-    return `not granted: ${lentUntil.size} of ${this.#options.voters.length} voters lent it`;
+    return `not granted: only ${lentUntil.size} of ${this.#options.voters.length} voters agreed`;
   }
 
   #termOf({ id, expiresAt = 0 }: SiteTicket, number: number, now: number): Term {
     const known = this.#terms.get(id);
     if (known?.term === number) return known;
-    // Another DC has asked: the CIB says for how long.
+    // A previous DC acquired the lease, so take its expiry time from the CIB.
     const leftMs = Math.max(0, expiresAt - (this.#view?.wall ?? 0));
     return this.#begin(id, { term: number, isEntitled: true, wasClosed: false }, now, leftMs);
   }
@@ -418,13 +429,13 @@ export class SiteTickets {
     return Math.floor(this.#options.voters.length / 2) + 1;
   }
 
-  /** As long as a majority has lent it. */
+  /** The time until which a majority of the voters' leases remain valid. */
   #heldUntil({ lentUntil, knownUntil }: Term): number {
     const untils = [...lentUntil.values()].toSorted((a, b) => b - a);
     return Math.max(untils[this.#needed - 1] ?? Number.NEGATIVE_INFINITY, knownUntil);
   }
 
-  /** A moment early rather than late: the CIB counts in seconds. */
+  /** Converts to wall-clock time. The CIB stores whole seconds, so round down to be safe. */
   #expiresAt(until: number, now: number): number {
     return Math.floor(((this.#view?.wall ?? 0) + until - now) / 1000) * 1000;
   }
@@ -445,7 +456,7 @@ export class SiteTickets {
     term.pin = wantsPin ? (term.pin ?? { number, confirmed: new Set() }) : undefined;
     term.askedAt.set(number, now);
     for (const [asked, at] of term.askedAt) if (at < now - lengthMs) term.askedAt.delete(asked);
-    // Soon again where answers are missing.
+    // Retry soon if any voter has not answered.
     const isWhole = voters.every((voter) => (term.lentUntil.get(voter) ?? 0) > now + lengthMs / renewals);
     const awaitsPin = term.pin !== undefined && term.pin.confirmed.size < voters.length;
     term.nextAt = now + (isWhole && !awaitsPin ? lengthMs / renewals : againMs);
@@ -501,7 +512,8 @@ export class SiteTickets {
     }
   }
 
-  // ---- the outside -----------------------------------------------------------------------------------------------------
+  // ---- effects
+  // ---------------------------------------------------------------------------------------------------------
 
   #send(to: string, message: TicketMessage): void {
     if (to !== this.#options.self) this.#effects.push({ type: 'send', to, message });

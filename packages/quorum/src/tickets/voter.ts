@@ -1,47 +1,49 @@
 /**
- * One vote about tickets: an arbiter's, or that of a site. It lends each ticket to one site at a time, and remembers that over
- * restarts: what is new in a loan must be durable before the answer is given.
+ * A ticket voter, on an arbiter or a site. It leases each ticket to one site at a time and remembers that across
+ * restarts: a new or changed lease must be durable before the answer is sent.
  *
- * A loan's time counts here from the answer and is a hundredth longer than the site's own, which counts from its asking: so it
- * ends there before it ends here, however long the messages took and however unlike the clocks run.
+ * The voter measures a lease from its answer and adds 1%, while the site measures it from its request. The lease
+ * therefore always expires at the site first, regardless of message delay and clock drift within that margin.
  *
- * A pinned loan does not expire: its site could not stop the service, so only that site or an operator can end it.
+ * A pinned lease does not expire. Its site could not stop the service, so only that site or an operator can end it.
  */
 import type { TicketAnswer, TicketAsk, TicketReturn } from './messages.ts';
 
-/** What a voter remembers of a ticket. */
+/** A voter's persistent state for one ticket. */
 export interface TicketLoan {
   readonly ticket: string;
-  /** Who has it, or had it last. */
+  /** The current or last holder. */
   readonly site: string;
   readonly term: number;
   readonly lengthMs: number;
   readonly afterMs: number;
-  /** `open`: given back, and any site may take it. `closed`: only an operator gives it to a site. */
+  /**
+   * `lent`: leased to `site`. `open`: released, and any site may acquire it. `closed`: only an operator can grant it.
+   */
   readonly state: 'lent' | 'open' | 'closed';
-  /** With `open`: for this site alone at first. */
+  /** For `open`: the site for which the ticket is initially reserved. */
   readonly to?: string;
-  /** With `lent`: the pin that the site has asked for. */
+  /** For `lent`: the pin that the site has requested. */
   readonly pin?: number;
 }
 
 interface Known {
   readonly loan: TicketLoan;
-  /** From then on another site may have it. */
+  /** The time from which another site may acquire the ticket. */
   readonly freeAt: number;
-  /** Of the last question that was answered: what its site had said before does not count any more. */
+  /** The number of the last request answered. Earlier messages from that site are stale. */
   readonly number: number;
 }
 
 export interface Vote {
   readonly answer: TicketAnswer;
-  /** Must be durable before the answer is given: then `keep` it. */
+  /** A lease that must be made durable, and then passed to `commit`, before the answer is sent. */
   readonly loan?: TicketLoan;
 }
 
 const clocksDiffer = 1.01;
 
-/** Asks can arrive out of order: one that was sent before a pin does not remove it. */
+/** Requests can arrive out of order. One that was sent before a pin does not remove it. */
 function pinAfter({ pin, number }: TicketAsk, before: number | undefined): number | undefined {
   if (pin !== undefined) return Math.max(pin, before ?? 0);
   return before !== undefined && number < before ? before : undefined;
@@ -50,10 +52,13 @@ function pinAfter({ pin, number }: TicketAsk, before: number | undefined): numbe
 export class TicketVoter {
   readonly #name: string;
   readonly #known = new Map<string, Known>();
-  /** Tickets whose new loan is not durable yet. */
+  /** Tickets whose new lease is not durable yet. */
   readonly #pending = new Set<string>();
 
-  /** What was lent when this voter was last there may have been renewed until now. */
+  /**
+   * Restarts the timer of every saved lease, because renewals are not saved and one may have been granted just before
+   * the restart.
+   */
   constructor(name: string, saved: readonly TicketLoan[], now: number) {
     this.#name = name;
     for (const loan of saved) this.keep(loan, now, 0);
@@ -67,12 +72,12 @@ export class TicketVoter {
     return this.#known.get(ticket)?.loan;
   }
 
-  /** For so long nobody but the site that has it gets it here. */
+  /** The time remaining during which this voter grants the ticket to no other site. */
   leftMs(ticket: string, now: number): number {
     return Math.max(0, Math.ceil((this.#known.get(ticket)?.freeAt ?? now) - now));
   }
 
-  /** The loan is durable, and begins now. */
+  /** Starts a lease that has become durable. */
   keep(loan: TicketLoan, now: number, number: number): void {
     this.#pending.delete(loan.ticket);
     const lengthMs = loan.lengthMs * clocksDiffer;
@@ -80,12 +85,15 @@ export class TicketVoter {
     this.#known.set(loan.ticket, { loan, freeAt: now + isKept, number });
   }
 
-  /** A loan could not be made durable, and was never told. */
+  /** Discards a lease that could not be made durable and was therefore never announced. */
   drop(ticket: string): void {
     this.#pending.delete(ticket);
   }
 
-  /** Nothing while another loan of the ticket is on its way to the disk: who asks will ask again. */
+  /**
+   * Votes on a request or release. Returns undefined while a lease for the ticket is being saved; the sender will
+   * retry.
+   */
   take(message: TicketAsk | TicketReturn, now: number): Vote | undefined {
     if (this.#pending.has(message.ticket)) return undefined;
     const vote = message.type === 'ask' ? this.#asked(message, now) : this.#returned(message);
@@ -140,7 +148,7 @@ export class TicketVoter {
     };
   }
 
-  /** Counts for the loan that it names; after that it says nothing new. */
+  /** Ends the lease that the message names. A stale or repeated release has no effect. */
   #returned({ ticket, site, term, number, to, isRevoked }: TicketReturn): Vote {
     const { loan: last, number: lastNumber = 0 } = this.#known.get(ticket) ?? {};
     const answer = {

@@ -1,4 +1,4 @@
-/** What a witness is told and says, whatever it stands on; and which views may ask for its vote at all. */
+/** Inputs and verdicts common to all witnesses, and the rules for which views may claim a witness's vote. */
 import { type Base, byNumber, type NodeId } from '@systole/kernel';
 import type { ViewName } from '../base/view-name.ts';
 import { nodeVotes, sumOfVotes } from '../base/base.ts';
@@ -12,26 +12,26 @@ import {
 } from '../base/newest-on.ts';
 import type { DeviceOptions, TieBreaker } from '../base/options.ts';
 
-/** The present view, as one of its members sees it. */
+/** The current view, as seen by one of its members. */
 export interface WitnessView {
   readonly type: 'view';
   readonly view: ViewName;
-  /** In the view's order: the first one goes to the witness for all. */
+  /** The members in view order. The first accesses the witness on behalf of all. */
   readonly members: readonly NodeId[];
   readonly active: boolean;
   readonly base: Base;
   /** The highest quorate view that any member of this view has been in. */
   readonly lineage: number;
   /**
-   * It may act with the vote, and not without. Else it leaves the vote alone: a member that then loses the others need not
-   * wait for the end of a dead node's lease.
+   * Whether the view is quorate only with the witness's vote. Otherwise it does not take the vote, so that a surviving
+   * member never has to wait for a dead node's lease to expire.
    */
   readonly isNeeded: boolean;
-  /** The members that have its CIB on disk; none before it has had quorum. */
+  /** The members that have stored the view's CIB. Empty until the view has had quorum. */
   readonly storedOn: readonly NodeId[];
-  /** Something is to be acknowledged that only the members of this view will have. */
+  /** The view is about to acknowledge a change that only its members will have. */
   readonly acknowledgesAlone?: boolean;
-  /** The operator goes on without what only absent nodes have. */
+  /** The operator has chosen to proceed without state that only absent nodes have. */
   readonly goesOnWithout?: boolean;
 }
 
@@ -39,24 +39,24 @@ export interface WitnessVerdict {
   readonly type: 'deviceVerdict';
   readonly view: ViewName;
   readonly vote: 'grant' | 'deny' | 'wait';
-  /** An instant of this node's clock. */
+  /** When the lease expires, on this node's monotonic clock. */
   readonly leaseUntil: number;
   readonly exclusiveAfterMs: number;
   readonly reason: string;
-  /** With `grant`: the witness says that this view's members alone have what is newest. */
+  /** For `grant`: the witness records that only this view's members have the newest state. */
   readonly isNoted?: boolean;
-  /** With `deny`: only these nodes have what is newest, and none of them is in this view. */
+  /** For `deny`: the only nodes that have the newest state. None of them is in this view. */
   readonly newestOn?: readonly NodeId[];
-  /** With `wait`: the same members may go on in a view with a higher number than this. */
+  /** For `wait`: the same members may proceed once they form a view with a number above this. */
   readonly mustExceed?: number;
 }
 
-/** Where two halves race for the vote, the one without the tie breaker's node gives the other so long a start. */
+/** When two halves race for the vote, the half with the tie-breaker node gets this head start. */
 const TIE_START_MS = 1000;
-/** A lease may run slower at its holder than the wait for its end does here. */
+/** Safety factor on the wait for another node's lease, in case the holder's clock runs slower than ours. */
 export const CLOCK_MARGIN = 1.2;
 
-/** Undefined if this view must not have the vote; else how long it lets others go first. */
+/** Returns how long the view must wait before claiming the vote, or undefined if it is not eligible. */
 export function startAfterMs(view: WitnessView, device: DeviceOptions): number | undefined {
   const votes = sumOfVotes(view.base, view.members);
   const of = nodeVotes(view.base);
@@ -72,14 +72,14 @@ function tieNode(setting: TieBreaker, nodes: readonly NodeId[]): NodeId | undefi
   return setting.find((node) => nodes.includes(node));
 }
 
-/** The note that a view has to write although it leaves the vote alone. Undefined: none. */
+/** Returns the note that a view must write even though it does not take the vote, if any. */
 export function newestWithout(before: Newest, view: WitnessView): Newest | undefined {
   const storing = { ...view, acknowledgesAlone: false };
   if (view.isNeeded || view.storedOn.length === 0 || !hasMoreToNote(before, storing)) return undefined;
   return newestWith(before, storing);
 }
 
-/** No more than a word and its reason. */
+/** A verdict that carries only a vote and a reason. */
 export const verdictFor = ({ view }: WitnessView, vote: WitnessVerdict['vote'], reason: string): WitnessVerdict => ({
   type: 'deviceVerdict',
   view,
@@ -89,17 +89,17 @@ export const verdictFor = ({ view }: WitnessView, vote: WitnessVerdict['vote'], 
   reason,
 });
 
-/** For a view that may lack what is newest. */
+/** The verdict for a view that may not have the newest state. */
 export function lacksNewest(view: WitnessView, noted: Newest): WitnessVerdict {
   const newestOn = newestOutside(noted, view);
   return { ...verdictFor(view, 'deny', newestElsewhere(newestOn)), newestOn };
 }
 
-/** For a view that would write to the witness, if another had not had the vote under that number. */
+/** The verdict for a view whose number is not above that of an earlier holder of the vote. */
 export const renumbering = (view: WitnessView, mustExceed: number): WitnessVerdict => ({
   ...verdictFor(view, 'wait', numberTooLow(mustExceed)),
   mustExceed,
 });
 
-/** What is told where a view leaves the vote alone. */
-export const notNeeded = 'the vote would change nothing now: it is left alone';
+/** The reason given when a view does not take the vote. */
+export const notNeeded = 'the vote is not needed at present and is not being claimed';

@@ -1,25 +1,27 @@
 /**
- * The vote of a shared disk: Disk Paxos with one disk, and a lease. Every node has a slot that only it writes; the first
- * member of a view goes to the disk for all, the others hear of the lease in its heartbeats.
+ * A shared-disk witness: single-disk Disk Paxos with a lease. Each node writes only its own slot. The first member of a
+ * view accesses the disk on behalf of all, and forwards the lease in its heartbeats.
  *
- *     look ─► promise: write a higher ballot, read all ─► accept: write the view under it, read all ─► held, renewed
- *        ▲       a higher ballot, or another's valid lease │            a higher ballot │
- *        └────────────────────────────────────────────────┴────────────────────────────┘
+ *     poll ─► promise: write a higher ballot, read all ─► accept: write the view under it, read all ─► held, renewed
+ *        ▲       a higher ballot, or another valid lease   │            a higher ballot │
+ *        └─────────────────────────────────────────────────┴────────────────────────────┘
  *
- * Two that ask at once: each writes before it reads, so at least one of them sees the other, and the lower ballot yields.
+ * Each contender writes before it reads. Of two concurrent contenders, at least one therefore sees the other, and the
+ * lower ballot yields.
  *
- * A lease counts at its holder from before the write that renews it; others take it for over when that slot stood still
- * for the lease and a fifth, from after the read that showed its last change, on their own clock. So it ends at the
- * holder first, however long the writes take. A holder whose lease ran out asks anew like all others.
+ * The holder measures its lease from before the write that renews it. Other nodes consider it expired once the slot has
+ * been unchanged for 1.2 lease periods, measured on their own clock from after the read that showed the last change.
+ * The lease therefore expires at the holder first, however long the writes take. A holder whose lease has expired
+ * competes again like any other node.
  *
- * A path that hangs answers nothing; then nothing is renewed, and the vote is lost in time. Whatever is written later
- * only touches this node's own slot, with a ballot that is low by then.
+ * If the storage path hangs, the lease is not renewed and expires. A write that completes late affects only this node's
+ * own slot, and carries a ballot that is outdated by then.
  *
- * Who alone has what was acknowledged last is noted in the slot of the node that goes to the disk, by the write that renews or
- * takes the vote. Only when no higher ballot is found after it does the note count: who asks later has read it. A view that
- * leaves the vote alone writes only the note.
+ * The note of which nodes have the newest state is stored in the same slot, by the write that takes or renews the vote.
+ * It takes effect only if the following read finds no higher ballot, which ensures that any later contender has read
+ * it. A view that does not take the vote writes only the note.
  *
- * Semantics: Gafni and Lamport, "Disk Paxos" (2003).
+ * See Gafni and Lamport, "Disk Paxos" (2003).
  */
 import type { NodeId } from '@systole/kernel';
 import type { DeviceOptions } from '../base/options.ts';
@@ -48,21 +50,23 @@ import { decodeNote, decodeSlot, decodeViewCopy, encodeSlot, type NewestNote, ty
 
 export const DISK_LEASE_MS = 5000;
 const DISK_INTERVAL_MS = 1000;
-/** Who yielded to a higher ballot asks again after so long, times its place: two must not meet again and again. */
+/**
+ * Backoff after losing a ballot, multiplied by the node's slot position so that two nodes do not collide repeatedly.
+ */
 const RETRY_MS = 200;
 
 export type DiskInput =
   | WitnessView
-  /** All slots, and whose each is, as the disk's header says at that moment. */
+  /** The contents of all slots, and their owners according to the disk's current header. */
   | { readonly type: 'read'; readonly nodes: readonly NodeId[]; readonly slots: readonly Uint8Array[] }
   | { readonly type: 'written' }
-  /** What was asked for last did not work. */
+  /** The last read or write failed. */
   | { readonly type: 'failed'; readonly problem: string }
   | { readonly type: 'tick' };
 
 export type DiskEffect =
   | { readonly type: 'readAll' }
-  /** This node's slot. */
+  /** Write this node's slot. */
   | { readonly type: 'write'; readonly bytes: Uint8Array }
   | WitnessVerdict;
 
@@ -72,12 +76,12 @@ interface DiskWitnessOptions {
   readonly device: DeviceOptions;
 }
 
-/** What was read of another's slot, and when it had changed. */
+/** The last contents read from a slot, and when they last changed. */
 interface Seen {
   readonly slot: Slot | 'empty' | 'torn';
-  /** In a torn slot, too. */
+  /** The slot's note, which is readable even if the slot is torn. */
   readonly note: NewestNote | undefined;
-  /** For which its node took the vote last; in a torn slot, too. */
+  /** The last view for which the slot's owner took the vote. Readable even if the slot is torn. */
   readonly view: ViewName | undefined;
   readonly text: string;
   readonly changedAt: number;
@@ -89,20 +93,20 @@ export class DiskWitness {
   readonly #options: DiskWitnessOptions;
   readonly #seen = new Map<NodeId, Seen>();
   #own: Slot;
-  /** Own slot was read once: the previous run may have left a promise there. */
+  /** Whether this node's own slot has been read. The previous run may have left a promise there. */
   #isKnown = false;
   #view: WitnessView | undefined;
   #viewSince = 0;
   #step: Step = 'look';
-  /** An answer of the disk is awaited. */
+  /** A disk operation is in progress. */
   #isBusy = false;
   #began = 0;
   #now = 0;
-  /** The vote is this view's until then. */
+  /** The view that holds the vote, and when its lease expires. */
   #held: { readonly view: WitnessView; readonly until: number } | undefined;
   #lookAt = 0;
   #problem: string | undefined;
-  /** Of this node's slot among the others. */
+  /** The index of this node's slot. */
   #place = 0;
 
   constructor(options: DiskWitnessOptions) {
@@ -112,7 +116,7 @@ export class DiskWitness {
     this.#own = { node, incarnation, ...nothing, base: { generation: 0, revision: 0 } };
   }
 
-  /** Undefined while an answer of the disk is awaited. */
+  /** Undefined while a disk operation is in progress. */
   wakeAt(): number | undefined {
     return this.#isBusy ? undefined : this.#lookAt;
   }
@@ -144,7 +148,7 @@ export class DiskWitness {
     }
   }
 
-  /** The next walk to the disk. */
+  /** Starts the next round of disk operations. */
   #begin(now: number): readonly DiskEffect[] {
     this.#isBusy = true;
     this.#began = now;
@@ -153,7 +157,8 @@ export class DiskWitness {
       this.#step = 'look';
       return [{ type: 'readAll' }];
     }
-    // A promise that came to nothing is not what the vote is held under: it is made good before the next renewal.
+    // After an unfinished promise, complete a new ballot before renewing. Otherwise the vote would be held under an
+    // older ballot than the one promised.
     if (this.#own.accepted !== this.#own.promised) return this.#promise();
     this.#step = 'renew';
     const noted = this.#noting(newestWith(this.#newest, view), this.#own.accepted);
@@ -164,7 +169,7 @@ export class DiskWitness {
     return RETRY_MS * (1 + this.#place);
   }
 
-  /** The present view, if it is active and this node is the one that goes to the disk for it. */
+  /** The current view, if it is active and this node accesses the disk on its behalf. */
   get #claimant(): WitnessView | undefined {
     const view = this.#view;
     return view?.active === true && view.members[0] === this.#options.self ? view : undefined;
@@ -191,7 +196,7 @@ export class DiskWitness {
         this.#takeOwn({ slot, note, view, text: 'previous run', changedAt: now });
         continue;
       }
-      // A note renews no lease.
+      // Ignore the note when detecting changes: writing it does not renew a lease.
       const text =
         typeof slot === 'object'
           ? JSON.stringify({ ...slot, newest: undefined })
@@ -201,7 +206,10 @@ export class DiskWitness {
     }
   }
 
-  /** What the previous run left: its ballots bind this one, and its lease is like another's. */
+  /**
+   * Restores the slot left by the previous run. Its ballots bind this run, and its lease is treated like another
+   * node's.
+   */
   #takeOwn(seen: Seen): void {
     const { slot, note, view = this.#own.view } = seen;
     if (this.#isKnown) return;
@@ -214,7 +222,7 @@ export class DiskWitness {
     this.#own = { ...this.#own, promised, accepted, members, base, sequence };
   }
 
-  /** All slots have been read. */
+  /** Advances the protocol after all slots have been read. */
   #after(now: number): readonly DiskEffect[] {
     const view = this.#claimant;
     if (view === undefined) {
@@ -231,12 +239,12 @@ export class DiskWitness {
           return this.#rest(now, DISK_INTERVAL_MS);
         return this.#renumbering(view, now) ?? this.#accept(view, now);
       case 'accept':
-        // A slot that cannot be read may hold a higher ballot, whose owner has not seen that this view takes the vote.
+        // A torn slot may hide a higher ballot whose owner has not seen this view take the vote.
         if (isBeaten || (this.#isTorn && !this.#holds) || !sameView(this.#own.view, view.view))
           return this.#rest(now, this.#retryMs);
         return this.#hold(view, now);
       case 'renew':
-        // Another view asks, and has respected this lease so far. It is kept under a ballot above that view's.
+        // Another view is contending, but has respected this lease so far. Keep the vote by outbidding it.
         if (isBeaten) return this.#promise();
         if (!sameView(this.#own.view, view.view)) return this.#rest(now, 0);
         return this.#hold(view, now);
@@ -245,7 +253,7 @@ export class DiskWitness {
     }
   }
 
-  /** The note that counts, of all that are on the disk. */
+  /** The newest of all notes on the disk. */
   get #lastNote(): NewestNote | undefined {
     const notes = [this.#own.newest, ...[...this.#seen.values()].map(({ note }) => note)];
     return notes.reduce((best, note) => (note !== undefined && isLater(note, best) ? note : best), undefined);
@@ -257,17 +265,17 @@ export class DiskWitness {
     return { newestOn: note.nodes, ...(note.since === undefined ? {} : { newestSince: note.since }) };
   }
 
-  /** What a slot must say so that this is the note that counts. */
+  /** The slot fields that make `newest` the effective note. */
   #noting(newest: Newest, ballot: number): Pick<Slot, 'newest'> {
     const { newestOn: nodes, newestSince: since } = newest;
     const before = this.#lastNote;
     if (nodes === undefined) return {};
-    // Written again where another's slot has it, since that may be torn at the next power cut.
+    // Copy an unchanged note into our own slot, because the slot that holds it may be torn by a power failure.
     if (before !== undefined && isSameNewest(this.#newest, newest)) return { newest: before };
     return { newest: { number: (before?.number ?? 0) + 1, ballot, nodes, ...(since === undefined ? {} : { since }) } };
   }
 
-  /** Whether to ask for the vote, after a look. */
+  /** Decides after a poll whether to claim the vote. */
   #consider(view: WitnessView, now: number): readonly DiskEffect[] {
     const newest = newestWithout(this.#newest, view);
     if (newest !== undefined) return this.#renumbering(view, now) ?? this.#note(newest);
@@ -278,7 +286,10 @@ export class DiskWitness {
     return this.#renumbering(view, now) ?? (now < startAt ? this.#rest(now, startAt - now) : this.#promise());
   }
 
-  /** Undefined: the view's number is above that of all others that have had the vote, or it has the vote itself. */
+  /**
+   * Requests a higher view number. Returns undefined if the view holds the vote, or its number exceeds that of every
+   * earlier holder.
+   */
   #renumbering(view: WitnessView, now: number): readonly DiskEffect[] | undefined {
     const granted = [this.#own.view, ...[...this.#seen.values()].map((seen) => seen.view)];
     const mustExceed = this.#isHeldBy(view, now) ? undefined : numberToExceed(view.view, granted, this.#newest);
@@ -321,14 +332,14 @@ export class DiskWitness {
   #hold(view: WitnessView, now: number): readonly DiskEffect[] {
     const before = this.#held;
     const isMoved = before !== undefined && !sameView(before.view.view, view.view);
-    // Members that stayed in the view before may count on its lease until it ends.
+    // Members that remained in the previous view may rely on its lease until it expires.
     const left = isMoved ? Math.max(0, before.until - now) : 0;
     this.#held = { view, until: this.#began + DISK_LEASE_MS };
     const exclusiveAfterMs = left === 0 ? 0 : Math.ceil(left * CLOCK_MARGIN);
     const verdict = verdictFor(view, 'grant', `the disk's vote is held for view ${view.view.number}`);
     const noted = this.#newest;
     const isNoted = isNotedAlone(noted, view);
-    // There may be more to note than when the disk began its work.
+    // The note may have become outdated while the disk operation was in progress.
     this.#lookAt = hasMoreToNote(noted, view) ? now : this.#began + DISK_INTERVAL_MS;
     return [{ ...verdict, leaseUntil: this.#held.until, exclusiveAfterMs, isNoted }];
   }
@@ -339,24 +350,24 @@ export class DiskWitness {
     this.#lookAt = now + waitMs;
   }
 
-  /** Nothing more to do before `waitMs` have passed; what is known now is told. */
+  /** Schedules the next poll in `waitMs`, and returns the current verdict. */
   #rest(now: number, waitMs: number): readonly DiskEffect[] {
     this.#lookIn(now, waitMs);
     const view = this.#claimant;
     if (view === undefined || this.#isHeldBy(view, now)) return [];
-    if (this.#problem !== undefined) return [verdictFor(view, 'wait', `the disk does not answer: ${this.#problem}`)];
+    if (this.#problem !== undefined) return [verdictFor(view, 'wait', `the witness disk is not responding: ${this.#problem}`)];
     if (!view.isNeeded) return [verdictFor(view, 'wait', notNeeded)];
     const live = this.#liveLease();
     if (live === 'torn')
-      return [verdictFor(view, 'wait', 'a slot on the disk is torn; whose vote it was may still count')];
+      return [verdictFor(view, 'wait', 'a slot on the witness disk is corrupt (torn write); its lease may still be valid')];
     if (live !== undefined) {
       const reason = `the disk's vote is held for view ${live.view.number} of nodes ${live.members.join(', ')}`;
       return [verdictFor(view, 'deny', reason)];
     }
     if (startAfterMs(view, this.#options.device) === undefined)
-      return [verdictFor(view, 'deny', 'fewer than half of the votes are here')];
+      return [verdictFor(view, 'deny', 'this view has fewer than half of the votes')];
     if (!mayKnowNewest(this.#newest, view)) return [lacksNewest(view, this.#newest)];
-    return [verdictFor(view, 'wait', 'asking for the vote of the disk')];
+    return [verdictFor(view, 'wait', "requesting the disk's vote")];
   }
 
   #highestPromise(): number {
@@ -368,14 +379,14 @@ export class DiskWitness {
   }
 
   /**
-   * The lease of this run is valid now. Then no other view has the vote, whatever slots say: a write that came late
-   * through a path that hung may look newer than it is.
+   * Whether this run's lease is valid. If so, no other view has the vote, whatever the slots contain: a write delayed
+   * by a hung path may look newer than it is.
    */
   get #holds(): boolean {
     return this.#held !== undefined && this.#held.until > this.#now;
   }
 
-  /** A slot cannot be read, and has not been so for long enough: its lease may still count. */
+  /** Whether any slot is torn and changed recently enough that its lease may still be valid. */
   get #isTorn(): boolean {
     return [...this.#seen.values()].some((seen) => seen.slot === 'torn' && !this.#isStill(seen));
   }
@@ -384,7 +395,10 @@ export class DiskWitness {
     return this.#began - changedAt >= DISK_LEASE_MS * CLOCK_MARGIN;
   }
 
-  /** The lease of another view, or of the previous run, that may still count at the beginning of this walk. */
+  /**
+   * Returns the lease of another view, or of the previous run, that may still have been valid at the start of this
+   * round.
+   */
   #liveLease(): Slot | 'torn' | undefined {
     if (this.#holds) return undefined;
     if (this.#isTorn) return 'torn';

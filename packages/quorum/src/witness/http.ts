@@ -1,14 +1,14 @@
 /**
- * The vote of an object behind HTTP: the member that writes its view into it has the vote for a lease. The server compares and
- * swaps (`If-Match` with the ETag that was read, `If-None-Match: *` for the first write), so of two that write at once one
- * is refused; nothing else is asked of it.
+ * An HTTP witness: the member that writes its view to an object holds the vote for one lease period. The server needs
+ * to provide only compare-and-swap (`If-Match` with the last ETag, or `If-None-Match: *` for the first write), so that
+ * one of two concurrent writes fails.
  *
- * A lease counts at its holder from before the write that renews it; others take it for over when the object did not
- * change for the lease and a fifth on their own clock. A write whose answer was lost may have been done: the object is
- * read again before anything else, and tells.
+ * The holder measures its lease from before the write that renews it. Other nodes consider it expired once the object
+ * has been unchanged for 1.2 lease periods on their own clock. A write whose response was lost may have succeeded, so
+ * the object is read again before anything else is done.
  *
- * The object also says who alone has what was acknowledged last. A view that leaves the vote alone writes only that, and
- * leaves the rest as it is: no lease is taken or renewed by it.
+ * The object also holds the note of which nodes have the newest state. A view that does not take the vote updates only
+ * the note, which neither acquires nor renews a lease.
  */
 import type { NodeId } from '@systole/kernel';
 import type { DeviceOptions } from '../base/options.ts';
@@ -37,7 +37,7 @@ import {
 const HTTP_LEASE_MS = 15_000;
 const HTTP_INTERVAL_MS = 3000;
 
-/** What the object holds. JSON. */
+/** The JSON contents of the object. */
 interface HttpRecord extends Newest {
   readonly cluster: string;
   readonly node: NodeId;
@@ -45,24 +45,27 @@ interface HttpRecord extends Newest {
   readonly view: { readonly number: number; readonly hash: number };
   readonly members: readonly NodeId[];
   readonly base: { readonly generation: number; readonly revision: number };
-  /** Grows with each renewal, so that the ETag changes. 0: nobody has had the vote, and the object is there for its note. */
+  /**
+   * Incremented on each renewal, so that the ETag changes. 0 if the vote has never been held and the object exists only
+   * for its note.
+   */
   readonly sequence: number;
 }
 
 export type HttpInput =
   | WitnessView
-  /** What is there; `etag` undefined: nothing is. */
+  /** The object's contents. `etag` is undefined if it does not exist. */
   | { readonly type: 'read'; readonly etag: string | undefined; readonly body: string }
-  /** The write was done, and this is the object's ETag now. */
+  /** The write succeeded, and this is the object's new ETag. */
   | { readonly type: 'written'; readonly etag: string }
-  /** Another node wrote meanwhile. */
+  /** The write was rejected because another node had changed the object. */
   | { readonly type: 'changed' }
   | { readonly type: 'failed'; readonly problem: string }
   | { readonly type: 'tick' };
 
 export type HttpEffect =
   | { readonly type: 'get' }
-  /** Only if the object still has this ETag, or does not exist where it is undefined. */
+  /** A conditional write: only if the object still has this ETag or, if `ifEtag` is undefined, does not exist. */
   | { readonly type: 'put'; readonly ifEtag: string | undefined; readonly body: string }
   | WitnessVerdict;
 
@@ -81,7 +84,7 @@ export class HttpWitness {
   #began = 0;
   #lookAt = 0;
   #sequence = 0;
-  /** The object as it was seen last, and when it had changed. */
+  /** The object as last read, and when its lease last changed. */
   #seen:
     | { readonly etag: string | undefined; readonly record: HttpRecord | undefined; readonly changedAt: number }
     | undefined;
@@ -89,16 +92,16 @@ export class HttpWitness {
   /** The object's ETag after our own last write. */
   #ownEtag: string | undefined;
   #problem: string | undefined;
-  /** The write that is under way: for which view, or only to say who has what is newest. */
+  /** The write in progress. `view` is absent if it updates only the note. */
   #asked: { readonly view?: WitnessView; readonly newest: Newest } | undefined;
-  /** What the object says. */
+  /** The note stored in the object. */
   #newest: Newest = {};
 
   constructor(options: HttpWitnessOptions) {
     this.#options = options;
   }
 
-  /** Undefined while an answer is awaited. */
+  /** Undefined while a request is in progress. */
   wakeAt(): number | undefined {
     return this.#isBusy ? undefined : this.#lookAt;
   }
@@ -184,7 +187,7 @@ export class HttpWitness {
     return [this.#put(view, etag)];
   }
 
-  /** Undefined: the view's number is above that of the one that has had the vote last. */
+  /** Requests a higher view number. Returns undefined if the view's number exceeds that of the last holder. */
   #renumbering(view: WitnessView, now: number): readonly HttpEffect[] | undefined {
     const mustExceed = numberToExceed(view.view, [this.#seen?.record?.view], this.#newest);
     if (mustExceed === undefined) return undefined;
@@ -192,7 +195,7 @@ export class HttpWitness {
     return [renumbering(view, mustExceed)];
   }
 
-  /** So long another node's lease, or that of the previous run, may still count; 0: the vote is free. */
+  /** How long the lease of another node, or of the previous run, may still be valid; 0 if the vote is free. */
   get #takenMs(): number {
     if (this.#seen?.etag === undefined) return 0;
     const { node, incarnation, sequence } = this.#seen.record ?? {};
@@ -213,7 +216,7 @@ export class HttpWitness {
     this.#isBusy = false;
     this.#held = { view, until: this.#began + HTTP_LEASE_MS };
     const isNoted = isNotedAlone(this.#newest, view);
-    // There may be more to note than when the server began its work.
+    // The note may have become outdated while the request was in progress.
     this.#lookAt = hasMoreToNote(this.#newest, view) ? now : this.#began + HTTP_INTERVAL_MS;
     const verdict = verdictFor(view, 'grant', `the witness's vote is held for view ${view.view.number}`);
     return [{ ...verdict, leaseUntil: this.#held.until, exclusiveAfterMs: Math.ceil(left * CLOCK_MARGIN), isNoted }];
@@ -221,7 +224,7 @@ export class HttpWitness {
 
   #lookIn(now: number, waitMs: number): void {
     this.#isBusy = false;
-    this.#ownEtag = undefined; // what is there is read before the next write
+    this.#ownEtag = undefined; // forces a read before the next write
     this.#lookAt = now + waitMs;
   }
 
@@ -229,12 +232,12 @@ export class HttpWitness {
     this.#lookIn(now, waitMs);
     const view = this.#claimant;
     if (view === undefined || this.#isHeldBy(view, now)) return [];
-    if (this.#problem !== undefined) return [verdictFor(view, 'wait', `the witness does not answer: ${this.#problem}`)];
+    if (this.#problem !== undefined) return [verdictFor(view, 'wait', `the witness is not responding: ${this.#problem}`)];
     if (!view.isNeeded) return [verdictFor(view, 'wait', notNeeded)];
     if (startAfterMs(view, this.#options.device) === undefined)
-      return [verdictFor(view, 'deny', 'fewer than half of the votes are here')];
+      return [verdictFor(view, 'deny', 'this view has fewer than half of the votes')];
     if (!mayKnowNewest(this.#newest, view)) return [lacksNewest(view, this.#newest)];
-    if (this.#takenMs === 0) return [verdictFor(view, 'wait', 'asking for the vote of the witness')];
+    if (this.#takenMs === 0) return [verdictFor(view, 'wait', "requesting the witness's vote")];
     const { view: other, members } = this.#seen?.record ?? { view: { number: 0 }, members: [] };
     return [
       verdictFor(view, 'deny', `the witness's vote is held for view ${other.number} of nodes ${members.join(', ')}`),
@@ -242,7 +245,7 @@ export class HttpWitness {
   }
 }
 
-/** Nobody has taken or renewed the vote between the two. */
+/** Whether the vote was neither acquired nor renewed between the two records. */
 const isSameLease = (a: HttpRecord | undefined, b: HttpRecord | undefined): boolean =>
   a !== undefined &&
   b !== undefined &&
@@ -251,7 +254,10 @@ const isSameLease = (a: HttpRecord | undefined, b: HttpRecord | undefined): bool
   a.sequence === b.sequence &&
   sameView(a.view, b.view);
 
-/** Undefined: not written by a witness's member. It is waited out and then replaced. */
+/**
+ * Returns undefined if the object was not written by a cluster member. It is then treated as a lease, and replaced
+ * after it expires.
+ */
 function readRecord(body: string): HttpRecord | undefined {
   try {
     const record = JSON.parse(body) as Partial<HttpRecord> | null;

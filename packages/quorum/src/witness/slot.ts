@@ -1,30 +1,29 @@
 /**
- * The shared disk of a witness, byte by byte. It begins 1 MiB into the device, so that the same LUN may carry our
- * slots for fencing before it (and sbd's, where sectors have 512 bytes); in a slot the bytes 1024 to 2048 are left free for a
- * message to its node.
+ * The on-disk format of a witness. It starts 1 MiB into the device, so that the same LUN can hold our fencing slots
+ * before it (or sbd's, with 512-byte sectors). Bytes 1024 to 2048 of each slot are reserved for a message to its node.
  *
- *     header   4096 bytes   "SYSTOLE-WITNESS", version, cluster, the nodes in the order of their slots
+ *     header   4096 bytes   "SYSTOLE-WITNESS", version, cluster, the nodes in slot order
  *     reserved 4096 bytes
- *     slots    4096 bytes each, one a node; only that node writes it
+ *     slots    4096 bytes each, one per node, written only by that node
  *
- * A slot: magic u32, version u8, node u16, incarnation u48, promised ballot u48, accepted ballot u48, view number u48,
- * view hash u32, sequence u32, members (count u8, u16 each), base generation u16 and revision u32; the last 4 bytes
- * are a CRC-32 of the rest, so a slot that was torn by a power cut is noticed.
+ * A slot contains magic u32, version u8, node u16, incarnation u48, promised ballot u48, accepted ballot u48, view
+ * number u48, view hash u32, sequence u32, base generation u16 and revision u32, and members (count u8, u16 each). Its
+ * last 4 bytes are a CRC-32 of the rest, which detects a write torn by a power failure.
  *
- * From byte 2048 on a slot may have a note on who has what was acknowledged last: number u48, ballot u48, nodes (count u8, u16
- * each), at byte 2192 the view that they remember (u48, 0 for none), and at byte 2300 a CRC-32 of its own. It is in one sector, so
- * that it can be read where the slot is torn. For the same reason the view may stand there once more, from byte 2304 on: number
- * u48, hash u32, and a CRC-32 of these.
+ * From byte 2048, a slot may hold the note of which nodes have the newest state: number u48, ballot u48, nodes (count
+ * u8, u16 each), at byte 2192 the view that they must remember (u48, 0 for none), and at byte 2300 a separate CRC-32.
+ * The note lies within one sector, so it remains readable if the slot is torn. For the same reason, a copy of the view
+ * may follow at byte 2304: number u48, hash u32 and a CRC-32 of both.
  */
 import { crc32 } from 'node:zlib';
 import type { NodeId } from '@systole/kernel';
 import type { ViewName } from '../base/view-name.ts';
 
 export const SLOT_BYTES = 4096;
-/** Where the witness begins on the device. */
+/** Byte offset of the witness area on the device. */
 export const AREA_OFFSET = 1024 * 1024;
 export const SLOTS_MAX = 64;
-/** Header, reserved block, slots. */
+/** Size of the witness area: the header, the reserved block and the slots. */
 export const AREA_BYTES = (2 + SLOTS_MAX) * SLOT_BYTES;
 
 const slotMagic = 0x53595357;
@@ -40,28 +39,31 @@ const viewSumAt = 2314;
 export interface Slot {
   readonly node: NodeId;
   readonly incarnation: number;
-  /** The highest ballot this node has entered: it helps none below any more. */
+  /** The highest ballot that this node has started. It takes part in no lower one. */
   readonly promised: number;
-  /** The ballot with which it took the vote for `view`; 0: never. */
+  /** The ballot under which this node took the vote for `view`; 0 if it never has. */
   readonly accepted: number;
   readonly view: ViewName;
   readonly members: readonly NodeId[];
   readonly base: { readonly generation: number; readonly revision: number };
-  /** Grows with each renewal. */
+  /** Incremented on each renewal. */
   readonly sequence: number;
   readonly newest?: NewestNote;
-  /** `view` once more, where a torn slot keeps it. Earlier releases do not write it. */
+  /** A copy of `view` that survives a torn write. Older releases do not write it. */
   readonly viewCopy?: ViewName;
 }
 
-/** Who alone has what was acknowledged last. Of several notes the one with the highest number counts, then that with the highest ballot. */
+/**
+ * Records which nodes alone have the latest acknowledged changes. Notes are ordered by number, then by ballot, and the
+ * highest applies.
+ */
 export interface NewestNote {
   readonly number: number;
-  /** Under which its writer had the vote last. */
+  /** The ballot under which the writer last held the vote. */
   readonly ballot: number;
-  /** Ascending. */
+  /** The nodes in ascending order. */
   readonly nodes: readonly NodeId[];
-  /** The number of a view that they remember. */
+  /** The number of a view that these nodes must remember. */
   readonly since?: number;
 }
 
@@ -107,7 +109,7 @@ function encodeNote(bytes: Uint8Array, { number, ballot, nodes, since = 0 }: New
   view.setUint32(noteSumAt, crc32(bytes.subarray(noteAt, noteSumAt)));
 }
 
-/** The note in a slot, be the slot torn; undefined where there is none that is whole. */
+/** Decodes a slot's note, even if the slot is torn. Returns undefined if there is no intact note. */
 export function decodeNote(bytes: Uint8Array): NewestNote | undefined {
   if (bytes.length !== SLOT_BYTES) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset);
@@ -126,7 +128,7 @@ function encodeViewCopy(bytes: Uint8Array, { number, hash }: ViewName): void {
   view.setUint32(viewSumAt, crc32(bytes.subarray(viewAt, viewSumAt)));
 }
 
-/** The copy of the view in a slot, be the slot torn; undefined where there is none that is whole. */
+/** Decodes a slot's copy of the view, even if the slot is torn. Returns undefined if there is no intact copy. */
 export function decodeViewCopy(bytes: Uint8Array): ViewName | undefined {
   if (bytes.length !== SLOT_BYTES) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset);
@@ -134,7 +136,7 @@ export function decodeViewCopy(bytes: Uint8Array): ViewName | undefined {
   return { number: getU48(view, viewAt), hash: view.getUint32(viewAt + 6) };
 }
 
-/** `empty`: never written. `torn`: not what was written; what it said is unknown. */
+/** Returns `empty` for a slot that was never written, and `torn` for a corrupt one whose contents are unknown. */
 export function decodeSlot(bytes: Uint8Array): Slot | 'empty' | 'torn' {
   if (bytes.length !== SLOT_BYTES) return 'torn';
   if (bytes.every((byte) => byte === 0)) return 'empty';
@@ -161,7 +163,7 @@ export function decodeSlot(bytes: Uint8Array): Slot | 'empty' | 'torn' {
 
 export interface WitnessHeader {
   readonly cluster: string;
-  /** Whose slot is where. */
+  /** The owner of each slot, in slot order. */
   readonly nodes: readonly NodeId[];
 }
 
@@ -173,7 +175,7 @@ export function encodeHeader({ cluster, nodes }: WitnessHeader): Uint8Array {
   return bytes;
 }
 
-/** Undefined if this is no header of a witness, or a damaged one. */
+/** Returns undefined if the block is not a witness header or is corrupt. */
 export function decodeHeader(bytes: Uint8Array): WitnessHeader | undefined {
   const end = bytes.indexOf(0x0a);
   if (bytes.length !== SLOT_BYTES || end < 0) return undefined;

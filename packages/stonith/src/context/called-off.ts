@@ -1,28 +1,31 @@
 /**
- * Calls off the fencing of a node that has come back. It was ordered because the node was lost, and with it the knowledge of
- * what runs there. Once the node is a full member again, and has told, a device that still waits would hit a node that is well.
+ * Cancels the fencing of a node that has rejoined. The fencing was requested because the node was lost and its
+ * resources were in an unknown state. Once it is a full member again and has reported them, a pending device would only
+ * take down a healthy node.
  *
- * What is not called off: fencing that a person asked for; fencing of a node that was a full member, in the same incarnation,
- * when it was ordered (a stop had failed there); and fencing of one that has started, without the cluster's word, what the
- * others may have started as well: power ends one of two copies sooner than a stop.
+ * Three kinds of fencing are never cancelled: fencing requested by an operator; fencing of a node that was a full
+ * member, in the same incarnation, at the time of the request (after a failed stop, for example); and fencing of a node
+ * that independently started a resource that the others may also have started, because cutting power removes the second
+ * copy faster than a stop.
  *
- * Every fencer decides this for itself, from what all hear in the agreed order: so it holds also if the originator is lost.
+ * Each fencer decides independently, from messages delivered in total order, so cancellation works even if the
+ * originator is lost.
  */
 import { sameName } from '@systole/kernel';
 import type { FencingEvent } from './fencing-event.ts';
 
-/** The transition engine of a DC. Requests of any other client come from people. */
+/** The client name of a DC's transition engine. Requests from any other client are manual. */
 const automaticClient = 'te';
 
-/** A member that has not told by then what it runs is not waited for any longer. */
+/** Maximum time to wait for a returning member to report its resources. */
 const toldWithinMs = 3000;
 
-/** The oldest orders beyond so many are forgotten: they ended long ago. */
+/** Maximum number of requests tracked. Older ones, which finished long ago, are dropped. */
 const ordersMax = 500;
 
 interface Order {
   readonly target: string;
-  /** The incarnation of the target that was a full member when this was heard of. */
+  /** The target's incarnation, if it was a full member when the request was seen. */
   memberSince: number | undefined;
   isCalledOff: boolean;
 }
@@ -30,10 +33,11 @@ interface Order {
 export class CalledOffFencings {
   /** The incarnation of each full member. */
   readonly #joined = new Map<string, number>();
-  /** When a node became a member again. */
+  /** When each node last rejoined the membership. */
   readonly #returnedAt = new Map<string, number>();
   /**
-   * Automatic fencing by its id, also what has ended for its originator: a device may still be at work for one that was lost.
+   * Automatic fencing requests by id. Includes those that the originator considers finished, because a device may still
+   * be acting for a lost originator.
    */
   readonly #orders = new Map<string, Order>();
 
@@ -51,12 +55,15 @@ export class CalledOffFencings {
     for (const name of returned) this.#returnedAt.set(name.toLowerCase(), now);
   }
 
-  /** The CIB that counts now may have members for lost that never were here (simulator, seeds 900389, 1004476). */
+  /**
+   * Resets the full members, because the newly agreed CIB may come from another partition and list current members as
+   * lost.
+   */
   cibAgreed(): void {
     this.#joined.clear();
   }
 
-  /** A node is a full member; answers with the fencings that are called off by that. */
+  /** Records that a node is a full member, and returns the ids of the fencing operations that this cancels. */
   joined(node: string, incarnation: number, hasKeptRules: boolean): readonly string[] {
     const name = node.toLowerCase();
     this.#joined.set(name, incarnation);
@@ -75,7 +82,7 @@ export class CalledOffFencings {
     return this.#orders.get(operation)?.isCalledOff === true;
   }
 
-  /** The target is a member again, but has not told yet what it runs: no device acts before that. */
+  /** Whether the target has rejoined but not yet reported its resources. No device acts until it has. */
   isAwaited(operation: string, now: number): boolean {
     const order = this.#orders.get(operation);
     if (order === undefined || order.memberSince !== undefined) return false;

@@ -1,9 +1,9 @@
-/** Checks that what a peer has sent is a message between fencers, before the fencer reads it. */
+/** Validates messages from other fencers before they are processed. */
 import { fail, ok, type Result } from '@systole/kernel';
 import type { FencingEvent } from './fencing-event.ts';
 import { fenceActions, type FencerMessage, fenceOutcomes, powerStates } from './message.ts';
 
-/** More than any message holds: 500 events of history with their reasons. */
+/** Limits on list and string lengths. The largest valid message is a history of 500 events with their reasons. */
 const listLengthMax = 500;
 const textLengthMax = 4096;
 
@@ -94,12 +94,12 @@ const kinds: Readonly<Record<FencerMessage['kind'], Check>> = {
 
 export function checkMessage(value: unknown): Result<FencerMessage, string> {
   const kind = typeof value === 'object' && value !== null ? (value as { readonly kind?: unknown }).kind : undefined;
-  if (typeof kind !== 'string' || !Object.hasOwn(kinds, kind)) return fail('no kind of message that fencers send');
+  if (typeof kind !== 'string' || !Object.hasOwn(kinds, kind)) return fail('unknown kind of fencer message');
   const isValid = kinds[kind as FencerMessage['kind']](value);
-  return isValid ? ok(value as FencerMessage) : fail(`a message "${kind}" with fields that are wrong or missing`);
+  return isValid ? ok(value as FencerMessage) : fail(`invalid or missing fields in a "${kind}" message`);
 }
 
-/** The fencing that a message between fencers announces; undefined: it is another message. */
+/** Returns the fencing event in an announcement, or undefined for any other message. */
 export function announcedFencing(value: unknown): FencingEvent | undefined {
   const checked = checkMessage(value);
   return checked.ok && checked.value.kind === 'announcement' ? checked.value.event : undefined;

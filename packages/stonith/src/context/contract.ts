@@ -1,8 +1,8 @@
 /**
- * What goes into the fencer and what comes out. One fencer runs on every node; the one that is asked becomes the
- * originator of the request and talks to the others by messages, whose delivery is the node's business.
+ * The fencer's inputs and effects. A fencer runs on every node. The one that receives a request becomes its originator,
+ * and coordinates with the others through messages that the node delivers.
  *
- * Process ids and timer ids of this package begin with `stonith/`.
+ * Process ids and timer ids of this package start with `stonith/`.
  */
 import type { AgentName, FencingLevel } from '@systole/cib';
 import type {
@@ -25,29 +25,35 @@ export interface FenceDevice {
   readonly agent: AgentName;
   readonly parameters: Readonly<Record<string, string>>;
   readonly meta: Readonly<Record<string, string>>;
-  /** Whether constraints and its target-role let this node use it; others may all the same. */
+  /**
+   * Whether location constraints and `target-role` allow this node to use the device. Other nodes may be allowed
+   * regardless.
+   */
   readonly isAllowedHere: boolean;
 }
 
-/** All devices of the configuration, in its order. Those that did not change keep their state. */
+/** All configured devices, in configuration order. Unchanged devices keep their state. */
 export interface DevicesChanged {
   readonly type: 'devicesChanged';
   readonly devices: readonly FenceDevice[];
 }
 
-/** All fencing levels of the configuration, in its order. */
+/** All configured fencing levels, in configuration order. */
 export interface TopologyChanged {
   readonly type: 'topologyChanged';
   readonly levels: readonly FencingLevel[];
 }
 
-/** Which nodes can be reached now, this one included; and every node the configuration knows, with its attributes. */
+/** The current members, including this node, and all configured nodes with their attributes. */
 export interface MembersChanged {
   readonly type: 'membersChanged';
   readonly members: readonly string[];
-  /** Only the silence of a node that is not in the quorate partition proves anything: its watchdog will have fired. */
+  /** Whether this partition has quorum. Only then does a node's silence imply that its watchdog has fired. */
   readonly isQuorate: boolean;
-  /** Nodes whose daemons are heard, members or not: one that sends and hears nothing is no member, but runs. */
+  /**
+   * Nodes whose heartbeats are arriving, members or not. A node that can send but not receive is no member, yet is
+   * still running.
+   */
   readonly heard?: readonly string[];
   readonly nodes?: readonly FencerNode[];
 }
@@ -56,25 +62,27 @@ export interface FencerNode {
   readonly name: string;
   readonly id: string;
   readonly attributes: Readonly<Record<string, string>>;
-  /** Its daemon may have left services running there and stopped the watchdog: silence proves nothing. */
+  /** The node's daemon may have disarmed the watchdog with resources still running, so its silence proves nothing. */
   readonly isUnguarded?: boolean;
-  /** It has no vote and no daemon that reads messages on disks: only a device proves anything of it. */
+  /**
+   * A remote node. It has no vote and does not watch fencing disks, so only a fence device can confirm that it is down.
+   */
   readonly isRemote?: boolean;
-  /** After so long without its daemon its watchdog resets it, as it has told; 0: it has none. */
+  /** The watchdog timeout that the node has reported; 0 if it has no watchdog. */
   readonly watchdogMs?: number;
 }
 
-/** The members of a view have one CIB. Who is a full member by it is told next. */
+/** The members of a view have agreed on one CIB. `memberJoined` inputs follow for the full members in it. */
 interface CibAgreed {
   readonly type: 'cibAgreed';
 }
 
-/** A node is a full member: it has told what runs there. Its fencing for having been lost is called off. */
+/** A node has reported its resources and is a full member. Any fencing requested because it was lost is cancelled. */
 export interface MemberJoined {
   readonly type: 'memberJoined';
   readonly node: string;
   readonly incarnation: number;
-  /** While it was away it has begun nothing that the others may have begun as well. */
+  /** While disconnected, the node started nothing that the others may also have started. */
   readonly hasKeptRules: boolean;
 }
 
@@ -84,43 +92,47 @@ export interface OptionsChanged {
 }
 
 export interface FencerOptions {
-  /** `stonith-watchdog-timeout`: after so long a node that hears no other has reset itself. 0: no watchdog fencing. */
+  /**
+   * `stonith-watchdog-timeout`: the time after which an isolated node is assumed to have reset itself. 0 disables
+   * watchdog fencing.
+   */
   readonly watchdogTimeoutMs: number;
-  /** Nodes whose watchdog may be trusted; absent: every node. */
+  /** The nodes whose watchdog can be trusted. Absent means all nodes. */
   readonly watchdogNodes?: readonly string[];
-  /** `fencing-reaction`: what this node does after storage fencing. Absent: `panic`, which resets the machine. */
+  /** `fencing-reaction`: what this node does after storage fencing. Defaults to `panic`, which resets the machine. */
   readonly reaction?: 'stop' | 'panic';
-  /** Fence one node at a time, if false. */
+  /** Whether several nodes may be fenced concurrently. */
   readonly isConcurrent: boolean;
   /**
-   * How long a target may still be heard after a device claims to have cut it off; then the device is not believed. 0 believes at once. Absent: 10 s.
+   * How long a target may still be heard after a device reports success, before that report is rejected. 0 accepts it
+   * immediately. Defaults to 10 s.
    */
   readonly goneTimeoutMs?: number;
 }
 
-/** Asks for a node to be fenced (`off`, `reboot`) or let in again (`on`). */
+/** Requests that a node be fenced (`off`, `reboot`) or unfenced (`on`). */
 export interface Fence {
   readonly type: 'fence';
   readonly requestId: string;
   readonly target: string;
   readonly action: FenceAction;
-  /** For one device; the whole request may take longer, as `fenceAccepted` says. */
+  /** The timeout per device. `fenceAccepted` reports the total for the request. */
   readonly timeoutMs: number;
-  /** Added to the devices' own delays for the first device; -1: no delays at all. */
+  /** Added to the first device's own delay. -1 disables all delays. */
   readonly delayMs?: number;
   /** The target had a grace period: its silence since it was lost counts towards the watchdog timeout. */
   readonly countsSilence?: boolean;
-  /** The same success so recently counts as this one's. */
+  /** If the same action succeeded within this time, the request succeeds without fencing again. */
   readonly toleranceMs?: number;
-  /** What asks, for the history: `te`, `shell`, … */
+  /** The requesting client, for the history: `te`, `shell`, … */
   readonly client?: string;
-  /** Allows the target to fence itself: a person insists. */
+  /** An operator's explicit request, which allows the target to fence itself. */
   readonly isManual?: boolean;
-  /** The target's incarnation that is meant; comes back with the answer. */
+  /** The incarnation of the target that the request applies to. Returned in the answer. */
   readonly incarnation?: number;
 }
 
-/** A person says that the node is down. Counts as fenced, and is recorded under their name. */
+/** An operator confirms that the node is down. It counts as fenced, and the history records the operator's name. */
 export interface ConfirmDown {
   readonly type: 'confirmDown';
   readonly requestId: string;
@@ -129,20 +141,22 @@ export interface ConfirmDown {
   readonly incarnation?: number;
 }
 
-/** Polls the power state of exactly these nodes from now on; answered by `poweredOff`. To be repeated in each view. */
+/**
+ * Replaces the set of nodes whose power state is polled. Results arrive as `poweredOff`. Must be repeated in each view.
+ */
 export interface WatchPower {
   readonly type: 'watchPower';
   readonly targets: readonly string[];
 }
 
-/** Which devices can fence a node, from where; answered by `devicesFound`. */
+/** Asks which devices can fence a node. Answered by `devicesFound`. */
 export interface FindDevices {
   readonly type: 'findDevices';
   readonly requestId: string;
   readonly target: string;
 }
 
-/** Runs a device's `monitor` or `status`, or asks what it can fence. */
+/** Runs a device's `monitor`, `status` or `list` action. */
 export interface AskDevice {
   readonly type: 'askDevice';
   readonly requestId: string;
@@ -152,19 +166,19 @@ export interface AskDevice {
   readonly timeoutMs: number;
 }
 
-/** Forgets finished fencing, of one target or of all, on every node. */
+/** Clears completed operations from the fencing history on every node, for one target or for all. */
 export interface CleanHistory {
   readonly type: 'cleanHistory';
   readonly target?: string;
 }
 
-/** What this node remembered of fencing when it stopped. */
+/** The fencing history that this node saved before it stopped. */
 export interface RestoreHistory {
   readonly type: 'restoreHistory';
   readonly events: readonly FencingEvent[];
 }
 
-/** Fence agents that the previous run of this daemon has left at work, by the ids of their processes. */
+/** The process ids of fence agents left running by the previous run of this daemon. */
 export interface RestoreAgents {
   readonly type: 'restoreAgents';
   readonly processes: readonly string[];
@@ -173,7 +187,7 @@ export interface RestoreAgents {
 export interface PeerMessage {
   readonly type: 'peerMessage';
   readonly from: string;
-  /** Checked here; anything that is no `FencerMessage` is rejected. */
+  /** Untrusted. Anything that is not a valid `FencerMessage` is rejected. */
   readonly message: unknown;
 }
 
@@ -196,40 +210,40 @@ export type StonithInput =
   | ProcessEnded
   | TimerExpired;
 
-/** To one member, or to every member but ourselves if `to` is absent. */
+/** Sends a message to one member, or to all other members if `to` is absent. */
 export interface SendPeer {
   readonly type: 'sendPeer';
   readonly to?: string;
   readonly message: FencerMessage;
 }
 
-/** How long a request of ours may take in all: the caller should wait so long. */
+/** The total timeout of a local request, which is how long the caller should wait. */
 export interface FenceAccepted {
   readonly type: 'fenceAccepted';
   readonly requestId: string;
   readonly totalTimeoutMs: number;
 }
 
-/** The answer to a request made on this node. Exactly one a request. */
+/** The result of a request made on this node. Emitted exactly once per request. */
 export interface FenceEnded {
   readonly type: 'fenceEnded';
   readonly requestId: string;
   readonly target: string;
   readonly action: FenceAction;
   readonly outcome: FenceOutcome;
-  /** The devices that did it. */
+  /** The devices that fenced the target. */
   readonly devices: readonly string[];
-  /** The node whose fencer ran them. */
+  /** The node that ran the devices. */
   readonly executor?: string;
-  /** As it was asked for. */
+  /** The incarnation given in the request. */
   readonly incarnation?: number;
-  /** For an operator: what happened, or why not. */
+  /** A human-readable description of the outcome. */
   readonly reason: string;
-  /** With success: the attempts that had failed before, a sentence each. Each names a device to repair. */
+  /** On success: one sentence for each earlier failed attempt, naming the device that needs repair. */
   readonly setbacks?: readonly string[];
 }
 
-/** A fencing has ended, on this node or another: every node hears of each once. */
+/** A fencing operation has finished, on any node. Emitted once per operation on every node. */
 export interface FencingHeard {
   readonly type: 'fencingHeard';
   readonly event: FencingEvent;
@@ -247,7 +261,9 @@ export interface DeviceAnswered {
   readonly requestId: string;
   readonly device: string;
   readonly isOk: boolean;
-  /** For `status`: whether the target has power; for `list`: what the device can fence. */
+  /**
+   * For `status`: whether the target is powered on. For `list`, `targets` holds the nodes that the device can fence.
+   */
   readonly isOn?: boolean;
   readonly targets?: readonly string[];
   readonly reason: string;
@@ -257,17 +273,17 @@ export interface DevicesFound {
   readonly type: 'devicesFound';
   readonly requestId: string;
   readonly target: string;
-  /** Those this node can use. */
+  /** The devices that this node can use. */
   readonly devices: readonly string[];
 }
 
-/** What has been fenced, newest first; bounded. */
+/** The fencing history, newest first and limited in length. */
 export interface HistoryChanged {
   readonly type: 'historyChanged';
   readonly history: readonly FencingEvent[];
 }
 
-/** This node is to reset itself, now and without saving anything: it is being fenced by its watchdog. */
+/** This node must reset immediately, without saving anything, because it is being fenced. */
 export interface ResetSelf {
   readonly type: 'resetSelf';
   readonly reason: string;
@@ -302,7 +318,7 @@ export type StonithEffect =
   | ResetSelf
   | Rejected;
 
-/** What the fencer is told when it is made. */
+/** The fencer's constructor options. */
 export interface StonithOptions {
   readonly node: string;
   readonly places: AgentPlaces;

@@ -1,4 +1,4 @@
-/** What the parts of the fencer share: the nodes that are there, what has been fenced, and the step under way. */
+/** State shared by the fencer's components: the membership, the fencing history and the current step. */
 import { type Instant, sameName, StepContext } from '@systole/kernel';
 import type { FencerNode, FencerOptions, StonithEffect, StonithOptions } from './contract.ts';
 import type { FencingEvent } from './fencing-event.ts';
@@ -9,7 +9,7 @@ import { Proofs } from './proofs.ts';
 
 const defaultGoneTimeoutMs = 10_000;
 
-/** A device that is to fence this node may be at work for so long after the announcement: its timeout, and room. */
+/** How long after an announcement a device may still be fencing this node: its timeout plus a margin. */
 const targetMs = 90_000;
 const targetTimer = 'stonith/target';
 
@@ -22,17 +22,18 @@ export class FencerContext extends StepContext<StonithEffect> {
   readonly proofs = new Proofs();
   fencer: FencerOptions = defaultOptions;
   members: readonly string[];
-  /** Nodes that are heard, members or not. */
+  /** Nodes whose heartbeats are arriving, whether or not they are members. */
   heard: readonly string[] = [];
   nodes: readonly FencerNode[] = [];
   isQuorate = false;
   /**
-   * A fencing of this very node was announced lately. That it has failed since, as its originator says, is no proof: the
-   * originator may have lost sight of the node whose device acts, and that device may succeed all the same (simulator, seed
-   * 20357).
+   * Whether a fencing of this node was announced recently. A later failure report does not clear it: the originator may
+   * have lost contact with the executing node, whose device may still succeed.
    */
   isTarget = false;
-  /** Since when each node has been silent without interruption, while its silence would have proved a reset. */
+  /**
+   * For each silent node: the start of its current unbroken silence, counted only while silence would prove a reset.
+   */
   readonly #silentSince = new Map<string, Instant>();
 
   constructor(options: StonithOptions) {
@@ -41,7 +42,7 @@ export class FencerContext extends StepContext<StonithEffect> {
     this.members = [options.node];
   }
 
-  /** How long a target that is cut off may still be heard; 0: it does not matter whether it is. */
+  /** How long a fenced target may still be heard. 0 disables the check. */
   get goneTimeoutMs(): number {
     return this.fencer.goneTimeoutMs ?? defaultGoneTimeoutMs;
   }
@@ -58,12 +59,12 @@ export class FencerContext extends StepContext<StonithEffect> {
     return this.members.some((member) => sameName(member, name));
   }
 
-  /** Whether the node is heard, as a member or not. */
+  /** Whether the node is a member or its heartbeats are arriving. */
   isAlive(name: string): boolean {
     return this.isMember(name) || this.heard.some((one) => sameName(one, name));
   }
 
-  /** Its daemon may have left services running there and stopped the watchdog. */
+  /** Whether the target's daemon may have disarmed the watchdog with resources still running. */
   isUnguarded(target: string): boolean {
     return this.nodes.some(({ name, isUnguarded }) => isUnguarded === true && sameName(name, target));
   }
@@ -72,20 +73,23 @@ export class FencerContext extends StepContext<StonithEffect> {
     return this.nodes.some(({ name, isRemote }) => isRemote === true && sameName(name, target));
   }
 
-  /** Why silence does not prove that the target's watchdog has reset it; undefined: it does, or nobody relies on it. */
+  /**
+   * The reason why silence would not prove that the target's watchdog has reset it. Undefined if it would, or if
+   * watchdog fencing is disabled.
+   */
   watchdogDoubt(target: string): string | undefined {
     const { watchdogTimeoutMs } = this.fencer;
     if (watchdogTimeoutMs === 0) return undefined;
     const ownMs = this.nodes.find(({ name }) => sameName(name, target))?.watchdogMs;
     if (this.isRemote(target)) return 'it is a remote node, which needs a fence device';
-    if (this.isUnguarded(target)) return 'it may have been stopped in order, with services left running';
-    if (ownMs === 0) return 'there is none';
+    if (this.isUnguarded(target)) return 'it may have been shut down gracefully with resources left running';
+    if (ownMs === 0) return 'the node has no watchdog';
     if (ownMs !== undefined && ownMs >= watchdogTimeoutMs)
-      return `it takes ${ownMs / 1000} s, and fencing-watchdog-timeout is ${watchdogTimeoutMs / 1000} s`;
+      return `its timeout is ${ownMs / 1000} s, and fencing-watchdog-timeout is ${watchdogTimeoutMs / 1000} s`;
     return this.isQuorate ? undefined : 'this partition has no quorum';
   }
 
-  /** To be called when members, quorum or options have changed. */
+  /** Must be called whenever the members, quorum or options change. */
   trackSilence(): void {
     const isProof = (name: string): boolean =>
       this.fencer.watchdogTimeoutMs > 0 && !this.isAlive(name) && this.watchdogDoubt(name) === undefined;
@@ -105,14 +109,17 @@ export class FencerContext extends StepContext<StonithEffect> {
     this.emit({ type: stops ? 'stopSelf' : 'resetSelf', reason: from === undefined ? reason : `${from}: ${reason}` });
   }
 
-  /** To one member, or to all others if `to` is absent. */
+  /** Sends a message to one member, or to all others if `to` is undefined. */
   send(to: string | undefined, message: FencerMessage): void {
     const others = this.members.filter((name) => name !== this.self);
     if (to === undefined && others.length === 0) return;
     this.emit({ type: 'sendPeer', ...(to === undefined ? {} : { to }), message });
   }
 
-  /** Into our history, and into all others' if it began here. False if it was known. */
+  /**
+   * Adds an event to the history, and announces it if it is a new local operation. Returns false if it was already
+   * known.
+   */
   note(event: FencingEvent): boolean {
     if (!this.history.put(event)) return false;
     this.heardOf(event);
@@ -123,7 +130,7 @@ export class FencerContext extends StepContext<StonithEffect> {
     return true;
   }
 
-  /** Of a fencing, by an announcement or in another node's history. */
+  /** Handles a fencing event learned from an announcement or from another node's history. */
   heardOf(event: FencingEvent): void {
     const { state, target, action } = event;
     this.calledOff.heardOf(event);
@@ -132,14 +139,14 @@ export class FencerContext extends StepContext<StonithEffect> {
     this.emit({ type: 'startTimer', id: targetTimer, delayMs: targetMs });
   }
 
-  /** False if the timer is not one of this context. */
+  /** Returns false if the timer does not belong to this context. */
   timerExpired(id: string): boolean {
     if (id !== targetTimer) return false;
     this.isTarget = false;
     return true;
   }
 
-  /** A fencing has ended, here or elsewhere. */
+  /** Handles the end of a fencing operation on any node. */
   ended(event: FencingEvent): void {
     this.emit({ type: 'fencingHeard', event });
     this.proofs.ended(event, this.isAlive(event.target), this.now);

@@ -1,20 +1,20 @@
 /**
- * One fencing, from its beginning to its outcome: what the history keeps, what fencers announce to each other, and what the
- * node is told. Plain JSON, also on disk.
+ * The record of one fencing operation, as kept in the history, announced to other fencers and reported to the node.
+ * Plain JSON, also on disk.
  */
 import type { Epoch } from '@systole/kernel';
 
 export type FenceAction = 'off' | 'reboot' | 'on';
 
 export type FenceOutcome =
-  /** Done, with proof: a device said so and its exit code agreed, the watchdog's time has passed, or a person said so. */
+  /** Confirmed by a device's successful exit, by expiry of the watchdog timeout, or by an operator. */
   | 'ok'
-  /** Every way was tried and failed. */
+  /** Every available method was tried and failed. */
   | 'failed'
   | 'timedOut'
-  /** No device, or no node, can do it. */
+  /** No node has a device that can fence the target. */
   | 'noDevice'
-  /** The request makes no sense, or none any more: its target has come back and is well. */
+  /** The request was invalid, or was cancelled because the target has rejoined. */
   | 'refused';
 
 export interface FencingEvent {

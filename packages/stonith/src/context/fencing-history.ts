@@ -1,10 +1,11 @@
 /**
- * What has been fenced, as every fencer remembers it. Histories of fencers that meet are merged: what has ended beats
- * what is pending. A fencing that others have as pending and ours, and that we do not know, ended with our previous run.
+ * The fencing history, which every fencer keeps. Fencers merge their histories when they meet, and a finished state
+ * overrides a pending one. A pending operation attributed to this node but unknown to it ended with the daemon's
+ * previous run.
  */
 import type { FencingEvent } from './fencing-event.ts';
 
-/** Beyond so many events the oldest that have ended are dropped, down to half: room without dropping at every step. */
+/** Maximum number of events. Beyond it, finished events are trimmed to half, so that trimming is rare. */
 export const historyLengthMax = 500;
 
 const rank: Readonly<Record<FencingEvent['state'], number>> = { pending: 0, failed: 1, ok: 2 };
@@ -12,7 +13,7 @@ const rank: Readonly<Record<FencingEvent['state'], number>> = { pending: 0, fail
 export class FencingHistory {
   readonly #events = new Map<string, FencingEvent>();
 
-  /** Newest first. */
+  /** Returns the events, newest first. */
   list(): readonly FencingEvent[] {
     return [...this.#events.values()].toSorted(
       (a, b) => b.startedAt - a.startedAt || (a.id < b.id ? 1 : a.id > b.id ? -1 : 0),
@@ -23,7 +24,10 @@ export class FencingHistory {
     return this.#events.get(id);
   }
 
-  /** False if nothing changed: known already, or known to have ended. That it was done beats that it was given up. */
+  /**
+   * Stores an event unless its state is already known or superseded (pending < failed < ok). Returns whether anything
+   * changed.
+   */
   put(event: FencingEvent): boolean {
     const known = this.#events.get(event.id);
     if (known !== undefined && rank[event.state] <= rank[known.state]) return false;
@@ -32,18 +36,18 @@ export class FencingHistory {
     return true;
   }
 
-  /** Takes in what a peer remembers; answers with the events that are news here. */
+  /** Merges a peer's history, and returns the events that were new here. */
   merge(events: readonly FencingEvent[], self: string, isOurs: (id: string) => boolean): readonly FencingEvent[] {
     return events
       .map((event) =>
         event.state === 'pending' && event.originator === self && !isOurs(event.id)
-          ? { ...event, state: 'failed' as const, outcome: 'failed' as const, reason: 'its originator was restarted' }
+          ? { ...event, state: 'failed' as const, outcome: 'failed' as const, reason: 'the originating node restarted' }
           : event,
       )
       .filter((event) => this.put(event));
   }
 
-  /** The same success so recently, by the wall clock. */
+  /** Finds a successful operation with this target and action that ended at or after the wall-clock time `since`. */
   recentSuccess(target: string, action: FencingEvent['action'], since: number): FencingEvent | undefined {
     return this.list().find(
       (event) =>
@@ -55,7 +59,7 @@ export class FencingHistory {
     return this.list().filter(({ state }) => state === 'pending');
   }
 
-  /** Drops what has ended, of one target or of all. */
+  /** Removes finished events, for one target or for all. */
   clean(target?: string): void {
     for (const event of this.list()) {
       if (event.state !== 'pending' && (target === undefined || event.target === target)) this.#events.delete(event.id);

@@ -1,14 +1,14 @@
-/** What fencers say to each other. Plain JSON; everything that arrives is checked before it counts (`check-message.ts`). */
+/** Messages between fencers. Plain JSON; `check-message.ts` validates every incoming one. */
 import type { FenceAction, FenceOutcome, FencingEvent } from './fencing-event.ts';
 
-/** "What could you do about this target?" Answered by every peer, even with nothing. */
+/** Asks which devices a peer can use against a target. Every peer answers, even if it has none. */
 export interface Query {
   readonly kind: 'query';
   readonly operation: string;
   readonly target: string;
   readonly action: FenceAction;
   readonly timeoutMs: number;
-  /** The target may answer for itself: a person insists, or no other member is left. */
+  /** Whether the target may offer its own devices, because the request is manual or no other member remains. */
   readonly allowsSelf: boolean;
 }
 
@@ -18,35 +18,37 @@ export interface QueryAnswer {
   readonly devices: readonly OfferedDevice[];
 }
 
-/** A device of a peer that can fence the target, and what it takes. */
+/** A peer's device that can fence the target, with its timing and capabilities. */
 export interface OfferedDevice {
   readonly id: string;
-  /** It has answered a monitor, list, status or action on that peer. */
+  /** The device has responded to a monitor, list, status or fencing action on that peer. */
   readonly isVerified: boolean;
-  /** Must run for unfencing, whatever else does. Such a device cuts a node off from something, not from power. */
+  /**
+   * The device must run for unfencing. Such a device revokes access to storage or the network instead of cutting power.
+   */
   readonly isUnfencing: boolean;
-  /** Own timeouts by action; absent: the request's. */
+  /** The device's own timeouts by action. The request's timeout applies to the others. */
   readonly timeoutMs: Readonly<Partial<Record<FenceAction, number>>>;
-  /** The longest delay before off and reboot for this target. */
+  /** The maximum delay before `off` or `reboot` for this target. */
   readonly delayMs: number;
   readonly supports: readonly FenceAction[];
-  /** The configuration turns the device's reboot into off. */
+  /** The device is configured to power off instead of rebooting. */
   readonly isRebootOff: boolean;
 }
 
-/** "Do it, with this device of yours." */
+/** Asks a peer to run an action on one of its devices. */
 export interface Perform {
   readonly kind: 'perform';
   readonly operation: string;
-  /** Which step of the operation, so that a late answer to an earlier one is told apart. */
+  /** The step number within the operation, which identifies late answers to earlier steps. */
   readonly step: number;
   readonly target: string;
   readonly action: FenceAction;
   readonly device: string;
   readonly timeoutMs: number;
-  /** On top of the device's own delay; -1: no delay at all. */
+  /** Added to the device's own delay. -1 disables all delays. */
   readonly delayMs: number;
-  /** Its success is all that the fencing still needs: no other device has to do its part. */
+  /** Whether success of this step completes the fencing. */
   readonly completes: boolean;
 }
 
@@ -58,13 +60,15 @@ export interface Performed {
   readonly reason: string;
 }
 
-/** A fencing has begun or ended: for the history of all fencers. */
+/** Announces the start or end of a fencing operation, for every fencer's history. */
 export interface Announcement {
   readonly kind: 'announcement';
   readonly event: FencingEvent;
 }
 
-/** What a fencer knows, for one that has just come. With `wantsAnswer` that one tells what it knows. */
+/**
+ * A fencer's history, sent to a node that has just joined. If `wantsAnswer` is set, the receiver replies with its own.
+ */
 export interface HistoryExchange {
   readonly kind: 'history';
   readonly wantsAnswer: boolean;
@@ -76,10 +80,13 @@ export interface HistoryCleaned {
   readonly target?: string;
 }
 
-/** Begins the reason of a `resetYourself` after storage fencing. Earlier releases send the same words. */
+/**
+ * The prefix of a `resetYourself` reason after storage fencing. Part of the wire format: older releases send the same
+ * text.
+ */
 export const cutOffReason = 'cut off by ';
 
-/** "You are being fenced by your watchdog, or were cut off from storage: reset yourself." */
+/** Tells the target to reset itself, because it is being fenced by watchdog or has been cut off from storage. */
 export interface ResetYourself {
   readonly kind: 'resetYourself';
   readonly reason: string;

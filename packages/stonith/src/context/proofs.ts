@@ -1,31 +1,40 @@
 /**
- * Fencings that have proved their targets to be down, for the DC that comes after the one that ordered them: where a DC has
- * itself fenced, or is lost meanwhile, the next one knows of no fencing, and orders it anew. The target would be reset a second
- * time while it boots, and its services would wait for that.
+ * Recent fencing confirmations, kept for the successor of the DC that requested them. If that DC fences itself or is
+ * lost, its successor does not know of the fencing and requests it again. The target would then be reset a second time
+ * while booting, and recovery of its resources would be delayed.
  */
 import type { FencingEvent } from './fencing-event.ts';
 
-/** A new DC asks within seconds. Later the target may have started again without having been heard. */
+/**
+ * How long a confirmation is valid. A new DC asks within seconds; any later, the target may have booted without being
+ * heard.
+ */
 const validMs = 30_000;
-/** Longer than a change of view and the wait for a quorum device (messaging's `deviceWaitMs`) take. */
+/**
+ * How long quorum may be lost without invalidating confirmations. Must exceed a view change plus messaging's
+ * `deviceWaitMs`.
+ */
 const withoutQuorumMs = 2500;
 
 export class Proofs {
   readonly #events = new Map<string, { readonly event: FencingEvent; readonly at: number }>();
   #noQuorumSince: number | undefined;
 
-  /** A fencing has ended. */
+  /** Records a finished fencing operation if it confirms that the target is down. */
   ended(event: FencingEvent, isAlive: boolean, now: number): void {
     if (event.state === 'ok' && event.action !== 'on' && !isAlive)
       this.#events.set(event.target.toLowerCase(), { event, at: now });
   }
 
-  /** A node is heard again: what proved that it was down is void. */
+  /** Discards the confirmations of nodes that are being heard again. */
   heardAgain(isAlive: (name: string) => boolean): void {
     for (const name of this.#events.keys()) if (isAlive(name)) this.#events.delete(name);
   }
 
-  /** While this node had no quorum others may have had it, together with a target that had booted (simulator, seed 906277). */
+  /**
+   * Discards all confirmations after a long loss of quorum. Another partition may have had quorum meanwhile, together
+   * with a rebooted target.
+   */
   quorumChanged(isQuorate: boolean, now: number): void {
     if (isQuorate && now - (this.#noQuorumSince ?? now) > withoutQuorumMs) this.#events.clear();
     this.#noQuorumSince = isQuorate ? undefined : (this.#noQuorumSince ?? now);

@@ -1,4 +1,6 @@
-/** The devices of the configuration as this node can use them: their agents, descriptions, and whom they can fence. */
+/**
+ * The configured fence devices as seen from this node: their agents, their metadata and the nodes that they can fence.
+ */
 import { type Instant, type ProcessEnded, sameName, type StartProcess } from '@systole/kernel';
 import {
   type AgentCommand,
@@ -34,10 +36,10 @@ const describeTimeoutMs = 30_000;
 const describeOutputLimitBytes = 1024 * 1024;
 const prefix = 'stonith/describe/';
 
-/** A list that a device gave is good for a minute, as its answer may take seconds. */
+/** How long the result of a `list` action is cached, since it can take seconds to obtain. */
 const listValidMs = 60_000;
 
-/** Whether a device can fence a node, or what has to be asked to find out. */
+/** Whether a device can fence a node, or what must be queried to find out. */
 export type Capability = 'yes' | 'no' | 'askList' | 'askStatus' | 'awaitDescription';
 
 export class Catalog {
@@ -45,7 +47,7 @@ export class Catalog {
   readonly #firstExisting: FirstExisting;
   readonly #node: string;
   readonly #devices = new Map<string, DeviceState>();
-  /** By agent; `asked` while it is being read, `none` where the agent does not say anything usable. */
+  /** Metadata by agent: `asked` while it is being read, and `none` if the agent provides nothing usable. */
   readonly #descriptions = new Map<string, AgentDescription | 'asked' | 'none'>();
 
   constructor(node: string, places: AgentPlaces, firstExisting: FirstExisting) {
@@ -54,7 +56,7 @@ export class Catalog {
     this.#firstExisting = firstExisting;
   }
 
-  /** Takes the configured devices; answers with the processes that read descriptions not read yet. */
+  /** Replaces the configured devices, and returns the processes that read any missing metadata. */
   replace(devices: readonly FenceDevice[]): readonly StartProcess[] {
     const before = new Map(this.#devices);
     this.#devices.clear();
@@ -97,7 +99,10 @@ export class Catalog {
     };
   }
 
-  /** True if the process read a description; `problem` says why it is of no use. */
+  /**
+   * Stores the result of a metadata process; `problem` is set if it is unusable. Returns undefined for any other
+   * process.
+   */
   described(input: ProcessEnded): { readonly problem?: string } | undefined {
     if (!input.id.startsWith(prefix)) return undefined;
     const name = input.id.slice(prefix.length);
@@ -106,14 +111,14 @@ export class Catalog {
         ? parseDescription(input.stdout)
         : ({ ok: false, error: `metadata ended with ${JSON.stringify(input.outcome)}` } as const);
     this.#descriptions.set(name, parsed.ok ? parsed.value : 'none');
-    return parsed.ok ? {} : { problem: `${name} does not describe itself: ${parsed.error}` };
+    return parsed.ok ? {} : { problem: `cannot read the metadata of ${name}: ${parsed.error}` };
   }
 
   get(id: string): DeviceState | undefined {
     return this.#devices.get(id);
   }
 
-  /** In the configuration's order. */
+  /** All devices, in configuration order. */
   all(): readonly DeviceState[] {
     return [...this.#devices.values()];
   }
@@ -155,7 +160,10 @@ export class Catalog {
     }
   }
 
-  /** The host check in force: a list that never worked gives way to status, unless it was asked for explicitly. */
+  /**
+   * The effective host check. If `list` has never worked, `status` is used instead, unless the check was configured
+   * explicitly.
+   */
   checkOf(device: DeviceState): ReturnType<typeof hostCheck> {
     const check = hostCheck(device.config, this.description(device));
     return check === 'dynamic-list' && device.isListGivenUp ? 'status' : check;
@@ -166,7 +174,7 @@ export class Catalog {
     return device.list?.targets.some((name) => sameName(name, port)) === true;
   }
 
-  /** What peers are told of a device that can fence the target. */
+  /** Describes a device that can fence the target, for a query answer. */
   offer(device: DeviceState, target: string): OfferedDevice {
     const { config } = device;
     const description = this.description(device);
@@ -185,12 +193,12 @@ export class Catalog {
     };
   }
 
-  /** A reboot by an agent that has none is an off. */
+  /** Maps `reboot` to `off` if the agent does not support rebooting. */
   effective(device: DeviceState, action: FenceAction): FenceAction {
     return action === 'reboot' && !supports(this.description(device), 'reboot') ? 'off' : action;
   }
 
-  /** The program that does `action` with the device; `undefined` if its agent is not here. */
+  /** The command that runs `action` on the device, or undefined if its agent is not installed. */
   command(device: DeviceState, action: DeviceAction, target?: string): AgentCommand | undefined {
     const { config, located } = device;
     if (located === undefined) return undefined;

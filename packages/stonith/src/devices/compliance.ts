@@ -1,12 +1,12 @@
 /**
- * Puts a fence agent through its contract. Behind `systole ra test stonith:AGENT`, and run on our own agents by our
- * own tests.
+ * The compliance test for fence agents. It implements `systole ra test stonith:AGENT`, and our own tests run it on the
+ * bundled agents.
  *
- * The one promise everything rests on: success means that it is so. The suite switches a plug off, on and off again and
- * each time asks the agent itself what it sees; and it asks for a plug that does not exist, which must never succeed. It
- * really switches: the plug must be one that may lose its power.
+ * Fencing depends on one guarantee: an agent that reports success has done what was asked. The test switches a plug
+ * off, on and off again, and checks the agent's `status` each time. It also switches a nonexistent plug, which must
+ * never succeed. The switching is real, so the target must be a machine that may lose power.
  *
- * How a command is run is given: this package starts no processes.
+ * The caller supplies the function that runs commands, because this package starts no processes.
  */
 import type { ProcessEnded } from '@systole/kernel';
 import {
@@ -26,7 +26,7 @@ export interface FenceTrial {
   readonly device: FenceDevice;
   readonly located: LocatedAgent;
   readonly places: AgentPlaces;
-  /** The node that is switched. */
+  /** The node to switch off and on. */
   readonly target: string;
   readonly timeoutMs: number;
   readonly run: (
@@ -35,7 +35,7 @@ export interface FenceTrial {
   ) => Promise<Pick<ProcessEnded, 'outcome' | 'stdout' | 'stderr' | 'durationMs'>>;
 }
 
-/** What `status` may say of a plug. */
+/** The power state that `status` reports for a plug. */
 type Power = 'on' | 'off' | 'unknown';
 
 interface Tried {
@@ -45,7 +45,7 @@ interface Tried {
   readonly durationMs: number;
 }
 
-/** A node's name that no device knows. */
+/** A node name that no device knows. */
 const noSuchNode = 'systole-no-such-node';
 
 export async function* checkFenceAgent(trial: FenceTrial): AsyncGenerator<Finding> {
@@ -59,16 +59,16 @@ export async function* checkFenceAgent(trial: FenceTrial): AsyncGenerator<Findin
     return code === 0 ? 'on' : code === 2 ? 'off' : 'unknown';
   };
 
-  yield judge('monitor', await act('monitor', undefined), 'the device answers');
+  yield judge('monitor', await act('monitor', undefined), 'the device responds');
   if (offers('list')) {
     const listed = await act('list', undefined);
     const port = portOf(trial.device, trial.target);
     yield listed.code === 0 && listedTargets(listed.stdout).includes(port)
-      ? kept('list', `it names ${port}`, listed)
+      ? kept('list', `the list includes ${port}`, listed)
       : {
           check: 'list',
           verdict: 'warning',
-          text: `it does not name ${port}; ${listed.text}; name the nodes by pcmk_host_list`,
+          text: `the list does not include ${port}; ${listed.text}; list the nodes in pcmk_host_list`,
         };
   }
   const stranger = await act('off', noSuchNode);
@@ -77,7 +77,7 @@ export async function* checkFenceAgent(trial: FenceTrial): AsyncGenerator<Findin
     : {
         check: 'off of a plug that does not exist',
         verdict: 'broken',
-        text: 'it claims success: a node of that name would be taken for dead',
+        text: 'the agent reports success, so a node with that name would wrongly be considered fenced',
       };
 
   for (const round of ['off', 'off once more', 'on', 'on once more', 'off again'] as const) {
@@ -89,12 +89,12 @@ export async function* checkFenceAgent(trial: FenceTrial): AsyncGenerator<Findin
     const check = `status after ${round}`;
     if (seen === action) yield { check, verdict: 'kept', text: `the plug is ${seen}` };
     else if (seen === 'unknown')
-      yield { check, verdict: 'warning', text: 'it cannot say whether the plug has power: success is only its word' };
+      yield { check, verdict: 'warning', text: 'the agent cannot report the power state, so its success cannot be verified' };
     else if (tried.code === 0) {
       yield {
         check,
         verdict: 'broken',
-        text: `${action} claims success, but status says ${seen}: what ran there would be started twice`,
+        text: `${action} reports success, but status reports ${seen}: resources could be started twice`,
       };
     }
   }
@@ -105,7 +105,7 @@ export async function* checkFenceAgent(trial: FenceTrial): AsyncGenerator<Findin
       yield {
         check: 'status after reboot',
         verdict: 'warning',
-        text: `the plug is ${seen}; the node will not come back by itself`,
+        text: `the plug is ${seen}; the node will not restart by itself`,
       };
     }
   } else if (offers('on')) {
@@ -137,7 +137,7 @@ async function attempt(
     located,
     places,
     action,
-    // The plug set by hand is the target's; a stranger has none.
+    // An explicitly configured plug belongs to the real target, so omit it for the nonexistent node.
     parameters:
       target === noSuchNode
         ? Object.fromEntries(Object.entries(device.parameters).filter(([name]) => name !== argument))
@@ -148,7 +148,7 @@ async function attempt(
   });
   const { outcome, stdout, stderr, durationMs } = await trial.run(command, trial.timeoutMs);
   const last = `${stderr}\n${stdout}`.trim().split('\n').at(-1)?.trim() ?? '';
-  const ended = outcome.type === 'exited' ? `it ended with ${outcome.code}` : `it ${outcome.type}`;
+  const ended = outcome.type === 'exited' ? `exited with code ${outcome.code}` : `did not exit normally (${outcome.type})`;
   return {
     code: outcome.type === 'exited' ? outcome.code : undefined,
     text: last === '' ? ended : `${ended}: ${last}`,
@@ -158,7 +158,7 @@ async function attempt(
 }
 
 async function* checkDescription(trial: FenceTrial): AsyncGenerator<Finding, AgentDescription | undefined> {
-  const check = 'its own description';
+  const check = 'metadata';
   const command =
     trial.located.kind === 'fence' ? describeCommand(trial.device.agent, trial.located, trial.places) : undefined;
   if (command === undefined) return undefined;
@@ -172,7 +172,7 @@ async function* checkDescription(trial: FenceTrial): AsyncGenerator<Finding, Age
   }
   const missing = ['off', 'monitor'].filter((name) => !parsed.value.actions.some((action) => action.name === name));
   yield missing.length === 0
-    ? { check, verdict: 'kept', text: 'off and monitor are offered', durationMs }
-    : { check, verdict: 'broken', text: `it does not offer ${missing.join(', ')}`, durationMs };
+    ? { check, verdict: 'kept', text: 'off and monitor are supported', durationMs }
+    : { check, verdict: 'broken', text: `the agent does not support ${missing.join(', ')}`, durationMs };
   return parsed.value;
 }

@@ -1,8 +1,9 @@
 /**
- * A fence device's own settings, as configured by `pcmk_*` parameters, which its agent never sees: which nodes it can
- * fence and under which names, timeouts, tries, delays.
+ * A fence device's `pcmk_*` parameters, which the fencer interprets and the agent never sees: the nodes that it can
+ * fence and their port names, timeouts, retries and delays.
  *
- * Semantics: Pacemaker Explained, "Special meta-attributes of fencing resources"; Pacemaker's fencer where they differ.
+ * The semantics follow Pacemaker Explained, "Special meta-attributes of fencing resources", or Pacemaker's fencer where
+ * the two differ.
  */
 import {
   fenceParameters,
@@ -18,7 +19,7 @@ import type { AgentDescription, LocatedAgent } from '@systole/ra';
 import type { FenceDevice } from '../context/contract.ts';
 import type { FenceAction } from '../context/fencing-event.ts';
 
-/** What an agent may be asked for, in the configuration's words. */
+/** The agent actions, as named in the configuration. */
 export type DeviceAction = FenceAction | 'list' | 'status' | 'monitor';
 
 /** How the fencer finds out whether a device can fence a node. */
@@ -32,28 +33,31 @@ const hostList = ({ parameters }: FenceDevice): readonly string[] => readHostLis
 const hostMap = ({ parameters }: FenceDevice): ReturnType<typeof readHostMap> =>
   readHostMap(parameters['pcmk_host_map']);
 
-/** Only the target's own daemon reads what the agent writes, unless the configuration says that another program does (`disk/proof-of-reset.ts`). */
+/**
+ * Whether the device works only if the target's own daemon reads what the agent writes. Not so if the configuration
+ * declares another watcher (`disk/proof-of-reset.ts`).
+ */
 export const needsReader = ({ agent, parameters }: FenceDevice): boolean =>
   agent.type === 'fence_disk' && parameters['watcher'] !== 'assumed';
 
-/** What the device calls a node: the port of the map, or the node's own name. */
+/** The device's name for a node: its port in `pcmk_host_map`, or else the node name. */
 export const portOf = (device: FenceDevice, target: string): string =>
   hostMap(device).find(([node]) => sameName(node, target))?.[1] ?? target;
 
-/** Whether list or map name the node. */
+/** Whether `pcmk_host_list` or `pcmk_host_map` includes the node. */
 export const isListed = (device: FenceDevice, target: string): boolean =>
   hostList(device).some((name) => sameName(name, target)) || hostMap(device).some(([node]) => sameName(node, target));
 
 const offers = (description: AgentDescription | undefined, action: string): boolean =>
   description?.actions.some(({ name }) => name === action) === true;
 
-/** Whether an agent has an action; one without a description is taken to have the usual ones. */
+/** Whether an agent supports an action. An agent without metadata is assumed to support the standard ones. */
 export function supports(description: AgentDescription | undefined, action: string): boolean {
   if (description === undefined) return ['off', 'on', 'reboot', 'status', 'monitor'].includes(action);
   return offers(description, action) || (action === 'reboot' && offers(description, 'reset'));
 }
 
-/** The check as configured, or the one that suits what is configured and what the agent offers. */
+/** The configured `pcmk_host_check`, or a default based on the other parameters and the agent's actions. */
 export function hostCheck(device: FenceDevice, description: AgentDescription | undefined): HostCheck {
   const explicit = device.parameters['pcmk_host_check'];
   if (explicit !== undefined) return optionValue(fenceParameters.pcmk_host_check, explicit) ?? 'invalid';
@@ -62,7 +66,7 @@ export function hostCheck(device: FenceDevice, description: AgentDescription | u
   return offers(description, 'status') ? 'status' : 'none';
 }
 
-/** The parameter that tells the agent its target, if it takes one. */
+/** The name of the parameter that passes the target to the agent, if it takes one. */
 export function targetArgument(device: FenceDevice, description: AgentDescription | undefined): string | undefined {
   const explicit = device.parameters['pcmk_host_argument'];
   if (explicit !== undefined) return explicit === 'none' ? undefined : explicit;
@@ -70,27 +74,27 @@ export function targetArgument(device: FenceDevice, description: AgentDescriptio
   return ['plug', 'port'].find((name) => description.parameters.some((parameter) => parameter.name === name));
 }
 
-/** `pcmk_off_timeout` and the like; absent where nothing valid is configured. */
+/** The value of `pcmk_<action>_timeout`, or undefined if no valid one is configured. */
 export function ownTimeoutMs(device: FenceDevice, action: DeviceAction): number | undefined {
   const timeoutMs = parametersOf(device).get(`pcmk_${action}_timeout`);
   return timeoutMs === 0 ? undefined : timeoutMs;
 }
 
-/** `pcmk_off_retries` and the like: how often the agent is run in all, 2 unless configured. */
+/** The value of `pcmk_<action>_retries`: the total number of attempts, 2 by default. */
 export const tries = (device: FenceDevice, action: DeviceAction): number =>
   parametersOf(device).get(`pcmk_${action}_retries`);
 
-/** `pcmk_action_limit`: how many actions the device runs at a time; Infinity for -1. */
+/** The value of `pcmk_action_limit`: the number of concurrent actions, or Infinity for -1. */
 export function actionLimit(device: FenceDevice): number {
   const limit = parametersOf(device).get('pcmk_action_limit');
   return limit === -1 ? Number.POSITIVE_INFINITY : Math.max(1, limit);
 }
 
-/** What the agent is told to do: `pcmk_reboot_action=off` and the like. */
+/** The action passed to the agent, after remapping by `pcmk_<action>_action`. */
 export const agentAction = (device: FenceDevice, action: DeviceAction): string =>
   parametersOf(device).get(`pcmk_${action}_action`);
 
-/** The least and the most that off and reboot of a node wait. */
+/** The minimum and maximum delay before `off` or `reboot` of a node. */
 export const delayBounds = ({ parameters }: FenceDevice, target: string): ReturnType<typeof readFenceDelays> =>
   readFenceDelays(parameters, target);
 
@@ -99,19 +103,19 @@ const actionAttribute = (description: AgentDescription | undefined, action: stri
     ({ name, attributes }) => name === action && ['1', 'true'].includes(attributes[attribute]?.toLowerCase() ?? ''),
   ) === true;
 
-/** Whether unfencing must run this device: the agent says so, or the configuration. */
+/** Whether unfencing must run this device, according to the agent's metadata or the configuration. */
 export const isUnfencing = (device: FenceDevice, description: AgentDescription | undefined): boolean =>
   actionAttribute(description, 'on', 'automatic') ||
   actionAttribute(description, 'on', 'required') ||
   optionValue(resourceMeta.provides, device.meta['provides']) === 'unfencing';
 
-/** Whether `on` has to be run by the very node that it is for. */
+/** Whether `on` must be executed on the target node itself. */
 export const mustRunOnTarget = (description: AgentDescription | undefined): boolean =>
   actionAttribute(description, 'on', 'on_target');
 
 /**
- * What a list action printed, as names: every word of letters, digits, `_`, `-` and `.`. The words on and off are
- * states, and lines that speak of invalid things are errors that an agent printed in spite of its success.
+ * Extracts target names from the output of `list`: every word made of letters, digits, `_`, `-` and `.`. It skips the
+ * states `on` and `off`, and lines that look like error messages printed despite a successful exit.
  */
 export function listedTargets(output: string): readonly string[] {
   return output
@@ -121,14 +125,14 @@ export function listedTargets(output: string): readonly string[] {
     .filter((word) => /^[\w.-]+$/.test(word) && !/^(?:on|off)$/i.test(word));
 }
 
-/** A device on this node: what is configured, and what is known of it here. */
+/** A device's configuration and its state on this node. */
 export interface DeviceState {
   config: FenceDevice;
   located: LocatedAgent | undefined;
   isVerified: boolean;
-  /** What the list action said last, and when. */
+  /** The last result of the `list` action, and when it was obtained. */
   list: { readonly targets: readonly string[]; readonly atMs: number } | undefined;
-  /** Its list has never worked, and the configuration does not insist on it: its status is asked for good. */
+  /** `list` has never worked and is not explicitly configured, so `status` is used from now on. */
   isListGivenUp: boolean;
 }
 

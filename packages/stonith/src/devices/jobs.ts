@@ -1,9 +1,9 @@
 /**
- * Runs fence agents on this node: waits out a delay, waits for the device to be free, runs, and runs again if it failed
- * and time allows. One job is one action on one device, for this node's fencer or for another's.
+ * Runs fence agents on this node. A job is one action on one device, for the local fencer or a peer's. It waits for its
+ * delay and for the device to be free, runs, and is retried on failure if time allows.
  *
- * A failed agent is tried again after a second, as often as configured (2 tries in all) and not past 70 % of the time
- * it has, because an answer that comes too late is no answer. A timeout is final.
+ * A failed agent is retried after one second, up to the configured number of attempts (2 by default). No retry starts
+ * after 70% of the timeout, because its result would arrive too late. A timeout is final.
  */
 import { secretParameters, withoutValues } from '@systole/cib';
 import {
@@ -21,14 +21,14 @@ import type { AgentCommand } from '@systole/ra';
 const retryDelayMs = 1000;
 const heldAgainMs = 50;
 const retryShare = 0.7;
-/** Fence agents get no grace at their timeout: what they could not do, another has to begin at once. */
+/** Fence agents are killed immediately on timeout, so that the next device can be tried without delay. */
 const killAfterMs = 0;
 const outputLimitBytes = 64 * 1024;
 
 export interface JobRequest {
   readonly id: string;
   readonly device: string;
-  /** How many jobs of the device may run at a time. */
+  /** Maximum number of concurrent jobs on the device. */
   readonly limit: number;
   readonly command: AgentCommand;
   readonly timeoutMs: number;
@@ -36,7 +36,7 @@ export interface JobRequest {
   readonly tries: number;
   /** Exit codes that count as success. */
   readonly goodCodes: readonly number[];
-  /** It must not run yet, although its delay is over: asked again and again. */
+  /** Returns true while the job must not run although its delay is over. Polled repeatedly. */
   readonly isHeld?: () => boolean;
 }
 
@@ -46,7 +46,7 @@ export interface JobResult {
   readonly outcome: 'ok' | 'failed' | 'timedOut';
   readonly exitCode: number | undefined;
   readonly stdout: string;
-  /** The last line that the agent printed, or what became of it. */
+  /** The agent's last line of output, or a description of how it ended. */
   readonly reason: string;
 }
 
@@ -55,9 +55,9 @@ type Phase = 'delayed' | 'queued' | 'running' | 'resting';
 interface Job extends JobRequest {
   phase: Phase;
   attempt: number;
-  /** When it joined the queue of its device. */
+  /** When the job entered its device's queue. */
   queuedAt: Instant;
-  /** When it first ran; its timeout counts from then. */
+  /** When the job first ran. Its timeout is measured from then. */
   begunAt: Instant | undefined;
 }
 
@@ -78,7 +78,7 @@ export class Jobs {
     return this.#jobs.has(id);
   }
 
-  /** Its agent has run. */
+  /** Whether the job's agent has been started. */
   hasBegun(id: string): boolean {
     return this.#jobs.get(id)?.begunAt !== undefined;
   }
@@ -93,7 +93,7 @@ export class Jobs {
     this.#fill(job.device, now);
   }
 
-  /** Starts what waits for a device that has room. A job in its delay holds no other back. */
+  /** Starts queued jobs while the device has capacity. A job that is still in its delay blocks no other. */
   #fill(device: string, now: Instant): void {
     for (const job of this.#jobs.values()) {
       if (job.device !== device || job.phase !== 'queued') continue;
@@ -107,7 +107,7 @@ export class Jobs {
         continue;
       }
       if (now - job.queuedAt > job.timeoutMs) {
-        // The originator has given up by now: to act could hit a node that is back in service.
+        // The originator has given up by now, and acting could take down a node that is back in service.
         this.#jobs.delete(job.id);
         const reason = 'the device was busy for too long';
         const result = { id: job.id, device, exitCode: undefined, stdout: '', reason };
@@ -133,7 +133,10 @@ export class Jobs {
     });
   }
 
-  /** The result of a job that this process ends; `undefined` while it goes on, or if the process is none of ours. */
+  /**
+   * Returns the job's result if this process completes it. Undefined if the job will be retried or the process is
+   * unknown.
+   */
   processEnded(input: ProcessEnded, now: Instant): JobResult | undefined {
     if (!input.id.startsWith(prefix)) return undefined;
     const job = this.#jobs.get(input.id.slice(prefix.length, input.id.lastIndexOf('#')));
@@ -145,7 +148,7 @@ export class Jobs {
         'timedOut',
         undefined,
         input,
-        `no result within ${job.timeoutMs} ms${stuckInWords(input)}`,
+        `timed out after ${job.timeoutMs} ms${stuckInWords(input)}`,
         now,
       );
     }
@@ -162,7 +165,7 @@ export class Jobs {
     return this.#finish(job, 'failed', exitCode, input, whyFailed(input), now);
   }
 
-  /** True if the timer is of a job. */
+  /** Returns true if the timer belongs to a job. */
   timerExpired(id: string, now: Instant): boolean {
     if (!id.startsWith(prefix)) return false;
     const job = this.#jobs.get(id.slice(prefix.length));
@@ -178,14 +181,14 @@ export class Jobs {
     return true;
   }
 
-  /** Jobs that ended without having run, since this was last asked. */
+  /** Returns and clears the results of jobs that expired in the queue. */
   takeLate(): readonly JobResult[] {
     const late = this.#late;
     this.#late = [];
     return late;
   }
 
-  /** Abandons a job, if that is still of use: `isFinal` says that what its agent has begun cannot be undone. */
+  /** Cancels a job and returns true, unless it has started and `isFinal` says that its effect cannot be undone. */
   callOff(id: string, isFinal: boolean, now: Instant): boolean {
     const job = this.#jobs.get(id);
     if (job === undefined || (job.begunAt !== undefined && isFinal)) return false;
@@ -193,7 +196,7 @@ export class Jobs {
     return true;
   }
 
-  /** Ends a job without a result. */
+  /** Stops a job without producing a result. */
   abandon(id: string, now: Instant): void {
     const job = this.#jobs.get(id);
     if (job === undefined) return;
@@ -235,7 +238,7 @@ function secretsOf({ stdin, environment }: AgentCommand): readonly string[] {
   return secretParameters({ ...environment, ...(Object.fromEntries(options) as Record<string, string>) });
 }
 
-/** The last line that an agent wrote about itself: it goes into histories and onto screens, so it is short and plain. */
+/** The agent's last line of output, escaped and truncated because it appears in histories and on terminals. */
 const lastLine = ({ stdout, stderr }: ProcessEnded): string =>
   [stderr, stdout]
     .map((stream) => printable(stream.trim().split('\n').at(-1)?.trim() ?? ''))
@@ -247,12 +250,12 @@ function whyFailed(ended: ProcessEnded): string {
   const words = lastLine(ended);
   switch (outcome.type) {
     case 'exited':
-      return words === '' ? `its agent ended with ${outcome.code}` : `its agent ended with ${outcome.code}: ${words}`;
+      return words === '' ? `the agent exited with code ${outcome.code}` : `the agent exited with code ${outcome.code}: ${words}`;
     case 'signalled':
-      return `its agent was killed by ${outcome.signal}`;
+      return `the agent was killed by ${outcome.signal}`;
     case 'notStarted':
-      return `its agent could not be run: ${outcome.message}`;
+      return `the agent could not be run: ${outcome.message}`;
     case 'timedOut':
-      return 'its agent timed out';
+      return 'the agent timed out';
   }
 }

@@ -1,16 +1,17 @@
 /**
- * Fence agents that the previous run of this daemon has left at work. They go on: a machine that is off already is to be
- * switched on again. But where their target is a member again, and well, they are ended: nobody else could call them off.
+ * Fence agents left running by the previous run of this daemon. They are allowed to finish, because a machine that is
+ * already off must be powered on again. They are killed if their target rejoins as a healthy member, since nothing else
+ * could cancel them.
  */
 import { sameName } from '@systole/kernel';
 
 const job = 'fence/';
 const process = `stonith/job/${job}`;
 
-/** The process itself says whom it takes down, so that nothing else need be remembered of it. */
+/** Builds a job id that encodes the target, so that no other state needs to be saved about the process. */
 export const fencingJob = (target: string, rest: string): string => `${job}${encodeURIComponent(target)}/${rest}`;
 
-/** The node that a fence agent takes down; undefined: that process does something else. */
+/** The node that a process is fencing, or undefined if it is not a fencing job. */
 export const targetOf = (processId: string): string | undefined =>
   processId.startsWith(process)
     ? decodeURIComponent(processId.slice(process.length).split('/', 1)[0] ?? '')
@@ -23,7 +24,7 @@ export class LeftAtWork {
     this.#processes = processes;
   }
 
-  /** Those to be ended, since the node is well. */
+  /** Removes and returns the processes that target `node`, so that they can be killed. */
   takeAgainst(node: string): readonly string[] {
     const against = this.#processes.filter((id) => sameName(targetOf(id) ?? '', node));
     this.#processes = this.#processes.filter((id) => !against.includes(id));

@@ -11,7 +11,7 @@ export class PowerQueries {
   readonly #catalog: Catalog;
   readonly #jobs: Jobs;
   readonly #answerOwn: (answer: PowerAnswer) => void;
-  /** By job. */
+  /** Running queries by job id. */
   readonly #running = new Map<string, { readonly from: string; readonly query: PowerQuery }>();
   #count = 0;
 
@@ -47,7 +47,7 @@ export class PowerQueries {
     );
   }
 
-  /** False if the job is not a power query. */
+  /** Returns false if the job is not a power query. */
   jobEnded({ id, outcome, exitCode }: JobResult): boolean {
     const asked = this.#running.get(id);
     if (asked === undefined) return false;
@@ -56,7 +56,7 @@ export class PowerQueries {
     return true;
   }
 
-  /** The answers are no longer needed. */
+  /** Cancels the queries of an operation whose answers are no longer needed. */
   abandon(operation: string): void {
     for (const [id, { query }] of this.#running) {
       if (query.operation !== operation) continue;

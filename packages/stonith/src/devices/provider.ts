@@ -1,6 +1,6 @@
 /**
- * What a node does with its own devices, for its own fencer and for those of other nodes: says which of them could fence a
- * target, runs one of them, and answers questions about one.
+ * The executing side of fencing. On behalf of the local fencer or a peer, it reports which local devices can fence a
+ * target, runs fencing actions on them, and runs their monitor, list and status actions.
  */
 import { type ProcessEnded, sameName } from '@systole/kernel';
 import type { FencerContext } from '../context/fencer-context.ts';
@@ -25,7 +25,7 @@ import { statusCodes, type TargetQueryResult, TargetQueries } from './target-que
 
 const findTimeoutMs = 20_000;
 
-/** Takes the answers to what an operation of this very node has asked. */
+/** Receives the answers to requests from this node's own operations. */
 export interface OwnOperations {
   answered(operation: string, devices: readonly OfferedDevice[]): void;
   performed(operation: string, step: number, outcome: Outcome, reason: string): void;
@@ -42,7 +42,7 @@ export class Provider {
   readonly #jobs: Jobs;
   readonly #targetQueries: TargetQueries;
   readonly #proxyReports: ProxyReports;
-  /** Devices run for peers: who asked, by job. */
+  /** Fencing actions in progress and their requesters, by job id. */
   readonly #performing = new Map<string, { readonly from: string; readonly message: Perform }>();
   readonly #asked = new Map<string, AskDevice>();
 
@@ -64,7 +64,7 @@ export class Provider {
       this.#answer(from, operation, []);
       return;
     }
-    // What is asked is part of the id, so that the answer needs no memory of its own.
+    // The id encodes the requester and the operation, so no other state is needed to answer.
     const id = JSON.stringify([from, operation]);
     this.#queriesEnded(this.#targetQueries.start({ id, target, action, timeoutMs }, this.#context.now));
   }
@@ -109,7 +109,7 @@ export class Provider {
       return;
     }
     if (action !== 'on' && this.#context.calledOff.isCalledOff(operation)) {
-      this.#performed(from, message, 'failed', `called off: ${target} is a member again`);
+      this.#performed(from, message, 'failed', `cancelled: ${target} has rejoined`);
       return;
     }
     const rest = `${from}/${operation}/${step}`;
@@ -133,19 +133,21 @@ export class Provider {
   }
 
   /**
-   * Why a message on a disk would prove nothing, whatever its reader had noted there: a daemon that ends while the disk hangs
-   * cannot revoke its note.
+   * The reason why a disk message would prove nothing, whatever the target's slot says. A daemon that exits while the
+   * disk is hung cannot revoke its watchdog note.
    */
   #doubt({ device: id, action, target }: Perform): string | undefined {
     const device = this.catalog.get(id);
     if (device === undefined || action === 'on' || !needsReader(device.config)) return undefined;
     if (this.#context.isRemote(target))
-      return `${target} is a remote node, and reads no messages on disks: it needs another fence device`;
+      return `${target} is a remote node and does not watch fencing disks; it needs another fence device`;
     if (!this.#context.isUnguarded(target)) return undefined;
-    return `${target} may have been stopped in order, with services left running: it does not read messages any more`;
+    return `${target} may have been shut down gracefully with resources left running, and no longer reads disk messages`;
   }
 
-  /** At least the base, at most the maximum, at random between, so that two nodes that fence each other differ. */
+  /**
+   * A random delay between the base and the maximum, so that two nodes fencing each other do not act simultaneously.
+   */
   #delayMs(device: DeviceState, message: Perform): number {
     if (message.action === 'on' || message.delayMs < 0) return 0;
     const { baseMs, maxMs } = delayBounds(device.config, message.target);
@@ -154,8 +156,9 @@ export class Provider {
   }
 
   /**
-   * Ends what these fencings have running or waiting here. Not an agent that has begun to cut off storage: what it did remains
-   * when it is gone. So does a message on disks, which is taken back: it would hit the target whenever it reads the disks next.
+   * Cancels the local jobs of these operations. Storage fencing that has started is not cancelled, because its effect
+   * outlasts the agent. A disk message outlasts it too, and is withdrawn; otherwise the target would reset when it next
+   * reads its disks.
    */
   callOff(operations: readonly string[], reason: string): void {
     for (const [job, { from, message }] of this.#performing) {
@@ -170,7 +173,9 @@ export class Provider {
     }
   }
 
-  /** At once, whatever else the device does, and again while the disks do not answer. */
+  /**
+   * Clears a disk message immediately, ignoring the device's action limit, and retries while the disks do not respond.
+   */
   #takeBack(job: string, device: DeviceState, { target, timeoutMs }: Perform): void {
     const command = this.catalog.command(device, 'on', target);
     if (command === undefined) return;
@@ -200,7 +205,7 @@ export class Provider {
     const device = this.catalog.get(id);
     const command = device === undefined ? undefined : this.catalog.command(device, action, target);
     if (device === undefined || command === undefined) {
-      const what = device === undefined ? `no device ${id} is configured` : `the agent of ${id} is not installed here`;
+      const what = device === undefined ? `no device ${id} is configured` : `the agent of ${id} is not installed on this node`;
       this.#context.emit({ type: 'deviceAnswered', requestId, device: id, isOk: false, reason: what });
       return;
     }
@@ -216,7 +221,7 @@ export class Provider {
         timeoutMs: ownTimeoutMs(device.config, action) ?? timeoutMs,
         delayMs: 0,
         tries: tries(device.config, action),
-        // Agents that answer monitor by the state of one plug say 2 where it is off.
+        // Agents that implement monitor as the status of one plug exit with 2 if it is off.
         goodCodes: action === 'list' ? [0] : statusCodes,
       },
       this.#context.now,
@@ -234,12 +239,12 @@ export class Provider {
     if (result !== undefined) this.#jobEnded(result);
   }
 
-  /** False if the timer belongs to none of its jobs. */
+  /** Returns false if the timer does not belong to this provider. */
   timerExpired(id: string): boolean {
     return this.#jobs.timerExpired(id, this.#context.now) || this.#proxyReports.timerExpired(id);
   }
 
-  /** Jobs that were kept waiting for too long have failed; to be called at the end of each step. */
+  /** Fails the jobs that expired in the queue. Must be called at the end of each step. */
   dropLate(): void {
     for (const late of this.#jobs.takeLate()) this.#jobEnded(late);
   }
@@ -257,7 +262,7 @@ export class Provider {
     if (performing !== undefined) {
       this.#performing.delete(result.id);
       const { from, message } = performing;
-      const doubt = result.outcome === 'ok' ? this.#doubt(message) : undefined; // it may have left meanwhile
+      const doubt = result.outcome === 'ok' ? this.#doubt(message) : undefined; // the target may have shut down in the meantime
       if (doubt === undefined) this.#performed(from, message, result.outcome, result.reason);
       else this.#performed(from, message, 'failed', doubt);
     }

@@ -1,7 +1,7 @@
 /**
- * Announces a fencing that this node's device has completed for another node, where that node cannot: it was the target itself,
- * or has been lost since. The announcement waits until the target is silent: a device that claims success while its target
- * still answers has proved nothing.
+ * Announces a completed fencing on behalf of an originator that cannot, because it was the target or has since been
+ * lost. The announcement waits until the target is silent: a device's success proves nothing while its target still
+ * responds.
  */
 import { sameName } from '@systole/kernel';
 import type { FencerContext } from '../context/fencer-context.ts';
@@ -12,14 +12,14 @@ const prefix = 'stonith/behalf/';
 
 export class ProxyReports {
   readonly #context: FencerContext;
-  /** Done as their devices say, with a target that still answers; by operation. */
+  /** Operations that succeeded according to the device but whose target still responds, by operation id. */
   readonly #unproven = new Map<string, FencingEvent>();
 
   constructor(context: FencerContext) {
     this.#context = context;
   }
 
-  /** A device has done what `from` asked for. */
+  /** Called when a local device has completed the step that `from` requested. */
   done(from: string, { operation, target, action, device, completes }: Perform, reason: string): void {
     const canTell = this.#context.isMember(from) && !sameName(from, target);
     if (canTell || !completes || action === 'on') return;
@@ -57,7 +57,7 @@ export class ProxyReports {
     }
   }
 
-  /** False if the timer is none of its own. The target still answers: there is nothing to announce. */
+  /** Drops an operation whose target never fell silent. Returns false if the timer belongs to something else. */
   timerExpired(id: string): boolean {
     return id.startsWith(prefix) && this.#unproven.delete(id.slice(prefix.length));
   }

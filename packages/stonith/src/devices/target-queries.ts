@@ -1,6 +1,6 @@
 /**
- * Finds out which of this node's devices can fence a target. Devices that name their hosts are known at once; others
- * have to be asked, which takes a process each; the answer goes out when the last of them is in.
+ * Determines which local devices can fence a target. Devices with a static host list are known immediately. Each of the
+ * others is queried by a process, and the result is returned when the last has answered.
  */
 import type { Instant } from '@systole/kernel';
 import type { Catalog } from './catalog.ts';
@@ -16,12 +16,12 @@ export interface TargetQueryRequest {
 }
 
 interface TargetQuery extends TargetQueryRequest {
-  /** Devices whose answer is still out. */
+  /** Devices that have not answered yet. */
   readonly waiting: Set<string>;
   readonly capable: Set<string>;
 }
 
-/** What a query has found: ids of devices, in the configuration's order. */
+/** The result of a query: device ids in configuration order. */
 export interface TargetQueryResult extends TargetQueryRequest {
   readonly devices: readonly string[];
 }
@@ -29,7 +29,7 @@ export interface TargetQueryResult extends TargetQueryRequest {
 const listJob = (device: string): string => `list/${device}`;
 const statusJob = (query: string, device: string): string => `status/${query}/${device}`;
 
-/** An agent's answer to `status`: 0 the plug is on, 2 it is off. Both know the plug. */
+/** Exit codes of `status`: 0 for on and 2 for off. Either shows that the device knows the plug. */
 export const statusCodes = [0, 2] as const;
 
 export class TargetQueries {
@@ -93,7 +93,7 @@ export class TargetQueries {
       {
         id,
         device: device.config.id,
-        // Questions do not queue behind actions: an action may be waiting for their answer.
+        // Queries must not queue behind actions, because an action may be waiting for their result.
         limit: Number.POSITIVE_INFINITY,
         command,
         timeoutMs: ownTimeoutMs(device.config, action) ?? about.timeoutMs,
@@ -105,7 +105,7 @@ export class TargetQueries {
     );
   }
 
-  /** Results of the queries that this job completes; `undefined` if no query asked for the job. */
+  /** Returns the queries that this job completes, or undefined if it does not belong to a query. */
   jobEnded(result: JobResult, now: Instant): readonly TargetQueryResult[] | undefined {
     const device = this.#catalog.get(result.device);
     if (result.id.startsWith('list/')) {
@@ -140,7 +140,7 @@ export class TargetQueries {
     if (device.list === undefined && isDynamic && !isExplicit) device.isListGivenUp = true;
   }
 
-  /** A description has come: devices that waited for it are looked at again. */
+  /** Re-examines the devices that were waiting for metadata, after some has arrived. */
   described(now: Instant): readonly TargetQueryResult[] {
     for (const query of this.#queries.values()) {
       for (const id of query.waiting) {
@@ -157,7 +157,7 @@ export class TargetQueries {
     return this.#finished();
   }
 
-  /** Still waiting for its description, or already being asked for its status. */
+  /** Whether the device is still waiting for its metadata, or its status is already being queried. */
   #isUndescribed(query: TargetQuery, device: DeviceState, now: Instant): boolean {
     const capability = this.#catalog.capability(device, query.target, query.action, now);
     return capability === 'awaitDescription' || this.#jobs.has(statusJob(query.id, device.config.id));

@@ -1,4 +1,7 @@
-/** One thing to do with one shared disk, as data, so that a process of its own can do it: only that one hangs with its disk. */
+/**
+ * Operations on one shared disk, expressed as data so that a separate process can run them. A hung disk then blocks
+ * only that process.
+ */
 import { sameName } from '@systole/kernel/node-name';
 import type { DiskHeader, DiskTimes, MailboxContent } from './layout.ts';
 import {
@@ -19,11 +22,11 @@ export type DiskCommand =
   | { readonly type: 'describe' }
   | { readonly type: 'allocate'; readonly node: string }
   | { readonly type: 'post'; readonly node: string; readonly letter: MailboxContent }
-  /** Notes that this node has no watchdog any more, on the disk that was `uuid`. */
+  /** Revokes this node's watchdog note, provided that the disk still has this `uuid`. */
   | { readonly type: 'takeBack'; readonly node: string; readonly uuid: string }
   | { readonly type: 'read'; readonly slot: number };
 
-/** What came of it; the command's type decides which fields there are. */
+/** The result of a command. The fields present depend on the command's type. */
 export interface DiskCommandResult {
   readonly header: DiskHeader;
   readonly slots?: readonly TakenSlot[];
@@ -31,11 +34,11 @@ export interface DiskCommandResult {
   readonly letter?: MailboxContent;
 }
 
-/** How a command for one of several disks ended. */
+/** The outcome of a command on one of several disks. */
 export interface DiskResponse {
   readonly disk: string;
   readonly found?: DiskCommandResult;
-  /** Why there is none. */
+  /** The error, if `found` is absent. */
   readonly problem?: string;
 }
 
@@ -69,11 +72,11 @@ function* revokeNote({
   readonly uuid: string;
 }): DiskProcedure<DiskCommandResult> {
   const header = yield* readHeader();
-  if (header.uuid !== uuid) throw new DiskError('another disk stands in its place, or it was made anew');
+  if (header.uuid !== uuid) throw new DiskError('the disk has been replaced or reinitialised');
   const mine = (yield* listSlots(header)).find((slot) => sameName(slot.node, node));
-  if (mine === undefined) return { header }; // nothing there is about us any more
+  if (mine === undefined) return { header }; // this node has no slot, so there is nothing to revoke
   yield* noteWatcher(header, mine, { isArmed: false, deathS: 0 });
-  // A fencer that writes a message reads the note afterwards: either it finds this one, or we find its message.
+  // A fencer reads the note after writing its message, so either it sees the revocation or we see its message.
   const mailbox = yield* readMailbox(header, mine.slot);
   return { header, taken: mine, ...(mailbox === undefined ? {} : { letter: mailbox }) };
 }

@@ -1,6 +1,7 @@
 /**
- * Fencing by messages on shared disks: the actions of the agent `fence_disk`, step by step. `off` and `reboot` write a message,
- * wait, and read it again; `proof-of-reset.ts` decides whether that proves anything. The agent carries out the disk commands.
+ * The actions of the `fence_disk` agent, as I/O-free procedures whose disk commands the agent executes. `off` and
+ * `reboot` write a message (a poison pill), wait, and read it back. `proof-of-reset.ts` decides whether that confirms a
+ * reset.
  */
 import { sameName } from '@systole/kernel/node-name';
 import type { DiskCommand, DiskResponse } from './disk-command.ts';
@@ -9,14 +10,14 @@ import { hasWatchdog, isStillValid, type WrittenMessage, estimateProof } from '.
 import { neededToWrite } from './majority.ts';
 
 export type AgentStep =
-  /** For all these disks at once; answered with what came of each. */
+  /** Run a command on each of these disks concurrently, and resume with their responses. */
   | { readonly type: 'commands'; readonly disks: readonly string[]; readonly commandFor: (disk: string) => DiskCommand }
-  /** Answered with nothing. */
+  /** Wait, and resume with no responses. */
   | { readonly type: 'pause'; readonly ms: number };
 
 export type AgentProcedure = Generator<AgentStep, FenceAnswer, readonly DiskResponse[]>;
 
-/** Exit status and what is to be said on the way. */
+/** The agent's exit code, standard output and error message. */
 export interface FenceAnswer {
   readonly code: number;
   readonly out?: string;
@@ -26,9 +27,9 @@ export interface FenceAnswer {
 export interface FenceOptions {
   readonly disks: readonly string[];
   readonly target: string;
-  /** The name that signs a message. */
+  /** The node name recorded as the sender of a message. */
   readonly sender: string;
-  /** `assumed`: the target's watcher has a watchdog although it does not say so, as sbd's. */
+  /** `assumed`: trust that the target's watcher has a watchdog although its slot does not say so, as with sbd. */
   readonly watcher: 'known' | 'assumed';
   readonly report: (text: string) => void;
 }
@@ -59,7 +60,7 @@ export function* fenceByDisk(action: string, options: FenceOptions): AgentProced
     case 'validate-all':
       return yield* monitor(options);
     default:
-      return { code: 1, complaint: `cannot do "${action}"` };
+      return { code: 1, complaint: `unsupported action "${action}"` };
   }
 }
 
@@ -67,7 +68,7 @@ function* writeResetMessage(
   message: DiskMessage,
   { disks, target, sender, watcher, report }: FenceOptions,
 ): AgentProcedure {
-  // What would prove nothing is not written: again and again, it would only keep the node from coming back.
+  // Do not write a message that cannot confirm a reset. Repeated attempts would only keep the node from rejoining.
   const described = yield toAll(disks, { type: 'describe' });
   const chance = estimateProof(slotsOf(described, target), disks.length, watcher === 'assumed');
   if (chance.type === 'useless')
@@ -80,7 +81,7 @@ function* writeResetMessage(
   if (problems !== '') report(problems);
   const expected = estimateProof(written, disks.length, watcher === 'assumed');
   if (expected.type === 'useless') return { code: 1, complaint: expected.reason };
-  report(`"${message}" is written for ${target}; it counts in ${expected.ms / 1000} s`);
+  report(`wrote "${message}" for ${target}; waiting ${expected.ms / 1000} s for it to take effect`);
   yield { type: 'pause', ms: expected.ms };
   const counting = written.filter((one) => hasWatchdog(one, watcher === 'assumed'));
   const slots = new Map(counting.map(({ disk, taken }) => [disk, taken]));
@@ -96,32 +97,32 @@ function* writeResetMessage(
   if (valid.length >= neededToWrite(disks.length)) return { code: 0 };
   const others = after.map(({ disk, found, problem }) => {
     const { message: stands = 'nonsense', from = '?' } = found?.letter ?? {};
-    return `${disk}: ${problem ?? `"${stands}" of ${from}`}`;
+    return `${disk}: ${problem ?? `"${stands}" from ${from}`}`;
   });
-  return { code: 1, complaint: `${target} may have read something else instead: ${others.join('; ')}` };
+  return { code: 1, complaint: `the message was overwritten or unreadable, so ${target} may not have seen it: ${others.join('; ')}` };
 }
 
-/** Where a message to the node could be written. */
+/** The target's slots, as if a message had been written to each. */
 const slotsOf = (described: readonly DiskResponse[], target: string): readonly WrittenMessage[] =>
   described.flatMap(({ disk, found }) => {
     const taken = found?.slots?.find(({ node }) => sameName(node, target));
     return found === undefined || taken === undefined ? [] : [{ disk, taken, msgwaitS: found.header.msgwaitS }];
   });
 
-/** Lets a node start whose watcher waits for it (`start: clean`). */
+/** Clears the target's mailbox, which lets a node configured with `start: clean` start. */
 function* clearMessage({ disks, target, sender }: FenceOptions): AgentProcedure {
   const responses = yield toAll(disks, { type: 'post', node: target, letter: { message: 'clear', from: sender } });
   const isDone = responses.filter(({ found }) => found !== undefined).length >= neededToWrite(disks.length);
   return isDone ? { code: 0 } : { code: 1, complaint: problemsOf(responses) };
 }
 
-/** 2, off, as long as a reset message is there: the node has not started since. */
+/** Reports off (exit code 2) while a reset message is present, which means that the node has not started since. */
 function* status({ disks, target }: FenceOptions): AgentProcedure {
   const responses = yield toAll(disks, { type: 'describe' });
   const slots = responses.flatMap(({ found }) => found?.slots ?? []).filter(({ node }) => sameName(node, target));
   if (slots.length < neededToWrite(disks.length)) {
     const problems = problemsOf(responses);
-    return { code: 1, complaint: problems === '' ? `${target} has no slot on enough disks` : problems };
+    return { code: 1, complaint: problems === '' ? `${target} does not have a slot on enough disks` : problems };
   }
   const isOff = slots.some(
     ({ letter: mailbox }) => mailbox !== undefined && ['reset', 'off', 'crashdump'].includes(mailbox.message),
@@ -139,7 +140,7 @@ function* list({ disks }: FenceOptions): AgentProcedure {
   return { code: 0, out: [...names].map((node) => `${node},`).join('\n') };
 }
 
-/** Works if enough disks do, and if they agree on how long things take. */
+/** Succeeds if enough disks are readable and their timeouts agree. */
 function* monitor({ disks }: FenceOptions): AgentProcedure {
   const responses = yield toAll(disks, { type: 'describe' });
   const headers = responses.flatMap(({ found }) => (found === undefined ? [] : [found.header]));
@@ -147,7 +148,7 @@ function* monitor({ disks }: FenceOptions): AgentProcedure {
   if (headers.length < neededToWrite(disks.length)) return { code: 1, complaint: problems };
   const times = new Set(headers.map(({ watchdogS, msgwaitS }) => `${watchdogS} and ${msgwaitS} s`));
   if (times.size > 1) {
-    const complaint = `the disks differ in their times (watchdog and msgwait): ${[...times].join(', ')}`;
+    const complaint = `the disks have different timeouts (watchdog and msgwait): ${[...times].join(', ')}`;
     return { code: 1, complaint };
   }
   return problems === '' ? { code: 0 } : { code: 0, complaint: problems };

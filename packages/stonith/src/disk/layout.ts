@@ -1,22 +1,26 @@
 /**
- * What stands where on a disk through which nodes are fenced. The format is that of sbd 1.5, version 2.1 of its header, so
- * that its tool reads our disks and its watchers obey our messages, and the other way round.
+ * The on-disk format of a fencing disk. It is that of sbd 1.5 (header version 2.1), so sbd's tool can read our disks
+ * and its watchers obey our messages, and vice versa.
  *
- * Sector 0 is the header. Slot i has two sectors: 1 + 2i says whose slot it is, 2 + 2i is that node's mailbox: one message
- * and its sender. Every sector is written whole, by one write; numbers are big-endian.
+ * Sector 0 is the header. Slot i has two sectors: 1 + 2i names its owner, and 2 + 2i is that node's mailbox, which
+ * holds one message and its sender. Each sector is written whole, in a single write. Numbers are big-endian.
  *
- * One thing is ours, where sbd keeps zeros: after a node's name its watcher notes whether the node has a watchdog, and how long
- * after a message the node is surely down. Only with that note does a message prove anything (`proof-of-reset.ts`).
+ * There is one extension, in space that sbd leaves zeroed. After the node's name, its watcher writes a *note* that says
+ * whether the node has a watchdog, and how long after a message it is certain to be down. A message confirms a reset
+ * only together with that note (`proof-of-reset.ts`).
  */
 import { fail, ok, type Result } from '@systole/kernel/result';
 
-/** The sector size is known only from the header; so many bytes hold one in any case. */
+/** Bytes to read to be sure of getting the header, which is the only record of the sector size. */
 export const headerBytesMax = 4096;
-/** As sbd makes them, and as many as one byte of the header can say. */
+/** The number of slots that sbd creates, and the most that the header's one-byte field allows. */
 const slotsMax = 255;
-/** New slots end here: behind it, a witness may stand on the same disk. With sectors of 512 bytes sbd's do as well. */
+/**
+ * Size limit of a new slot area, so that a witness can follow it on the same disk. sbd's slots also fit, with 512-byte
+ * sectors.
+ */
 export const slotAreaBytes = 1024 * 1024;
-/** Of a node in a slot, and of a sender in a mailbox; sbd's fields have 64 bytes with a closing zero. */
+/** Maximum length of a node or sender name. sbd's fields are 64 bytes including the terminating NUL. */
 export const nameBytesMax = 63;
 
 const magic = 'SBD_SBD_';
@@ -24,36 +28,39 @@ const headerVersion = 2;
 const headerMinor = 1;
 const uuidBytes = 16;
 
-/** In sbd's own words. `test` is answered by clearing it. */
+/** sbd's message names, in the order of their codes. A watcher acknowledges `test` by clearing it. */
 export const diskMessages = ['clear', 'test', 'reset', 'off', 'exit', 'crashdump'] as const;
 export type DiskMessage = (typeof diskMessages)[number];
 
 export interface DiskTimes {
-  /** Without a majority of its disks for so long, a node without quorum is not fed any more. */
+  /** A node without quorum stops feeding its watchdog after this many seconds without access to enough disks. */
   readonly watchdogS: number;
-  /** Two nodes that want the same free slot notice it after so long. */
+  /** Seconds to wait after claiming a slot, to detect another node claiming the same one. */
   readonly allocateS: number;
-  /** Between two looks into the mailbox. */
+  /** Seconds between two polls of the mailbox. */
   readonly loopS: number;
-  /** A message counts as obeyed after so long. */
+  /** Seconds after which a message is considered to have taken effect. */
   readonly msgwaitS: number;
 }
 
-/** As sbd has them. `msgwait` is twice the watchdog's time: a look that was just missed, and then the countdown. */
+/**
+ * sbd's defaults. `msgwait` is twice the watchdog timeout: one for a poll that just missed the message, and one for the
+ * countdown.
+ */
 export const defaultDiskTimes: DiskTimes = { watchdogS: 5, allocateS: 2, loopS: 1, msgwaitS: 10 };
 
 export interface DiskHeader extends DiskTimes {
   readonly slots: number;
   readonly sectorBytes: number;
-  /** Tells disks apart: 16 bytes, in hexadecimal digits; empty on a disk of an old sbd. */
+  /** The disk's identity: 16 bytes in hexadecimal. Empty on disks created by old versions of sbd. */
   readonly uuid: string;
 }
 
-/** What a watcher of ours says of itself. */
+/** The watchdog note that a Systole watcher writes to its slot. */
 export interface WatcherNote {
-  /** A watchdog resets the node if its watcher, or all of it, stops. */
+  /** Whether a watchdog resets the node if its watcher, or the whole machine, hangs. */
   readonly isArmed: boolean;
-  /** Seconds from a message on a majority of the disks until the node is surely down. */
+  /** Seconds from a message reaching a majority of the disks until the node is certain to be down. */
   readonly deathS: number;
 }
 
@@ -70,11 +77,11 @@ export interface MailboxContent {
 export const slotOffset = ({ sectorBytes }: DiskHeader, slot: number): number => (1 + 2 * slot) * sectorBytes;
 export const mailboxOffset = ({ sectorBytes }: DiskHeader, slot: number): number => (2 + 2 * slot) * sectorBytes;
 
-/** Where the last slot ends. */
+/** The byte offset of the end of the last slot. */
 export const slotsEnd = ({ slots, sectorBytes }: Pick<DiskHeader, 'slots' | 'sectorBytes'>): number =>
   (1 + 2 * slots) * sectorBytes;
 
-/** 255, and 127 where sectors have 4096 bytes; sbd's tool reads the number from the header. */
+/** 255 slots, or 127 with 4096-byte sectors. sbd's tool reads the count from the header. */
 export const slotsOfNewDisk = (sectorBytes: number): number =>
   Math.min(slotsMax, Math.floor((slotAreaBytes / sectorBytes - 1) / 2));
 
@@ -117,13 +124,13 @@ export function encodeHeader(header: DiskHeader): Uint8Array {
 }
 
 export function decodeHeader(bytes: Uint8Array): Result<DiskHeader, string> {
-  if (readText(bytes, 0, magic.length) !== magic) return fail('it holds no slots: it has not been initialised');
-  if (bytes[8] !== headerVersion) return fail(`its format is version ${bytes[8]}, this is ${headerVersion}`);
+  if (readText(bytes, 0, magic.length) !== magic) return fail('the disk has not been initialised');
+  if (bytes[8] !== headerVersion) return fail(`the disk has format version ${bytes[8]}, but only version ${headerVersion} is supported`);
   const fields = view(bytes);
   const [sectorBytes = 0, watchdogS = 0, allocateS = 0, loopS = 0, msgwaitS = 0] = [0, 1, 2, 3, 4].map((index) =>
     fields.getUint32(12 + 4 * index),
   );
-  if (sectorBytes !== 512 && sectorBytes !== headerBytesMax) return fail(`its sectors have ${sectorBytes} bytes`);
+  if (sectorBytes !== 512 && sectorBytes !== headerBytesMax) return fail(`unsupported sector size of ${sectorBytes} bytes`);
   const uuid = (bytes[32] ?? 0) > 0 ? hexOf(bytes.subarray(33, 33 + uuidBytes)) : '';
   return ok({ slots: bytes[9] ?? 0, sectorBytes, watchdogS, allocateS, loopS, msgwaitS, uuid });
 }
@@ -134,7 +141,7 @@ const noteAt = 256;
 const noteMagic = 'SYSTOLE1';
 const noteSumAt = noteAt + 16;
 
-/** Of all that stands before it, so that half a note is none. FNV-1a. */
+/** The FNV-1a checksum that detects a partially written note. */
 function sumOf(bytes: Uint8Array): number {
   let sum = 0x811c9dc5;
   for (const byte of bytes) sum = Math.imul(sum ^ byte, 0x01000193) >>> 0;
@@ -154,7 +161,7 @@ export function encodeSlot({ node, watcher }: Slot, sectorBytes: number): Uint8A
   return bytes;
 }
 
-/** `undefined`: the slot is free. */
+/** Returns undefined if the slot is free. */
 export function decodeSlot(bytes: Uint8Array): Slot | undefined {
   if (bytes[0] === 0) return undefined;
   const node = readText(bytes, 1, nameBytesMax + 1);
@@ -172,7 +179,7 @@ export function encodeMailbox({ message, from }: MailboxContent, sectorBytes: nu
   return bytes;
 }
 
-/** `undefined`: no message that we know, as after half a write. */
+/** Returns undefined for an unknown message, which a torn write can produce. */
 export function decodeMailbox(bytes: Uint8Array): MailboxContent | undefined {
   const message = diskMessages[bytes[0] ?? 0];
   return message === undefined ? undefined : { message, from: readText(bytes, 1, nameBytesMax + 1) };

@@ -1,30 +1,31 @@
 /**
  * Maps the content of this node's mailbox to an action, and tracks which disks were read recently enough to count.
  *
- * A disk counts as seen while its last good read *began* less than the watchdog's time ago: such a read finds all that was
- * written before it began. Without enough seen disks the watchdog is fed only while the cluster itself says that this node is well.
+ * A disk counts as reachable while its last successful read *began* less than the watchdog timeout ago, because such a
+ * read sees everything written before it began. Without enough reachable disks, the watchdog is fed only while the
+ * cluster itself confirms that this node is healthy.
  */
 import type { MailboxContent } from './layout.ts';
 import { neededToRead } from './majority.ts';
 
-/** What a node does about a message. */
+/** The action that a node takes in response to a message. */
 export type MailboxAction =
   | { readonly type: 'nothing' }
-  /** Empty the mailbox: the message was a test of the watcher, or is none that we know. */
+  /** Clear the mailbox, because the message was a test or is invalid. */
   | { readonly type: 'clear'; readonly reason: string }
-  /** At once, saving nothing. */
+  /** Reset immediately, without saving anything. */
   | { readonly type: 'reset'; readonly how: 'reset' | 'off' | 'crashdump'; readonly from: string }
-  /** Leave the cluster in order. */
+  /** Leave the cluster gracefully. */
   | { readonly type: 'leave'; readonly from: string };
 
 export function actionFor(mailbox: MailboxContent | undefined): MailboxAction {
-  if (mailbox === undefined) return { type: 'clear', reason: 'what stood in the mailbox was no message' };
+  if (mailbox === undefined) return { type: 'clear', reason: 'the mailbox contained an invalid message' };
   const { message, from } = mailbox;
   switch (message) {
     case 'clear':
       return { type: 'nothing' };
     case 'test':
-      return { type: 'clear', reason: `${from} has asked whether anybody is there` };
+      return { type: 'clear', reason: `received a test message from ${from}` };
     case 'exit':
       return { type: 'leave', from };
     case 'reset':
@@ -35,8 +36,8 @@ export function actionFor(mailbox: MailboxContent | undefined): MailboxAction {
 }
 
 /**
- * What to do about a message that stands there when a node starts. After a boot it has done its work and is cleared, unless
- * the node is to stay down until a person has looked (`start: clean`). Without a boot in between it still has to be obeyed.
+ * The action for a message found at startup. After a reboot the message has taken effect and is cleared, unless `start:
+ * clean` keeps the node down until an operator clears it. If there was no reboot, the message must still be obeyed.
  */
 export function actionAtStart(
   mailbox: MailboxContent | undefined,
@@ -44,15 +45,15 @@ export function actionAtStart(
 ): MailboxAction | { readonly type: 'refuse'; readonly reason: string } {
   const found = actionFor(mailbox);
   if (found.type !== 'reset' || !hasBooted)
-    return found.type === 'leave' ? { type: 'clear', reason: 'an old exit' } : found;
-  if (start === 'always') return { type: 'clear', reason: `${found.how} by ${found.from}, done` };
-  const reason = `${found.from} has told this node to ${found.how}; clear its message to let it start`;
+    return found.type === 'leave' ? { type: 'clear', reason: 'cleared a stale exit message' } : found;
+  if (start === 'always') return { type: 'clear', reason: `cleared the completed ${found.how} message from ${found.from}` };
+  const reason = `this node was fenced by ${found.from} (${found.how}); clear its disk message to let it start`;
   return { type: 'refuse', reason };
 }
 
 export class DiskReachability {
   readonly #watchdogMs: number;
-  /** When the last good read of each disk began. */
+  /** When the last successful read of each disk began. */
   readonly #seen = new Map<string, number>();
   readonly #disks: readonly string[];
 
@@ -70,7 +71,7 @@ export class DiskReachability {
     return at !== undefined && nowMs - at < this.#watchdogMs;
   }
 
-  /** Whether a message would reach this node. */
+  /** Whether enough disks are reachable that a message would reach this node. */
   isReachable(nowMs: number): boolean {
     return this.#disks.filter((disk) => this.isSeen(disk, nowMs)).length >= neededToRead(this.#disks.length);
   }

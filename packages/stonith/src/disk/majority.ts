@@ -1,6 +1,7 @@
 /**
- * How many of a node's disks are needed. A message must be on a majority; a watcher must read one of one or two disks, and two
- * of three. So at least one disk that has the message is read by its target. As sbd has it.
+ * Read and write quorums for fencing disks, as in sbd. A message must be written to a majority. A watcher must read one
+ * of one or two disks, or two of three. The quorums intersect, so the target reads at least one disk that has the
+ * message.
  */
 
 export const disksMax = 3;

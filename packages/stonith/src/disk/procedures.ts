@@ -1,8 +1,8 @@
 /**
- * What is done with a disk, step by step, without touching it: a procedure yields the reads, writes and pauses that it wants,
- * and its caller carries them out. So the same lines work on a real disk and on a simulated one that hangs, tears a write, or
- * has two writers. The caller throws an error of the disk into the procedure; the procedure itself throws where the disk's
- * content is wrong. Both are `DiskError`s: that disk is of no use now.
+ * Disk procedures as generators without I/O. Each yields the reads, writes and pauses that it needs, and the caller
+ * executes them. The same code therefore runs on a real disk and on a simulated one that hangs, tears writes or has two
+ * writers. The caller throws I/O errors into the procedure, and the procedure throws if the disk's content is invalid.
+ * Both are `DiskError`s, meaning that the disk is currently unusable.
  */
 import { sameName } from '@systole/kernel/node-name';
 import {
@@ -29,7 +29,7 @@ export type DiskStep =
   | { readonly type: 'write'; readonly offset: number; readonly content: Uint8Array }
   | { readonly type: 'pause'; readonly ms: number };
 
-/** A read is answered with what stands there, anything else with nothing. */
+/** The caller resumes a read with the data, and any other step with an empty buffer. */
 export type DiskProcedure<Value> = Generator<DiskStep, Value, Uint8Array>;
 
 export class DiskError extends Error {
@@ -39,20 +39,20 @@ export class DiskError extends Error {
 const read = (offset: number, length: number): DiskStep => ({ type: 'read', offset, length });
 const write = (offset: number, content: Uint8Array): DiskStep => ({ type: 'write', offset, content });
 
-/** A slot that a node has. */
+/** A slot that is allocated to a node. */
 export interface TakenSlot extends Slot {
   readonly slot: number;
-  /** `undefined`: what stands there is no message. */
+  /** The slot's mailbox. Absent if it does not contain a valid message. */
   readonly letter?: MailboxContent;
 }
 
-/** Overwrites the first half megabyte (with sectors of 4096 bytes, the first one) with a header and empty slots. */
+/** Initialises a disk with a header and empty slots, overwriting its first 256 KiB (1 MiB with 4096-byte sectors). */
 export function* createSlots(
   times: DiskTimes,
   { sectorBytes, uuid }: { readonly sectorBytes: number; readonly uuid: string },
 ): DiskProcedure<DiskHeader> {
   const header: DiskHeader = { ...times, slots: slotsOfNewDisk(sectorBytes), sectorBytes, uuid };
-  // The header last: a disk on which this broke off is no disk of ours.
+  // Write the header last, so that an interrupted initialisation leaves no valid disk.
   yield write(0, new Uint8Array(headerBytesMax));
   yield write(headerBytesMax, new Uint8Array((1 + 2 * header.slots) * sectorBytes));
   yield write(0, encodeHeader(header));
@@ -82,10 +82,12 @@ const isNamed =
   (one: TakenSlot): boolean =>
     sameName(one.node, node);
 
-/** The node's slot; a free one is taken if it has none. Of two who take the same, who wrote last has it. */
+/**
+ * Returns the node's slot, allocating a free one if necessary. If two nodes claim the same slot, the last writer wins.
+ */
 export function* takeSlot(node: string): DiskProcedure<{ readonly header: DiskHeader; readonly taken: TakenSlot }> {
   if (node === '' || new TextEncoder().encode(node).length > nameBytesMax) {
-    throw new DiskError(`"${node}" cannot stand in a slot: names have 1 to ${nameBytesMax} bytes`);
+    throw new DiskError(`"${node}" is not a valid slot name: use 1 to ${nameBytesMax} bytes`);
   }
   const header = yield* readHeader();
   for (let attempt = 0; attempt <= header.slots; attempt++) {
@@ -94,17 +96,17 @@ export function* takeSlot(node: string): DiskProcedure<{ readonly header: DiskHe
     if (mine !== undefined) return { header, taken: mine };
     const used = new Set(all.map(({ slot }) => slot));
     const free = Array.from({ length: header.slots }, (_, slot) => slot).find((slot) => !used.has(slot));
-    if (free === undefined) throw new DiskError(`all ${header.slots} slots are taken`);
+    if (free === undefined) throw new DiskError(`all ${header.slots} slots are in use`);
     yield write(mailboxOffset(header, free), encodeMailbox({ message: 'clear', from: '' }, header.sectorBytes));
     yield write(slotOffset(header, free), encodeSlot({ node }, header.sectorBytes));
     yield { type: 'pause', ms: header.allocateS * 1000 };
   }
-  throw new DiskError(`${node} lost every slot that it took to others`);
+  throw new DiskError(`cannot allocate a slot for ${node}: other nodes claimed each one`);
 }
 
 /**
- * Writes a message into a node's mailbox and reads it back. What the slot's watcher has noted is read after that: a node that
- * revokes its note reads its mailbox afterwards, so that either it finds the message or we find the note revoked.
+ * Writes a message to a node's mailbox and verifies it, then reads the slot's watchdog note. A node that revokes its
+ * note reads its mailbox afterwards, so either it sees the message or we see the revocation.
  */
 export function* writeMessage(
   node: string,
@@ -124,18 +126,18 @@ export function* writeMessage(
 export function* writeMailbox(header: DiskHeader, slot: number, mailbox: MailboxContent): DiskProcedure<void> {
   const content = encodeMailbox(mailbox, header.sectorBytes);
   yield write(mailboxOffset(header, slot), content);
-  // The watcher may have cleared a test already, which is its answer.
+  // The watcher may already have acknowledged a test by clearing it.
   if (mailbox.message === 'test') return;
   const stands = yield read(mailboxOffset(header, slot), header.sectorBytes);
-  if (!sameBytes(content, stands)) throw new DiskError('it does not keep what is written to it');
+  if (!sameBytes(content, stands)) throw new DiskError('the disk did not retain the data written to it');
 }
 
-/** What stands in a node's mailbox now. */
+/** Reads a slot's mailbox. */
 export function* readMailbox(header: DiskHeader, slot: number): DiskProcedure<MailboxContent | undefined> {
   return decodeMailbox(yield read(mailboxOffset(header, slot), header.sectorBytes));
 }
 
-/** A watcher's note on itself, into its own slot. */
+/** Writes a watcher's note to its own slot, and verifies it. */
 export function* noteWatcher(
   header: DiskHeader,
   { slot, node }: TakenSlot,
@@ -144,21 +146,21 @@ export function* noteWatcher(
   const content = encodeSlot(watcher === undefined ? { node } : { node, watcher }, header.sectorBytes);
   yield write(slotOffset(header, slot), content);
   const stands = yield read(slotOffset(header, slot), header.sectorBytes);
-  if (!sameBytes(content, stands)) throw new DiskError('it does not keep what is written to it');
+  if (!sameBytes(content, stands)) throw new DiskError('the disk did not retain the data written to it');
 }
 
 /**
- * Reads the watcher's own mailbox, if the disk and the slot still are what they were. A disk that was initialised again, or
- * whose slot is another node's now, has no messages for us and does not count as seen.
+ * Reads the watcher's own mailbox, after checking that the disk and the slot are unchanged. A disk that was
+ * reinitialised, or whose slot was reassigned, cannot deliver messages to this node and does not count as reachable.
  */
 export function* checkMailbox(header: DiskHeader, mine: TakenSlot): DiskProcedure<MailboxContent | undefined> {
   const now = yield* readHeader();
-  if (JSON.stringify(now) !== JSON.stringify(header)) throw new DiskError('it has been initialised anew');
+  if (JSON.stringify(now) !== JSON.stringify(header)) throw new DiskError('the disk has been reinitialised');
   const { sectorBytes } = header;
   const both = yield read(slotOffset(header, mine.slot), 2 * sectorBytes);
   const slot = decodeSlot(both.subarray(0, sectorBytes));
   if (slot === undefined || !isNamed(mine.node)({ ...slot, slot: mine.slot })) {
-    throw new DiskError(`our slot ${mine.slot} is ${slot === undefined ? 'empty' : `${slot.node}'s`} now`);
+    throw new DiskError(`this node's slot ${mine.slot} is now ${slot === undefined ? 'empty' : `${slot.node}'s`}`);
   }
   return decodeMailbox(both.subarray(sectorBytes));
 }

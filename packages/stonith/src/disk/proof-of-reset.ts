@@ -1,21 +1,21 @@
 /**
- * Decides when a reset message proves that the target is down. That it was written proves nothing: the target must have read
- * it, or its watchdog must have fired. So
+ * Decides when a reset message confirms that the target is down. Writing it proves nothing: the target must have read
+ * it, or its watchdog must have fired. All of the following must hold:
  *
- * 1. the message is on a majority of the disks;
- * 2. the target's watcher has noted on each of them that the node has a watchdog, so that a watcher that cannot read, or
- *    cannot act, ends in a reset as well; and how long that takes at most. Where another program watches (sbd itself) there
- *    is no note, and the configuration has to say it. A disk without a note (it could not be written while the node ran)
- *    does not count; one that says "no watchdog" outweighs all others, since a note is revoked where that is possible;
- * 3. the longest of those times has passed since the last disk took the message;
- * 4. the message has not been replaced by a harmless one meanwhile: the target might have read that instead. Only the target
- *    itself may empty its mailbox, which it does when it starts after a boot: then it was down in between.
+ * 1. The message is on a majority of the disks.
+ * 2. On each of those disks, the target's watcher has noted that the node has a watchdog, and its maximum time to
+ *    reset. A watcher that cannot read or act then also causes a reset. Another watcher (sbd itself) writes no note, so
+ *    the configuration must vouch for it. A disk without a note, which was unwritable while the node ran, does not
+ *    count. A note that says "no watchdog" overrides all others, because a revocation may reach only some disks.
+ * 3. The longest of those times has passed since the last disk was written.
+ * 4. The message has not been replaced by a harmless one, which the target might have read instead. Only the target may
+ *    clear its mailbox. It does so on its first start after a reboot, which shows that it was down.
  */
 import type { DiskMessage, MailboxContent } from './layout.ts';
 import { neededToWrite } from './majority.ts';
 import type { TakenSlot } from './procedures.ts';
 
-/** A disk that has the message, and what it says of the target's watcher. */
+/** A disk that holds the message, with the target's slot on it. */
 export interface WrittenMessage {
   readonly disk: string;
   readonly taken: TakenSlot;
@@ -23,27 +23,27 @@ export interface WrittenMessage {
 }
 
 export type ProofEstimate =
-  /** It will be proof when so much time has passed. */
+  /** The reset is confirmed after waiting this long. */
   { readonly type: 'wait'; readonly ms: number } | { readonly type: 'useless'; readonly reason: string };
 
-/** Whether the node that reads this disk has a watchdog, as far as is known. */
+/** Whether this disk's note, or failing that the configuration, says that the target has a watchdog. */
 export const hasWatchdog = ({ taken: { watcher } }: WrittenMessage, isAssumed: boolean): boolean =>
   watcher?.isArmed ?? isAssumed;
 
-/** Rules 1 and 2. `isAssumed`: the configuration says that the node has a watchdog (`watcher=assumed`). */
+/** Checks rules 1 and 2. `isAssumed` is true if the configuration vouches for the watchdog (`watcher=assumed`). */
 export function estimateProof(written: readonly WrittenMessage[], disks: number, isAssumed: boolean): ProofEstimate {
   const needed = neededToWrite(disks);
   if (written.length < needed) {
-    const reason = `${written.length} of ${disks} disks take the message, and ${needed} are needed`;
+    const reason = `the message can be written to only ${written.length} of ${disks} disks, and ${needed} are needed`;
     return { type: 'useless', reason };
   }
   const isRevoked = written.some(({ taken }) => taken.watcher?.isArmed === false);
   const guarded = written.filter((one) => hasWatchdog(one, isAssumed));
   if (isRevoked || guarded.length < needed) {
     const what = isRevoked
-      ? 'its watcher has no watchdog, or has left'
-      : `its watcher has noted a watchdog on ${guarded.length} of ${disks} disks, and ${needed} are needed (watcher=assumed takes one for granted, as for sbd)`;
-    return { type: 'useless', reason: `${written[0]?.taken.node} may live on: ${what}` };
+      ? 'it has no watchdog, or its disk watcher has stopped'
+      : `its watchdog is recorded on only ${guarded.length} of ${disks} disks, and ${needed} are needed (set watcher=assumed if sbd provides the watchdog)`;
+    return { type: 'useless', reason: `${written[0]?.taken.node} may survive the message: ${what}` };
   }
   const seconds = Math.max(...guarded.map(({ msgwaitS, taken }) => Math.max(msgwaitS, taken.watcher?.deathS ?? 0)));
   return { type: 'wait', ms: seconds * 1000 };
@@ -52,8 +52,8 @@ export function estimateProof(written: readonly WrittenMessage[], disks: number,
 const resetting: readonly DiskMessage[] = ['reset', 'off', 'crashdump'];
 
 /**
- * Rule 4, for one disk; `stands` is what is found there after the wait. A watcher of ours signs with its node's name only
- * when it empties its mailbox at the first start after a boot (`mailboxAfterBoot`); sbd's signs nothing, ever.
+ * Checks rule 4 for one disk, given its mailbox after the wait. A Systole watcher signs a cleared mailbox with its
+ * node's name only on the first start after a reboot (`mailboxAfterBoot`). sbd never signs.
  */
 export function isStillValid(stands: MailboxContent | undefined, { node, watcher }: TakenSlot): boolean {
   if (stands === undefined) return false;
@@ -62,7 +62,7 @@ export function isStillValid(stands: MailboxContent | undefined, { node, watcher
   return watcher === undefined ? from === '' : from.toLowerCase() === node.toLowerCase();
 }
 
-/** What a watcher of ours puts into its mailbox when it starts after a boot. */
+/** The signed, cleared mailbox that a watcher writes on its first start after a reboot. */
 export const mailboxAfterBoot = (node: string): MailboxContent => ({ message: 'clear', from: node });
-/** At any other start, and in place of a message that asks for nothing. */
+/** The unsigned, cleared mailbox, written on any other start and in place of a harmless message. */
 export const clearedMailbox: MailboxContent = { message: 'clear', from: '' };

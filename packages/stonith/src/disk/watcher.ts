@@ -1,6 +1,7 @@
 /**
- * Watches one disk for its node: takes the node's slot there, reads its mailbox again and again, obeys a reset message at once,
- * and notes whether the node has a watchdog. A procedure like the others (`procedures.ts`): its caller opens the disk and pauses.
+ * Watches one fencing disk for this node. It allocates the node's slot, polls the mailbox, obeys a reset message
+ * immediately, and records whether the node has a watchdog. Like those in `procedures.ts`, it performs no I/O: the
+ * caller opens the disk and pauses between rounds.
  */
 import { actionFor, actionAtStart } from './mailbox-action.ts';
 import { defaultDiskTimes, type DiskHeader, type MailboxContent, type WatcherNote } from './layout.ts';
@@ -17,21 +18,21 @@ import {
 } from './procedures.ts';
 
 export type WatcherEvent =
-  /** The disk is watched from now on: the slot is taken, an old message dealt with. */
+  /** The disk is now being watched: the slot is allocated, and any old message has been handled. */
   | { readonly type: 'ready'; readonly header: DiskHeader; readonly slot: number }
   | { readonly type: 'looked'; readonly begunAtMs: number }
   | { readonly type: 'noted'; readonly note: WatcherNote; readonly uuid: string }
-  /** The slots on the disk that was `uuid` have been made anew: our note there is gone. */
+  /** The disk with this `uuid` has been reinitialised, which erased this node's note. */
   | { readonly type: 'remade'; readonly uuid: string }
-  /** Not usable now, or something worth telling; the watcher goes on trying. */
+  /** The disk is currently unusable, and the watcher keeps retrying. A `remark` is only informational. */
   | { readonly type: 'problem'; readonly text: string }
   | { readonly type: 'remark'; readonly text: string }
   | { readonly type: 'refused'; readonly reason: string }
   | { readonly type: 'leave'; readonly from: string }
-  /** The machine was told to reset itself; if that did not work, `problem` says why, and only the watchdog is left. */
+  /** A reset was triggered. If it failed, `problem` gives the reason, and only the watchdog remains. */
   | { readonly type: 'resetting'; readonly how: string; readonly from: string; readonly problem?: string };
 
-/** To be noted on the disk, if it is still the one with this `uuid`, once it can be; the last one counts. */
+/** A note to write as soon as possible, provided that the disk still has this `uuid`. The latest request wins. */
 export interface WantedNote {
   readonly note: WatcherNote;
   readonly uuid: string;
@@ -39,11 +40,11 @@ export interface WantedNote {
 
 export interface WatcherOptions {
   readonly node: string;
-  /** The machine has booted since the daemon's previous run. */
+  /** Whether the machine has rebooted since the daemon's previous run. */
   readonly hasBooted: boolean;
   readonly start: 'always' | 'clean';
   readonly nowMs: () => number;
-  /** Resets this machine now. @returns why that failed. */
+  /** Resets this machine immediately. @returns the reason if that failed. */
   readonly reset: (how: 'reset' | 'off' | 'crashdump', from: string) => string | undefined;
   readonly report: (event: WatcherEvent) => void;
 }
@@ -53,10 +54,10 @@ interface Place {
   readonly mine: TakenSlot;
 }
 
-/** At a start the first looks are awaited for so long, be it that a disk appears late; then the node joins, whatever it has seen. */
+/** How long startup waits for the first poll of each disk, in case one appears late. The node then joins regardless. */
 export const firstLookMs = 5000;
 
-/** A disk whose header says 0 would keep a processor busy. */
+/** Minimum poll interval. A header with an interval of 0 would otherwise cause a busy loop. */
 const loopMinMs = 100;
 
 export class Watcher {
@@ -65,10 +66,10 @@ export class Watcher {
   #wanted: WantedNote | undefined;
   #written: WatcherNote | undefined;
   readonly #beganAtMs: number;
-  /** After the first time a reset message is for this incarnation. */
+  /** Whether the disk has been opened before. From then on, any reset message is meant for this incarnation. */
   #hasStarted = false;
   #problem = '';
-  /** The machine was told to reset itself: nothing is left to watch for. */
+  /** A reset has been triggered, so watching is over. */
   isOver = false;
 
   constructor(options: WatcherOptions) {
@@ -80,12 +81,12 @@ export class Watcher {
     this.#wanted = wanted;
   }
 
-  /** Until the next round. */
+  /** The delay before the next round. */
   get pauseMs(): number {
     return Math.max(loopMinMs, (this.#place?.header.loopS ?? defaultDiskTimes.loopS) * 1000);
   }
 
-  /** One round. False: the disk is to be opened anew for the next one. */
+  /** Runs one round. Returns false if the disk must be reopened before the next. */
   *round(): DiskProcedure<boolean> {
     try {
       this.#place ??= yield* this.#open();
@@ -101,7 +102,7 @@ export class Watcher {
     return this.#place !== undefined;
   }
 
-  /** Reports a problem once, not at each round. */
+  /** Reports a problem once instead of in every round. */
   complain({ message }: DiskError): void {
     if (message !== this.#problem) this.#options.report({ type: 'problem', text: message });
     this.#problem = message;
@@ -110,9 +111,9 @@ export class Watcher {
   *#open(): DiskProcedure<Place | undefined> {
     const { node, hasBooted, start, nowMs, report: tell } = this.#options;
     const { header, taken } = yield* takeSlot(node);
-    // An empty mailbox with our signature proves to the sender that this node was down after its message. So we sign only after
-    // a boot: not when the daemon merely restarted, nor when a disk came back, and not on a disk that was absent when the node
-    // joined: the message may be for what it has started since. (Simulator, seed 21099.)
+    // A cleared mailbox with our signature proves to the sender that this node was down after its message. Sign only
+    // after a reboot: not after a mere daemon restart or when a disk returns, and not on a disk that was absent when
+    // the node joined, because the message may concern resources started since then.
     const isLate = nowMs() - this.#beganAtMs >= firstLookMs;
     const isAfterBoot = hasBooted && !this.#hasStarted && !isLate;
     const found = actionAtStart(taken.letter, { hasBooted: isAfterBoot, start });
@@ -146,7 +147,7 @@ export class Watcher {
     if (JSON.stringify(note) === JSON.stringify(this.#written)) return;
     yield* noteWatcher(header, mine, note);
     this.#written = note;
-    // The sender of a message that came before this note relied on the note before it.
+    // A sender that wrote its message before this note relied on the previous note, so check the mailbox again.
     yield* this.#answer(place, yield* checkMailbox(header, mine));
     tell({ type: 'noted', note, uuid });
   }
@@ -171,7 +172,9 @@ export class Watcher {
   }
 }
 
-/** Through the file that is open, so that it is the same disk; under the same path another one may stand by now. */
+/**
+ * Whether the disk was reinitialised. Reads through the open file, because the path may now refer to a different disk.
+ */
 function* isRemade(header: DiskHeader): DiskProcedure<boolean> {
   try {
     return (yield* readHeader()).uuid !== header.uuid;

@@ -1,19 +1,19 @@
 /**
- * Decides which device to use next, and from which node. A function of what was asked, what the members offered, and what has
- * been done so far, so that every way through a fencing can be tested without running one.
+ * Chooses the next device to use, and the node to run it. It is a pure function of the request, the members' offers and
+ * the progress so far, so every path through a fencing can be tested without running one.
  *
- * Without topology any device will do: each is tried once, by the best node that has it, before any is tried from a
- * second node. With topology all devices of a level must work, in order; the first that fails ends the level. A
- * reboot by several devices (two power supplies) is split: all off, then all on, for else the node would never be
- * without power. Once all are off the node is fenced, and what `on` does cannot spoil that.
+ * Without a topology, any device will do. Each is tried once from its best node before any is tried from a second node.
+ * With a topology, all devices of a level must succeed in order, and the first failure ends the level. A reboot through
+ * several devices (redundant power supplies) is split into all off, then all on; otherwise the node would never lose
+ * power. Once all are off the node is fenced, whatever the result of `on`.
  *
- * Semantics: Pacemaker's fencer.
+ * The semantics follow Pacemaker's fencer.
  */
 import { sameName } from '@systole/kernel';
 import type { FenceAction } from '../context/fencing-event.ts';
 import type { OfferedDevice } from '../context/message.ts';
 
-/** The device that stands for a target's own watchdog in levels. */
+/** The pseudo-device that represents the target's own watchdog in a fencing level. */
 export const watchdogDevice = 'watchdog';
 
 export interface Plan {
@@ -21,11 +21,11 @@ export interface Plan {
   readonly target: string;
   readonly action: FenceAction;
   readonly timeoutMs: number;
-  /** Added to the first device's own; -1: no delays. */
+  /** Added to the first device's own delay. -1 disables all delays. */
   readonly delayMs: number;
-  /** Devices by level; empty: no topology. */
+  /** The devices of each level. Empty if there is no topology. */
   readonly levels: readonly (readonly string[])[];
-  /** What each member offered, by its name. */
+  /** The devices that each member offered, by node name. */
   readonly offers: ReadonlyMap<string, readonly OfferedDevice[]>;
   /** Peers that have left since they made their offer. They would never answer a request. */
   readonly departed?: readonly string[];
@@ -33,18 +33,18 @@ export interface Plan {
   readonly hasWatchdog: boolean;
 }
 
-/** How far a plan has been carried out. */
+/** How far a plan has been executed. */
 export interface Progress {
-  /** Index of the level at work. */
+  /** Index of the current level. */
   readonly level: number;
-  /** Index of the device at work within its level. */
+  /** Index of the current device within its level. */
   readonly device: number;
   readonly phase: 'whole' | 'off' | 'on';
-  /** `device@peer`, each time one was asked; with topology the level and phase stand before it. */
+  /** One `device@peer` entry per attempt, prefixed with the level and phase if there is a topology. */
   readonly tried: readonly string[];
-  /** Devices that did their part. */
+  /** The devices that have succeeded. */
   readonly done: readonly string[];
-  /** Devices of levels that no member offered. */
+  /** Devices in the levels that no member offered. */
   readonly missing: readonly string[];
 }
 
@@ -56,9 +56,9 @@ export interface Step {
   readonly peer: string;
   readonly action: FenceAction;
   readonly timeoutMs: number;
-  /** The longest that the device itself may wait before it acts. */
+  /** The maximum delay that the device itself may apply before acting. */
   readonly ownDelayMs: number;
-  /** What is added to its delay; -1: none at all. */
+  /** Added to the device's delay. -1 disables all delays. */
   readonly delayMs: number;
 }
 
@@ -68,13 +68,13 @@ export type Choice =
   | { readonly type: 'fenced'; readonly progress: Progress }
   | { readonly type: 'exhausted'; readonly progress: Progress };
 
-/** The next thing to do at `progress`. */
+/** Returns the next action to take from `progress`. */
 export function choose(plan: Plan, progress: Progress): Choice {
   const levels = effectiveLevels(plan);
   return levels === undefined ? chooseAny(plan, progress) : chooseInLevels(plan, levels, progress);
 }
 
-/** What follows when the step at work has succeeded. */
+/** The progress after the current step has succeeded. */
 export function afterSuccess(plan: Plan, progress: Progress, device: string): Progress {
   const done = progress.done.includes(device) ? progress.done : [...progress.done, device];
   return effectiveLevels(plan) === undefined
@@ -82,20 +82,23 @@ export function afterSuccess(plan: Plan, progress: Progress, device: string): Pr
     : { ...progress, done, device: progress.device + 1 };
 }
 
-/** Whether the target is fenced once this device has done its part as well. */
+/** Whether success of this device completes the fencing. */
 export function isLast(plan: Plan, progress: Progress, device: string): boolean {
   const next = choose(plan, afterSuccess(plan, progress, device));
   return next.type === 'fenced' || (progress.phase === 'off' && next.progress.phase === 'on');
 }
 
-/** What follows when it has failed. `wasHeard` is false if the node that was asked did not answer: another may. */
+/**
+ * The progress after the current step has failed. `wasHeard` is false if the peer did not answer, so another may try
+ * the same device.
+ */
 export function afterFailure(plan: Plan, progress: Progress, wasHeard: boolean): Progress {
   if (effectiveLevels(plan) === undefined || !wasHeard) return progress;
   if (progress.phase === 'on') return { ...progress, device: progress.device + 1 };
   return { ...progress, level: progress.level + 1, device: 0, phase: 'whole', done: [] };
 }
 
-/** The time that all of a plan may take, before the allowance for messages and scheduling. */
+/** The maximum duration of a plan, before the margin for messaging and scheduling. */
 export function plannedMs(plan: Plan): number {
   const levels = effectiveLevels(plan);
   const all = [...plan.offers.values()].flat();
@@ -111,7 +114,7 @@ export function plannedMs(plan: Plan): number {
   return (devicesMs === 0 ? plan.timeoutMs : devicesMs) + Math.max(plan.delayMs, 0);
 }
 
-/** Whether nothing that is still to be heard could change the first choice. */
+/** Whether the first step can be chosen without waiting for the remaining offers. */
 export function isDecided(plan: Plan): boolean {
   const offered = new Map([...plan.offers].map(([peer, devices]) => [peer, new Set(devices.map(({ id }) => id))]));
   if (plan.levels.length > 0) {
@@ -124,7 +127,10 @@ export function isDecided(plan: Plan): boolean {
   );
 }
 
-/** The levels to work through; for unfencing the devices that must run, wherever they stand. `undefined`: any device. */
+/**
+ * The levels to work through, or undefined if any device will do. Unfencing uses one level with all devices that
+ * require it.
+ */
 function effectiveLevels(plan: Plan): readonly (readonly string[])[] | undefined {
   if (plan.action === 'on') {
     const needed = [...plan.offers.values()].flat().filter(({ isUnfencing }) => isUnfencing);
@@ -169,7 +175,7 @@ function chooseInLevels(plan: Plan, levels: readonly (readonly string[])[], prog
       .toSorted((a, b) => a.rank - b.rank || a.order - b.order)[0];
     const isSkipped = now.phase === 'on' && best !== undefined && !mustComeBack(best.offer);
     if (best !== undefined && !isSkipped) return stepOf(plan, now, best, action, place(now));
-    // No node is left to run it. That fails the level, unless the target is fenced already.
+    // No node is left to run the device. That fails the level, unless the target is already fenced.
     if (now.phase !== 'on' && !candidates(plan).some(({ offer }) => offer.id === id)) {
       now = { ...now, missing: [...now.missing, id] };
     }
@@ -177,14 +183,17 @@ function chooseInLevels(plan: Plan, levels: readonly (readonly string[])[], prog
   }
 }
 
-/** Whether a device that was switched off for a reboot is to be switched on by us. */
+/** Whether a device that was switched off as part of a reboot must be switched on again. */
 const mustComeBack = (offer: OfferedDevice): boolean =>
   !offer.isRebootOff && offer.supports.includes('on') && !offer.isUnfencing;
 
 interface Candidate {
   readonly offer: OfferedDevice;
   readonly peer: string;
-  /** Lower is better: a node that has seen the device work, not the target itself; ourselves before others. */
+  /**
+   * Lower is better. Nodes that have verified the device come first and the target last; among equals, the local node
+   * comes first.
+   */
   readonly rank: number;
   readonly order: number;
 }

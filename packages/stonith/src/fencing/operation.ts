@@ -1,11 +1,11 @@
 /**
- * One fencing, on the node that was asked for it: querying → performing → (waiting for the target to be gone) → ended.
- * `choose-device.ts` decides what to do next; here are the phases, their deadlines, and what the fencer is told.
+ * One fencing operation on its originator: querying → performing → (awaiting the target's silence) → ended.
+ * `choose-device.ts` decides the next step. This file handles the phases, their timeouts and the effects.
  *
- * No result without proof. A target that is still heard when its device claims success, as a member or not, must fall
- * silent; else the device is not believed and the next one is tried. Where the target is this node itself, that it still
- * runs proves the contrary. Only a device with automatic unfencing, which cuts a node off from storage and not from power,
- * may leave it talking: the node is told to reset itself, since it may run what that device does not touch.
+ * Success requires confirmation. If the target is still heard when its device reports success, as a member or not, it
+ * must fall silent. Otherwise the report is rejected and the next device is tried. If the target is this node, the fact
+ * that it is still running disproves the report. Only storage fencing (a device with automatic unfencing) may leave the
+ * target running. It is then asked to reset itself, because it may have resources that the device does not affect.
  */
 import { type Epoch, sameName, type StartTimer, type StopTimer } from '@systole/kernel';
 import {
@@ -24,7 +24,7 @@ import {
 import type { FenceAction, FenceOutcome } from '../context/fencing-event.ts';
 import { cutOffReason, type OfferedDevice, type Perform, type Query } from '../context/message.ts';
 
-/** Room for messages and scheduling on top of what devices take. */
+/** Factor added to device timeouts to allow for messaging and scheduling delays. */
 const allowance = 1.2;
 
 const withAllowance = (ms: number): number => Math.ceil(ms * allowance);
@@ -41,17 +41,17 @@ export interface OperationRequest {
   readonly levels: readonly (readonly string[])[];
 }
 
-/** What an operation knows of the cluster when it decides. */
+/** The cluster state on which an operation bases its decisions. */
 export interface FencingContext {
   readonly self: string;
   readonly members: readonly string[];
-  /** It is a member, or heard all the same. */
+  /** Whether the target is a member or its heartbeats are arriving. */
   readonly isTargetAlive: boolean;
-  /** The target's own watchdog can be relied on, and takes so long; 0 if not. */
+  /** The target's watchdog timeout if its watchdog can be relied on; otherwise 0. */
   readonly watchdogMs: number;
   /** The part of `watchdogMs` that passed before this operation began to wait. */
   readonly silentMs: number;
-  /** Why its watchdog proves nothing, where that is relied on. */
+  /** If watchdog fencing is enabled: the reason, if any, why it cannot be relied on for the target. */
   readonly watchdogDoubt: string | undefined;
   readonly goneTimeoutMs: number;
 }
@@ -64,14 +64,14 @@ export interface FencingResult {
   readonly setbacks?: readonly string[];
 }
 
-/** What an operation wants done. */
+/** The effects that an operation requests. */
 export type OperationEffect =
   | StartTimer
   | StopTimer
   | { readonly type: 'query'; readonly message: Query }
   | { readonly type: 'perform'; readonly peer: string; readonly message: Perform }
   | { readonly type: 'resetTarget'; readonly target: string; readonly reason: string }
-  /** How long it may take in all is now known. */
+  /** The operation's total timeout is now known. */
   | { readonly type: 'planned'; readonly totalTimeoutMs: number }
   | { readonly type: 'ended'; readonly result: FencingResult };
 
@@ -83,7 +83,7 @@ export const timerOf = (operation: string, timer: OperationTimer): string => `st
 
 export class FencingOperation {
   readonly request: OperationRequest;
-  /** How long it may take in all; known once it has begun to act. */
+  /** The total timeout. Set once the plan is fixed. */
   totalTimeoutMs: number | undefined;
   #phase: Phase = 'querying';
   #unheard: Set<string>;
@@ -95,13 +95,13 @@ export class FencingOperation {
   #stepNumber = 0;
   #executor: string | undefined;
   #wasAlive: boolean;
-  /** The target has fallen silent since a device last began to cut it off. */
+  /** Whether the target has fallen silent since the latest attempt to fence it began. */
   #hasGone = false;
   #usedUnfencing = false;
   #hadTimeout = false;
-  /** Set once the target is back and well: why no further device is used. */
+  /** The reason for cancellation, set once the target has rejoined. No further device is then used against it. */
   #calledOff: string | undefined;
-  /** It was called off when some of its switches were off: they are switched on. */
+  /** The operation was cancelled with some power supplies already off, and is switching them back on. */
   #isRestoring = false;
   readonly #failures: string[] = [];
   readonly #around: () => FencingContext;
@@ -120,7 +120,7 @@ export class FencingOperation {
     return this.#phase;
   }
 
-  /** Asks all members, ourselves included, what they could do. */
+  /** Queries all members, including this node, for their devices. */
   begin(): void {
     const { id, target, action, timeoutMs, isManual } = this.request;
     const { self } = this.#around();
@@ -165,22 +165,21 @@ export class FencingOperation {
 
   #targetLeft(): void {
     if (this.#phase !== 'awaitingWatchdog') return;
-    // It was told to reset itself, and may not have heard that: its silence counts from here.
+    // The target may have missed the request to reset itself, so measure its silence from now.
     const { watchdogMs } = this.#around();
     this.#timer('watchdog', watchdogMs);
     this.#timer('total', withAllowance(watchdogMs));
   }
 
   /**
-   * Silence proves something only if it lasts: a target that comes back and goes again was fed in between, and while we
-   * have no quorum it may be the target that has. (Simulator, seed 291: a node that had rejoined was taken for fenced by
-   * a wait that had begun before.)
+   * Ends a watchdog wait whose silence was broken. A target that returned has fed its watchdog in the meantime, and
+   * while this partition has no quorum the target's may have. Either way, a running node would be mistaken for fenced.
    */
   #watchSilence(isBack: boolean): void {
     if (this.#phase !== 'awaitingWatchdog' || (!isBack && this.#around().watchdogMs > 0)) return;
     this.#stop('watchdog');
-    this.#failures.push(`${watchdogDevice}: ${isBack ? 'it came back meanwhile' : this.#whyNoProof}`);
-    if (isBack && this.request.client === 'te') this.#end('refused', `called off: ${this.request.target} came back`);
+    this.#failures.push(`${watchdogDevice}: ${isBack ? 'the target rejoined' : this.#whyNoProof}`);
+    if (isBack && this.request.client === 'te') this.#end('refused', `cancelled: ${this.request.target} has rejoined`);
     else this.#giveUp();
   }
 
@@ -207,19 +206,22 @@ export class FencingOperation {
         this.#watchdogPassed();
         break;
       case 'total':
-        // Once all devices have cut it off, being late with switching on spoils nothing.
+        // Once all devices are off the target is fenced, so a timeout while powering on does not matter.
         if (this.#progress.phase === 'on') this.#succeed();
-        else this.#end('timedOut', `not done within ${this.totalTimeoutMs} ms`);
+        else this.#end('timedOut', `timed out after ${this.totalTimeoutMs} ms`);
         break;
     }
   }
 
-  /** A person, or another node, says that it is done. */
+  /** Completes the operation because an operator or another node has confirmed the fencing. */
   confirm(devices: readonly string[], reason: string): void {
     if (this.#phase !== 'ended') this.#end('ok', reason, devices);
   }
 
-  /** No further device is used. One that is at work is waited for: if its action cannot be undone, it counts. */
+  /**
+   * Cancels the operation. No further device is used, but a running one is awaited, because its action may be
+   * irreversible.
+   */
   callOff(reason: string): void {
     this.#calledOff = reason;
     if (this.#phase === 'querying') this.#end('refused', reason);
@@ -231,7 +233,7 @@ export class FencingOperation {
     return { self, target, action, timeoutMs, delayMs, levels, offers: this.#offers, hasWatchdog: watchdogMs > 0 };
   }
 
-  /** The answers are in, or enough of them: from here on the plan stands. */
+  /** Fixes the plan and starts executing it, once enough offers have arrived. */
   #act(): void {
     this.#stop('query');
     this.#plan = this.#planned();
@@ -318,7 +320,7 @@ export class FencingOperation {
     this.#next();
   }
 
-  /** Of several switches those that are off are switched on again. */
+  /** Ends a cancelled operation, first switching back on any power supplies that it has switched off. */
   #giveBack(reason: string): void {
     const { phase, done } = this.#progress;
     if (phase !== 'off' || done.length === 0) {
@@ -330,7 +332,7 @@ export class FencingOperation {
     this.#next();
   }
 
-  /** Every device that is needed has done its part. The target must not be heard any more. */
+  /** Called when all required devices have succeeded. The target must also fall silent. */
   #succeed(): void {
     if (this.#isRestoring) {
       this.#end('refused', this.#calledOff ?? '');
@@ -352,14 +354,14 @@ export class FencingOperation {
     if (this.#phase !== 'awaitingGone' || this.#plan === undefined) return;
     const { target } = this.request;
     if (this.#usedUnfencing && !sameName(target, this.#around().self)) {
-      this.#end('ok', `cut off by ${this.#claims}, it still answers`);
+      this.#end('ok', `cut off by ${this.#claims}, but the node is still responding`);
       return;
     }
     if (this.#calledOff !== undefined) {
       this.#end('refused', this.#calledOff);
       return;
     }
-    this.#failures.push(`${this.#claims}: claims success, but ${target} still answers`);
+    this.#failures.push(`${this.#claims}: reported success, but ${target} is still responding`);
     this.#progress = { ...afterFailure(this.#plan, { ...this.#progress, phase: 'whole' }, true), done: [] };
     this.#timer('total', this.totalTimeoutMs ?? this.request.timeoutMs);
     this.#next();
@@ -381,9 +383,9 @@ export class FencingOperation {
   #watchdogPassed(): void {
     if (this.#phase !== 'awaitingWatchdog' || this.#plan === undefined) return;
     const { isTargetAlive, watchdogMs } = this.#around();
-    // Silence proves a reset only while this partition has quorum, and only if it lasted.
+    // Silence proves a reset only if it was unbroken and this partition has quorum.
     if (isTargetAlive || watchdogMs === 0) {
-      this.#failures.push(`${watchdogDevice}: ${isTargetAlive ? 'it still answers' : this.#whyNoProof}`);
+      this.#failures.push(`${watchdogDevice}: ${isTargetAlive ? 'the target is still responding' : this.#whyNoProof}`);
       this.#giveUp();
       return;
     }
@@ -395,12 +397,12 @@ export class FencingOperation {
       return;
     }
     this.#executor = this.#around().self;
-    this.#end('ok', 'silent for longer than its watchdog lets it live', [watchdogDevice]);
+    this.#end('ok', 'not responding for longer than its watchdog timeout', [watchdogDevice]);
   }
 
-  /** Why the target's silence says nothing of it. */
+  /** The reason why the target's silence does not prove a reset. */
   get #whyNoProof(): string {
-    return this.#around().watchdogDoubt ?? 'nobody relies on it any more';
+    return this.#around().watchdogDoubt ?? 'watchdog fencing no longer applies to the target';
   }
 
   #giveUp(): void {
@@ -408,14 +410,14 @@ export class FencingOperation {
       const where = [...this.#offers.keys()].join(', ');
       const { action, target } = this.request;
       const { watchdogDoubt } = this.#around();
-      const doubt = watchdogDoubt === undefined ? '' : `, and its watchdog proves nothing: ${watchdogDoubt}`;
-      this.#end('noDevice', `no device on ${where} can do ${action} for ${target}${doubt}`);
+      const doubt = watchdogDoubt === undefined ? '' : `, and watchdog fencing cannot be used: ${watchdogDoubt}`;
+      this.#end('noDevice', `no fence device on ${where} can perform ${action} for ${target}${doubt}`);
       return;
     }
     this.#end(this.#hadTimeout ? 'timedOut' : 'failed', this.#setbacks.join('; '));
   }
 
-  /** The failed attempts, a sentence each. */
+  /** One sentence for each failed attempt. */
   get #setbacks(): readonly string[] {
     const unusable = this.#progress.missing.map((id) => `${id}: no node can use it for ${this.request.target}`);
     return [...unusable, ...this.#failures];

@@ -1,8 +1,9 @@
 /**
- * Polls fence devices for the power state of lost nodes during their grace period, and tells all members when one is off.
+ * Polls fence devices for the power state of lost nodes during their grace period, and notifies all members when one is
+ * off.
  *
- * The answer only ends the wait. It is never a fencing confirmation, so a wrong one cannot cause a split brain. A device that
- * fails or cannot tell leaves the node its full grace period.
+ * The result only ends the wait. It is never a fencing confirmation, so a wrong one cannot cause a split brain. If a
+ * device fails or cannot report the state, the node gets its full grace period.
  */
 import type { FencingLevel } from '@systole/cib';
 import { idMaker, sameName } from '@systole/kernel';
@@ -12,7 +13,7 @@ import type { Provider } from '../devices/provider.ts';
 import { watchdogDevice } from './choose-device.ts';
 import { levelsFor } from './topology.ts';
 
-/** Between an answer and the next question. */
+/** Delay between an answer and the next query. */
 const pollIntervalMs = 500;
 /** For `list` and `status`, unless the device has its own timeout. Cloud agents need several seconds. */
 const queryTimeoutMs = 20_000;
@@ -44,7 +45,7 @@ export class PowerWatch {
     this.#makeId = idMaker(context.options.random);
   }
 
-  /** From now on, exactly these nodes are polled. */
+  /** Replaces the set of nodes that are polled. */
   watch(targets: readonly string[]): void {
     for (const watch of this.#watches.values()) if (!targets.includes(watch.target)) this.#stop(watch);
     const watched = new Set([...this.#watches.values()].map(({ target }) => target));
@@ -98,7 +99,7 @@ export class PowerWatch {
     if (state === 'unknown') polled.peers.push(...polled.peers.splice(0, 1));
     const { target } = watch;
     const devices = devicesShowingOff(watch.devices, levelsFor(target, this.#levels(), this.#context.nodes));
-    // A node that is heard is not off, whatever a device with the wrong plug number says.
+    // A node that is sending heartbeats is not off, whatever a device with the wrong plug number reports.
     if (devices !== undefined && !this.#context.isAlive(target)) {
       this.#stop(watch);
       this.#context.send(undefined, { kind: 'poweredOff', target, devices });
@@ -108,7 +109,7 @@ export class PowerWatch {
     }
   }
 
-  /** False if the timer is not one of ours. */
+  /** Returns false if the timer does not belong to a power watch. */
   timerExpired(id: string): boolean {
     if (!id.startsWith(timerPrefix)) return false;
     for (const watch of this.#watches.values())

@@ -1,11 +1,11 @@
 /**
- * Fencing that has been asked of this node, from the request to the answer. It begins an operation of its own, or joins
- * one that is under way, here or on another node, and shares its end. If that other node is lost before the end, what had
- * joined begins anew here.
+ * Handles this node's fencing requests. A request either starts an operation, or merges with one in progress on any
+ * node and shares its result. If that other node is lost first, the merged requests start again here.
  *
- * Two nodes may be asked for the same in one instant, before either has heard of the other's. So an operation is announced
- * first, and acts when its announcement has its place in the agreed order: if another's stands before it, it joins that one.
- * The target is reset once. On the sequencer, which the DC usually is, that takes no time.
+ * Two nodes may receive the same request before either has heard of the other's. An operation is therefore announced
+ * first, and acts only when its announcement is delivered in total order. If another node's announcement comes earlier,
+ * the request merges with that one, so the target is reset only once. On the sequencer, which is usually the DC, this
+ * adds no delay.
  */
 import type { FencingLevel } from '@systole/cib';
 import { idMaker, sameName, unreachable } from '@systole/kernel';
@@ -19,11 +19,15 @@ import { levelsFor } from './topology.ts';
 
 const remoteTimer = 'stonith/remote/';
 
-/** The order stands still while the membership changes. After so long an operation begins without its place there. */
+/**
+ * Maximum wait for the announcement to be delivered. Delivery stalls during a membership change, and fencing must not.
+ */
 const placeWaitMs = 1000;
 const placeTimer = 'stonith/place/';
 
-/** How long another node's operation is waited for, whose plan we do not know: its answers, a try, and room. */
+/**
+ * How long to wait for another node's operation, whose plan is unknown: time for its query, one attempt and a margin.
+ */
 const remoteWaitMs = ({ timeoutMs }: Fence): number => Math.max(1000, 3 * timeoutMs);
 
 export class Requests {
@@ -32,13 +36,16 @@ export class Requests {
   readonly #provider: () => Provider;
   readonly #makeId: (prefix: string) => string;
   readonly #operations = new Map<string, FencingOperation>();
-  /** Operations that have not begun: their announcements have no place in the agreed order yet. */
+  /** Operations that have not started because their announcement has not been delivered yet. */
   readonly #unplaced = new Set<string>();
-  /** The requests that wait for an operation, ours or another node's, by its id. */
+  /** The requests waiting for each local or remote operation, by operation id. */
   readonly #waiting = new Map<string, readonly Fence[]>();
-  /** Fencings whose targets have come back since: a request that comes now means their next incarnation. */
+  /**
+   * Operations whose target has rejoined since they began. A new request concerns the next incarnation and must not
+   * merge with them.
+   */
   #outlived: readonly string[] = [];
-  /** Requests that wait because nodes are fenced one at a time. */
+  /** Requests queued because concurrent fencing is disabled. */
   #queue: readonly Fence[] = [];
 
   constructor(context: FencerContext, provider: () => Provider) {
@@ -50,7 +57,7 @@ export class Requests {
   fence(input: Fence): void {
     const { requestId, target, action } = input;
     if (target === '') {
-      this.#answer(input, { outcome: 'refused', devices: [], reason: 'no node is named' });
+      this.#answer(input, { outcome: 'refused', devices: [], reason: 'no target node specified' });
       return;
     }
     const tolerance = input.toleranceMs ?? 0;
@@ -58,7 +65,7 @@ export class Requests {
       const recent = this.#context.history.recentSuccess(target, action, this.#context.options.wallClock() - tolerance);
       if (recent !== undefined) {
         const { devices, executor } = recent;
-        const reason = `fenced recently enough, ${recent.id}`;
+        const reason = `already fenced recently (${recent.id})`;
         this.#answer(input, { outcome: 'ok', devices, reason, ...(executor === undefined ? {} : { executor }) });
         return;
       }
@@ -66,7 +73,7 @@ export class Requests {
     const proof = this.#provenFor(input);
     if (proof !== undefined) {
       const { devices, executor } = proof;
-      const reason = `fenced already for ${proof.originator}, which is lost`;
+      const reason = `already fenced at the request of ${proof.originator}, which has since left`;
       this.#answer(input, { outcome: 'ok', devices, reason, ...(executor === undefined ? {} : { executor }) });
       return;
     }
@@ -88,7 +95,7 @@ export class Requests {
     this.#begin(input);
   }
 
-  /** What the DC before this one had ordered, and could not use any more. */
+  /** Finds a fencing confirmation that a previous DC requested but was lost before it could use. */
   #provenFor({ target, action, client }: Fence): FencingEvent | undefined {
     if (client !== 'te' || action === 'on' || this.#context.isAlive(target)) return undefined;
     const event = this.#context.proofs.of(target, this.#context.now);
@@ -97,7 +104,7 @@ export class Requests {
     return isOrphan ? event : undefined;
   }
 
-  /** The same action on the same target, ours or a living member's. */
+  /** Finds an operation with the same target and action, originated by this node or by a current member. */
   #underWay(target: string, action: FenceAction): string | undefined {
     for (const { request } of this.#operations.values()) {
       const isSame = sameName(request.target, target) && request.action === action;
@@ -165,27 +172,27 @@ export class Requests {
     this.#context.emit({ type: 'startTimer', id: `${placeTimer}${id}`, delayMs: placeWaitMs });
   }
 
-  /** The announcement of an operation of ours has its place in the order, and no other for the same stands before it. */
+  /** Starts an operation once its announcement has been delivered with no equivalent one before it. */
   placed(id: string): void {
     if (!this.#unplaced.delete(id)) return;
     this.#context.emit({ type: 'stopTimer', id: `${placeTimer}${id}` });
     this.#operations.get(id)?.begin();
   }
 
-  /** Another node was asked for the same in the same instant, and comes first. */
+  /** Merges local operations that have not started into an equivalent remote one that was announced first. */
   #giveWayTo({ target, action, originator }: FencingEvent): void {
     for (const { request } of this.#operations.values()) {
       const { id } = request;
       if (!this.#unplaced.has(id) || !sameName(request.target, target) || request.action !== action) continue;
       const requests = this.#take(id);
-      this.#ended(id, { outcome: 'refused', devices: [], reason: `${originator} was asked for the same, and does it` });
+      this.#ended(id, { outcome: 'refused', devices: [], reason: `merged with the same request from ${originator}` });
       for (const fence of requests) this.fence(fence);
     }
   }
 
   /**
-   * How long the target's watchdog takes, where it can be relied on. A DC that has to be fenced resets itself so, and the next one
-   * waits for its silence (simulator, seed 1402520).
+   * The target's watchdog timeout, or 0 if it cannot be relied on. This also applies to a DC that must be fenced: it
+   * resets itself, and the next DC waits for its silence.
    */
   #watchdogMs(target: string): number {
     const { watchdogTimeoutMs, watchdogNodes } = this.#context.fencer;
@@ -199,16 +206,16 @@ export class Requests {
     const { target } = about;
     const fence: Fence = { type: 'fence', ...about, action: 'off', timeoutMs: 0, client: by };
     if (this.#context.isMember(target)) {
-      const reason = `${target} is a member of this partition: it is not down`;
+      const reason = `${target} is not down: it is a member of this partition`;
       this.#answer(fence, { outcome: 'refused', devices: [], reason });
       return;
     }
     if (this.#context.isAlive(target)) {
-      const reason = `${target} is not down: its daemon is heard, although it is no member. Switch it off first`;
+      const reason = `${target} is not down: it is not a member, but its daemon is still sending heartbeats; power it off first`;
       this.#answer(fence, { outcome: 'refused', devices: [], reason });
       return;
     }
-    const reason = `${by} says that ${target} is down`;
+    const reason = `${by} confirmed that ${target} is down`;
     for (const operation of this.#operations.values()) {
       if (sameName(operation.request.target, target)) operation.confirm(['a human'], reason);
     }
@@ -229,7 +236,7 @@ export class Requests {
     this.#answer(fence, { outcome: 'ok', devices: ['a human'], reason });
   }
 
-  // -- an operation of ours -------------------------------------------------------------------
+  // -- local operations -----------------------------------------------------------------------
 
   #carryOut(id: string, effect: OperationEffect): void {
     const { self } = this.#context;
@@ -311,7 +318,8 @@ export class Requests {
   }
 
   /**
-   * These fencings have lost their reason. One that a person has asked for as well goes on; answers with those that do not.
+   * Cancels operations that are no longer needed, except those that an operator also requested. Returns the ids of
+   * those cancelled.
    */
   callOff(operations: readonly string[], reason: string): readonly string[] {
     for (const waiting of this.#queue.filter(({ requestId }) => operations.includes(requestId))) {
@@ -322,7 +330,8 @@ export class Requests {
     for (const id of ended) {
       const ours = this.#operations.get(id);
       if (ours !== undefined) ours.callOff(reason);
-      // Who waits for another node's would begin anew if its end is not heard of (simulator, seed 1100966).
+      // Answer requests that wait for a remote operation now. If its end were never announced, they would start a new
+      // one.
       else for (const fence of this.#take(id)) this.#answer(fence, { outcome: 'refused', devices: [], reason });
     }
     return ended;
@@ -358,7 +367,7 @@ export class Requests {
     }
   }
 
-  /** False if the timer is none of a request's. */
+  /** Returns false if the timer does not belong to a request. */
   timerExpired(id: string): boolean {
     if (id.startsWith(remoteTimer)) {
       this.#stopWaitingFor(id.slice(remoteTimer.length));
@@ -377,13 +386,16 @@ export class Requests {
     return false;
   }
 
-  // -- an operation of another node -----------------------------------------------------------
+  // -- remote operations ----------------------------------------------------------------------
 
-  /** It did not end, or its node is gone: those who joined it begin their own. */
+  /**
+   * Gives up on a remote operation that timed out or lost its originator. The requests that merged with it start their
+   * own.
+   */
   #stopWaitingFor(id: string): void {
     const event = this.#context.history.get(id);
     if (event?.state === 'pending') {
-      const reason = `${event.originator} did not bring it to an end`;
+      const reason = `${event.originator} did not complete the operation`;
       const endedAt = this.#context.options.wallClock();
       this.#context.note({ ...event, state: 'failed', outcome: 'failed', endedAt, reason });
     }
@@ -400,7 +412,8 @@ export class Requests {
     this.#context.emit({ type: 'stopTimer', id: `${remoteTimer}${event.id}` });
     const { outcome = 'failed', devices, executor, reason, setbacks } = event;
     for (const fence of this.#take(event.id)) {
-      // That one has lost its reason, or joined another. Not so a person's request, nor one for a node that is still away.
+      // The remote operation was cancelled or merged. That does not settle a manual request, or one whose target is
+      // still absent.
       if (outcome === 'refused' && (fence.client !== 'te' || !this.#context.isMember(fence.target))) {
         this.fence(fence);
         continue;
@@ -413,7 +426,8 @@ export class Requests {
         ...(setbacks === undefined ? {} : { setbacks }),
       });
     }
-    // An operation of ours may have been carried out although its executor's answer was lost; not if its target is here.
+    // A local operation may have succeeded although the executor's answer was lost. Accept that only if the target is
+    // silent.
     const ours = this.#operations.get(event.id);
     const isGone = !this.#context.isAlive(event.target);
     if (ours !== undefined && event.state === 'ok' && isGone) ours.confirm(devices, reason);

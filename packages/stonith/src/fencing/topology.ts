@@ -1,4 +1,4 @@
-/** Fencing levels: which devices, together, fence a node; level by level until one succeeds. */
+/** Fencing topology. Levels are tried in order until one succeeds, and a level succeeds if all its devices do. */
 import type { FencingLevel, FencingTarget } from '@systole/cib';
 import { byNumber, sameName } from '@systole/kernel';
 import { compilePosixRegex } from '@systole/kernel/posix-regex';
@@ -6,7 +6,7 @@ import type { FencerNode } from '../context/contract.ts';
 
 export const levelIndexMax = 9;
 
-/** Devices in order, by rising level. Empty: the node has no topology, and any device that can fence it will do. */
+/** The target's devices, by ascending level. Empty if it has no topology, in which case any capable device will do. */
 export function levelsFor(
   target: string,
   levels: readonly FencingLevel[],
@@ -19,7 +19,10 @@ export function levelsFor(
   return indexes.map((index) => valid.filter((level) => level.index === index).flatMap(({ devices }) => devices));
 }
 
-/** Of several patterns or attributes that fit, the one configured first counts: levels of two are never mixed. */
+/**
+ * If several patterns or attributes match, keeps only the levels of the first one configured, so that topologies are
+ * never mixed.
+ */
 function sameKind(levels: readonly FencingLevel[]): readonly FencingLevel[] {
   const key = ({ target }: FencingLevel): string => JSON.stringify(target);
   const first = levels[0];

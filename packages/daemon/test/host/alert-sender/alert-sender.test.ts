@@ -14,7 +14,7 @@ const message: AlertMessage = {
   cluster: 'web',
   node: 'n2',
   subject: 'web: n1 is lost – ungehört',
-  text: 'n1 is lost: not heard any more\n.\n  → what came of it: systole history node n1',
+  text: 'n1 is lost: heartbeat timeout\n.\n  → what came of it: systole history node n1',
   events: [],
   omitted: 0,
 };
@@ -62,7 +62,7 @@ test('chat and paging services get the body that they expect', async () => {
   await using receiver = await webhookReceiver();
   const hook = { by: 'systole:webhook', to: `http://127.0.0.1:${receiver.port}/`, routing_key: 'R1' };
   for (const format of ['slack', 'discord', 'teams', 'pagerduty']) expect(await send({ ...hook, format })).toBe('');
-  const firstLine = { inlines: [{ type: 'TextRun', text: '[web] n1 is lost: not heard any more' }] };
+  const firstLine = { inlines: [{ type: 'TextRun', text: '[web] n1 is lost: heartbeat timeout' }] };
   expect(receiver.received.map(({ body }) => JSON.parse(body) as unknown)).toMatchObject([
     { text: `[web] ${message.text}`, mrkdwn: false },
     { content: `\\[web\\] ${message.text}`, allowed_mentions: { parse: [] } },
@@ -99,7 +99,7 @@ test('electronic post has a subject, a sender and all of the text', async () => 
   expect(text).toMatch(/^RCPT TO:<ops@example.com>/m);
   expect(text).toMatch(/^Subject: =\?UTF-8\?/m);
   expect(text).toMatch(/Auto-Submitted: auto-generated/);
-  expect(text).toContain('n1 is lost: not heard any more');
+  expect(text).toContain('n1 is lost: heartbeat timeout');
   expect(text).toContain('Told by n2 of cluster web.');
 }, 30_000);
 
