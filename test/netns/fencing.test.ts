@@ -61,7 +61,7 @@ describe.skipIf(notHere !== undefined)('a cluster whose fence devices cannot be 
     const deaf = await strike('lies', async (node, rest) => {
       for (const other of rest) await lab.network.block(other, node);
     });
-    const lie = `claims success, but ${deaf.first} still answers`;
+    const lie = `reported success, but ${deaf.first} is still responding`;
     expect(deaf.history).toMatch(new RegExp(`reboot +${deaf.first} +ok +power2 .*failed attempt: power1: ${lie}`));
     expect(deaf.status).toContain(`${deaf.first} was fenced by power2`);
     expect(deaf.status).toContain(lie);
@@ -118,7 +118,7 @@ describe.skipIf(notHere !== undefined)('a cluster that relies on watchdogs which
     await lab.signalDaemon(first, 'KILL');
     await lab.until(
       'the status says that nothing proves it',
-      async () => (await lab.systole(survivor, 'status')).includes('its watchdog proves nothing: there is none'),
+      async () => (await lab.systole(survivor, 'status')).includes('watchdog fencing cannot be used: the node has no watchdog'),
       60_000,
       500,
     );

@@ -117,7 +117,7 @@ describe.skipIf(reason !== undefined)('a machine with a real watchdog', () => {
       await guest.found('watches');
       const [{ code, stderr }] = await Promise.all([fenceDisk('reboot', 'assumed'), livesOn(guest, 5000 + slackMs)]);
       expect({ code, stderr }).toMatchObject({ code: 0 });
-      expect((await fenceDisk('off')).stderr).toContain('may live on');
+      expect((await fenceDisk('off')).stderr).toContain('may survive the message');
     },
     3 * minutes,
   );

@@ -35,7 +35,7 @@ test('a node is put to standby: its service stops there and starts elsewhere, an
     missing(
       told,
       /cib\.changed/,
-      /^transition\.started: .* because of a change of the configuration/,
+      /^transition\.started: .* because of a configuration change/,
       /^n1 agent stop of web .*begins/,
       /^operation\.done: stop of web on n1/,
       /^n[23] agent start of web .*begins/,

@@ -50,7 +50,7 @@ describe('a node that is no member', () => {
     bus.run();
     expect(three.flatMap((name) => bus.effects(name, 'execute'))).toEqual([]);
     expect(bus.reports('alpha', 'operation.refused')[0]?.text).toBe(
-      'no monitor of web on r1: the node is not connected and cannot be reached',
+      'skipped monitor of web on r1: the node is not connected and cannot be reached',
     );
   });
 });

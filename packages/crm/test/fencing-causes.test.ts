@@ -45,7 +45,7 @@ test.each([
   [
     'it was lost',
     (bus: Bus) => bus.view(['alpha', 'beta']),
-    'it was lost without shutting down, and its resources may still run',
+    'it was lost without shutting down, and its resources may still be running',
   ],
   ['the policy engine says so', () => undefined, 'it was asked for'],
 ])('that %s is told by the members that stay', (_, prepare, cause) => {

@@ -102,6 +102,6 @@ test('only a node that was seen to vanish is said to be lost', () => {
   const restarted = { ...cib, status: { ...cib.status, nodes: nodesAtRest(cib) } };
   expect(absenceCause(lost(cib, 'n1'), 'n1')).toContain('lost without shutting down');
   expect(absenceCause(leftCleanly(cib, 'n1'), 'n1')).toContain('shut down gracefully');
-  expect(absenceCause(restarted, 'n1')).toContain('not seen since the cluster started');
-  expect(absenceCause(cib, 'n2')).toContain('not seen since the cluster started');
+  expect(absenceCause(restarted, 'n1')).toContain('not been seen since the cluster started');
+  expect(absenceCause(cib, 'n2')).toContain('not been seen since the cluster started');
 });

@@ -104,7 +104,7 @@ describe('without fencing', () => {
         backoffLeftMs: 0,
         now: instant(now),
       });
-    expect(ask(2500)).toMatchObject({ type: 'wait', delayMs: 5500, reason: expect.stringContaining('stop web') });
+    expect(ask(2500)).toMatchObject({ type: 'wait', delayMs: 5500, reason: expect.stringContaining('stopping web') });
     expect(ask(8000)).toEqual({ type: 'clear' });
   });
 });

@@ -1,9 +1,9 @@
 /**
- * Numbers for nodes. The wire knows nodes by 16 bits; operators know them by name. Every node must give every other the
- * same number without asking, whatever else its list contains, so the number is a digest of the name alone.
+ * Node ids. The wire protocol identifies a node by a 16-bit id, operators by its name. All nodes must agree on the ids
+ * without coordination, even if their node lists differ, so an id is a hash of the name alone.
  *
- * Rejected: the place in the list of nodes. Two files that list the nodes in another order, or one with a node more,
- * would give one number to two nodes, and the two would take each other's datagrams for their own.
+ * The index in the node list would not be safe: two lists with a different order or length would assign one id to two
+ * nodes, which would then mistake each other's datagrams for their own.
  */
 import type { NodeId } from './quorum-memory.ts';
 import { fail, ok, type Result } from './result.ts';
@@ -19,7 +19,7 @@ export function nodeIdOf(name: string): NodeId {
   return (((hash >>> 16) ^ (hash & 0xffff)) % 65_535) + 1;
 }
 
-/** Names and numbers of a set of nodes. Fails where a name comes twice or two names share a number (1 in 65 535). */
+/** Maps node names to ids and back. Fails on a duplicate name or an id collision (probability 1 in 65 535). */
 export class NodeIds {
   readonly #names = new Map<NodeId, string>();
   readonly #ids = new Map<string, NodeId>();
@@ -37,8 +37,8 @@ export class NodeIds {
       if (twin === index) continue;
       const other = names[twin] ?? '';
       return other === name
-        ? fail(`two nodes have the name ${name}; each needs a name of its own`)
-        : fail(`the names ${other} and ${name} have the same number on the wire; rename one of them`);
+        ? fail(`two nodes have the name ${name}; node names must be unique`)
+        : fail(`the names ${other} and ${name} hash to the same node id; rename one of them`);
     }
     return ok(new NodeIds(names));
   }

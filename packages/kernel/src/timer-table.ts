@@ -1,4 +1,4 @@
-/** Timers by id, in the order in which they come due; those due at one instant in the order in which they were set. */
+/** Timers by id. They expire in deadline order; timers with the same deadline expire in the order they were started. */
 import type { Instant } from './brand.ts';
 
 interface Timer<T> {
@@ -11,7 +11,7 @@ export class TimerTable<T> {
   readonly #timers = new Map<string, Timer<T>>();
   #order = 0;
 
-  /** A timer of that id is replaced. `value` is what `takeDue` answers with. */
+  /** Replaces any timer with the same id. `takeDue` returns `value` when the timer expires. */
   start(id: string, at: Instant, value: T): void {
     this.#order += 1;
     this.#timers.set(id, { at, order: this.#order, value });
@@ -21,14 +21,14 @@ export class TimerTable<T> {
     this.#timers.delete(id);
   }
 
-  /** When the first comes due. A node has some tens of them, so looking at each is quick enough. */
+  /** The earliest deadline. A node has a few dozen timers, so a linear scan is fast enough. */
   next(): Instant | undefined {
     let first: Instant | undefined;
     for (const { at } of this.#timers.values()) if (first === undefined || at < first) first = at;
     return first;
   }
 
-  /** Takes the first that is due. */
+  /** Removes the earliest expired timer and returns its value. */
   takeDue(now: Instant): T | undefined {
     let found: readonly [string, Timer<T>] | undefined;
     for (const [id, timer] of this.#timers) {

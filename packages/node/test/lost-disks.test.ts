@@ -36,8 +36,8 @@ describe('two of three nodes that have lost their disks', () => {
     expect(change('n1', 'new')).toMatchObject({ ok: false, code: 'noQuorum' });
     expect(nodes.node('n2').controller.state).toMatchObject({
       quorum: 'lost',
-      quorumReason: expect.stringContaining('n1 and n2 no longer have acknowledged') as string,
-      loss: expect.stringContaining('n1 and n2 have lost the configuration, and no member has it') as string,
+      quorumReason: expect.stringContaining('n1 and n2 have lost acknowledged data') as string,
+      loss: expect.stringContaining('n1 and n2 have lost the configuration, and no member has a copy') as string,
     });
     nodes.start('n3');
     nodes.run(3000);
@@ -85,7 +85,7 @@ test('one node of three that has lost its disk, and one that was away, wait for 
   nodes.startWithout('n1', cib);
   nodes.start('n2');
   nodes.run(5000);
-  expect(change('n2', 'new')).toMatchObject({ ok: false, message: expect.stringContaining('switch on n3') as string });
+  expect(change('n2', 'new')).toMatchObject({ ok: false, message: expect.stringContaining('start n3') as string });
   nodes.start('n3');
   nodes.run(3000);
   for (const name of names) expect(tagsOn(name)).toEqual(['first', 'last', 'without-n2']);
@@ -105,7 +105,7 @@ test('a node whose whole disk is an older one again is known for it by what the 
   for (const name of ['n1', 'n2']) nodes.start(name);
   nodes.run(5000);
   expect(nodes.reports.join('\n')).toContain('what is on this disk is older than what this node has promised');
-  expect(change('n2', 'new')).toMatchObject({ ok: false, message: expect.stringContaining('switch on n3') as string });
+  expect(change('n2', 'new')).toMatchObject({ ok: false, message: expect.stringContaining('start n3') as string });
   nodes.start('n3');
   nodes.run(3000);
   for (const name of names) expect(tagsOn(name)).toEqual(['first', 'last', 'without-n2']);
@@ -122,7 +122,7 @@ test('all nodes that have lost their disks go on with the record before, if a pe
   nodes.startWithout('n3');
   nodes.run(5000);
   expect(nodes.node('n1').controller.state).toMatchObject({ isAgreed: false, quorum: 'uncertain' });
-  expect(nodes.node('n1').controller.state.quorumReason).toMatch(/goes on with an older one, 0\.\d+\.\d+/);
+  expect(nodes.node('n1').controller.state.quorumReason).toMatch(/an older configuration \(0\.\d+\.\d+\)/);
   nodes.ask('n1', { type: 'quorumForce' });
   nodes.run(2000);
   for (const name of names) expect(tagsOn(name)).toEqual(['first', 'last']);
@@ -135,5 +135,5 @@ test('what is certainly lost is told when all are here and the newest is gone', 
   nodes.startWithout('n1', cib);
   for (const name of ['n2', 'n3']) nodes.start(name);
   nodes.run(5000);
-  expect(nodes.reports.join('\n')).toMatch(/n1 cib.older: this node had lost CIB 0\.\d+\.\d+ or a later one/);
+  expect(nodes.reports.join('\n')).toMatch(/n1 cib.older: this node has lost CIB 0\.\d+\.\d+ or later/);
 });

@@ -147,7 +147,7 @@ test('a pinned ticket is not granted to another site, and comes back to its hold
   const world = abandoned();
   world.order('south', { type: 'grant' });
   world.pass(10_000);
-  expect(world.story.at(-1)).toContain('north has pinned it');
+  expect(world.story.at(-1)).toContain('north has pinned the ticket');
 
   const { north } = world.sites;
   north.isStopped = false;

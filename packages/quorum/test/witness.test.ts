@@ -54,7 +54,7 @@ describe.for(['disk', 'http'] as const)('a witness on %s', (kind) => {
     for (const node of nodes) world.view(node, viewOf(5, nodes, base));
     world.run(10_000);
     expect(world.grants).toEqual([]);
-    expect(world.verdicts.at(-1)?.reason).toContain('would change nothing');
+    expect(world.verdicts.at(-1)?.reason).toContain('is not needed');
     world.crash(1);
     world.crash(2);
     const asked = world.now;
@@ -204,7 +204,7 @@ describe.for(['disk', 'http'] as const)('a witness on %s that knows who has what
     world.run(longest[kind]);
     for (const node of [1, 2]) world.view(node, { ...viewOf(11, [1, 2], two), storedOn: [1, 2] });
     world.run(longest[kind]);
-    expect(last(world, 1)?.reason).toContain('would change nothing');
+    expect(last(world, 1)?.reason).toContain('is not needed');
     world.crash(1);
     world.view(2, alone(2, 12));
     world.run(2500);

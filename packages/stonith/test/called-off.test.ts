@@ -61,7 +61,7 @@ describe('a fencing that the cluster has ordered for a lost node', () => {
     fencers.runFor(1500);
     join(fencers, 'alpha');
     fencers.runFor(20_000);
-    expect(fencers.answer('x')).toMatchObject({ outcome: 'refused', reason: expect.stringContaining('member again') });
+    expect(fencers.answer('x')).toMatchObject({ outcome: 'refused', reason: expect.stringContaining('has rejoined') });
     expect(runs(fencers)).toEqual([]);
   });
 
@@ -70,7 +70,7 @@ describe('a fencing that the cluster has ordered for a lost node', () => {
     fencers.give('alpha', { ...order, requestId: 'x' });
     fencers.runFor(1500);
     meet(fencers);
-    expect(fencers.answer('x')).toMatchObject({ outcome: 'refused', reason: expect.stringContaining('member again') });
+    expect(fencers.answer('x')).toMatchObject({ outcome: 'refused', reason: expect.stringContaining('has rejoined') });
     fencers.runFor(30_000);
     expect(fencers.actions).toEqual([]);
     expect(fencers.fencer('beta').history()).toMatchObject([{ state: 'failed', outcome: 'refused' }]);

@@ -160,7 +160,7 @@ describe('a fencing', () => {
     fencers.devices(device('bad', 'fence_bad', { pcmk_host_list: 'gamma', pcmk_off_retries: '1' }));
     const failed = fencers.fence('alpha', 'gamma');
     expect(failed.outcome).toBe('failed');
-    expect(failed.reason).toMatch(/bad on alpha: its agent ended with 1: no answer from the power switch; bad on beta/);
+    expect(failed.reason).toMatch(/bad on alpha: the agent exited with code 1: no answer from the power switch; bad on beta/);
   });
 
   test('that succeeds by another device tells everyone what went wrong before', () => {
@@ -691,14 +691,14 @@ describe('the watchdog', () => {
     fencers.giveAll({ type: 'membersChanged', members: ['alpha', 'beta'], isQuorate: true, nodes });
     expect(fencers.fence('alpha', 'gamma')).toMatchObject({
       outcome: 'noDevice',
-      reason: expect.stringContaining('services left running') as string,
+      reason: expect.stringContaining('resources left running') as string,
     });
   });
 
   test.for([
-    [0, 'noDevice', 'there is none'],
-    [60_000, 'noDevice', 'it takes 60 s, and fencing-watchdog-timeout is 10 s'],
-    [5000, 'ok', 'silent for longer'],
+    [0, 'noDevice', 'the node has no watchdog'],
+    [60_000, 'noDevice', 'its timeout is 60 s, and fencing-watchdog-timeout is 10 s'],
+    [5000, 'ok', 'not responding for longer'],
   ] as const)('that takes %i ms (0: there is none) makes it %s', ([watchdogMs, outcome, reason]) => {
     const fencers = cluster();
     fencers.options({ watchdogTimeoutMs: 10_000 });
@@ -727,7 +727,7 @@ describe('the watchdog', () => {
     fencers.devices(device('disk', 'fence_disk', { pcmk_host_list: 'gamma' }));
     expect(fencers.fence('alpha', 'gamma')).toMatchObject({
       outcome: 'failed',
-      reason: expect.stringContaining('services left running') as string,
+      reason: expect.stringContaining('resources left running') as string,
     });
     expect(fencers.actions).toEqual([]);
     fencers.devices(device('disk', 'fence_disk', { pcmk_host_list: 'gamma', watcher: 'assumed' }));

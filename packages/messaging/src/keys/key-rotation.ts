@@ -185,7 +185,7 @@ export class KeyRotation {
     this.#asked = undefined;
   }
 
-  // ---- messages from members ----
+  // ---- messages from members ----------------------------------------------------------------------------------------
 
   #delivered(from: string, message: KeyMessage | undefined): void {
     if (message === undefined)
@@ -268,7 +268,7 @@ export class KeyRotation {
     this.#save(withPrimary(ring, rotation));
   }
 
-  // ---- the local key ring ----
+  // ---- the local key ring -------------------------------------------------------------------------------------------
 
   #save(ring: KeyRing): void {
     this.#saving = ring;

@@ -46,7 +46,7 @@ export interface TakenSlot extends Slot {
   readonly letter?: MailboxContent;
 }
 
-/** Initialises a disk with a header and empty slots, overwriting its first 256 KiB (1 MiB with 4096-byte sectors). */
+/** Initialises a disk with a header and empty slots, overwriting its first 260 KiB (1 MiB with 4096-byte sectors). */
 export function* createSlots(
   times: DiskTimes,
   { sectorBytes, uuid }: { readonly sectorBytes: number; readonly uuid: string },

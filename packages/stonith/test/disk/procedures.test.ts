@@ -69,7 +69,7 @@ describe('slots on a disk', () => {
     const header = run(disk, createSlots(defaultDiskTimes, { sectorBytes, uuid }));
     expect(header.slots).toBe(slots);
     for (let index = 0; index < slots; index++) run(disk, takeSlot(`n${index}`));
-    expect(() => run(disk, takeSlot('late'))).toThrow(`all ${slots} slots are taken`);
+    expect(() => run(disk, takeSlot('late'))).toThrow(`all ${slots} slots are in use`);
     expect(disk.bytes.subarray(slotAreaBytes).every((byte) => byte === 0xaa)).toBe(true);
   });
 
@@ -91,7 +91,7 @@ describe('slots on a disk', () => {
   test('are 255, and the 256th node gets none', () => {
     const disk = newDisk();
     for (let index = 1; index <= 255; index++) run(disk, takeSlot(`n${index}`));
-    expect(() => run(disk, takeSlot('n256'))).toThrow('all 255 slots are taken');
+    expect(() => run(disk, takeSlot('n256'))).toThrow('all 255 slots are in use');
   });
 
   test('of two nodes that take the same one, the one whose name stands there after the pause keeps it', () => {
@@ -125,7 +125,7 @@ describe('a message on a disk', () => {
     disk.bytes.fill(0, mailboxOffset(run(disk, readHeader()), 0), 2000); // another writer, or a disk that lies
     expect(() => {
       while (!posting.isOver) posting.step();
-    }).toThrow('does not keep');
+    }).toThrow('did not retain');
   });
 
   test('that was torn has not been written, and is no message for its reader', () => {

@@ -118,7 +118,7 @@ test.skipIf(areMissing)(
     const settings = { by: 'systole:mail', to: 'ops@example.com', from: 'cluster@example.com', server };
     await expect.poll(() => send(settings), { timeout: 30_000 }).toBe('');
     await expect.poll(() => printed, { timeout: 30_000 }).toContain('END MESSAGE');
-    expect(printed).toMatch(/^To: ops@example.com$.*not heard any more\n\.\n.*Told by n2 of cluster web/ms);
+    expect(printed).toMatch(/^To: ops@example.com$.*heartbeat timeout\n\.\n.*Told by n2 of cluster web/ms);
   },
   90_000,
 );

@@ -155,7 +155,7 @@ describe('a watcher of a disk', () => {
     const disk = newDisk();
     await (await watch([disk])).watch.close();
     post(disk, 'reset');
-    expect((await watch([disk], { start: 'clean' })).watch.refusal).toContain('n1 has told this node to reset');
+    expect((await watch([disk], { start: 'clean' })).watch.refusal).toContain('this node was fenced by n1 (reset)');
     expect((await watch([disk])).watch.refusal).toBeUndefined();
     expect(death()).toBe('');
     expect(slotsOn(disk)[0]?.letter).toEqual({ message: 'clear', from: 'n2' });
