@@ -118,7 +118,8 @@ describe.skipIf(notHere !== undefined)('a cluster that relies on watchdogs which
     await lab.signalDaemon(first, 'KILL');
     await lab.until(
       'the status says that nothing proves it',
-      async () => (await lab.systole(survivor, 'status')).includes('watchdog fencing cannot be used: the node has no watchdog'),
+      async () =>
+        (await lab.systole(survivor, 'status')).includes('watchdog fencing cannot be used: the node has no watchdog'),
       60_000,
       500,
     );

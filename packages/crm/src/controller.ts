@@ -183,7 +183,9 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   /** The reason, if any, why an operation must not start on this node now. */
   refusalOf(operation: string): string | undefined {
     if (!mayActivate(operation) || this.#quorum.mayStart(this.cib, operation)) return undefined;
-    return this.#quorum.state === 'held' ? 'the membership is changing' : `quorum is ${this.#quorum.state} on this node`;
+    return this.#quorum.state === 'held'
+      ? 'the membership is changing'
+      : `quorum is ${this.#quorum.state} on this node`;
   }
 
   get cib(): Cib {
@@ -533,7 +535,9 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   /** Stops waiting for results from remote nodes that have lost or changed their holder. */
   #letGo(before: Cib, after: Cib): void {
     for (const node of nodesLetGo(before, after)) {
-      this.#report('info', 'remote.released', `the connection to ${node} has closed; its resources keep running`, { node });
+      this.#report('info', 'remote.released', `the connection to ${node} has closed; its resources keep running`, {
+        node,
+      });
       this.#dc.nodeGone(node);
     }
   }
@@ -648,9 +652,14 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
         this.#resultDelivered(from, message, hasChanged);
         break;
       case 'refused':
-        this.#report('warn', 'operation.refused', `${from} refused operation ${message.operationId}: ${message.reason}`, {
-          node: from,
-        });
+        this.#report(
+          'warn',
+          'operation.refused',
+          `${from} refused operation ${message.operationId}: ${message.reason}`,
+          {
+            node: from,
+          },
+        );
         this.#dc.actionEnded(message.operationId, false, undefined);
         break;
       case 'cancelled':

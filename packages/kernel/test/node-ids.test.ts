@@ -26,7 +26,7 @@ describe('numbers of nodes', () => {
     }
     const ids = NodeIds.of(pair);
     expect(ids.ok ? '' : ids.error).toBe(
-      `the names ${pair[0]} and ${pair[1]} have the same number on the wire; rename one of them`,
+      `the names ${pair[0]} and ${pair[1]} hash to the same node id; rename one of them`,
     );
   });
 

@@ -16,7 +16,11 @@ export const succeeded: AgentResult = { status: executionStatus.done, exitCode: 
 
 /** The outcome of a failure injected by an operator. No agent was run. */
 export const markedAsFailed = (now: Epoch): RunOutcome => ({
-  result: { status: executionStatus.done, exitCode: exitCode.generic, exitReason: 'marked as failed by crm_resource --fail' },
+  result: {
+    status: executionStatus.done,
+    exitCode: exitCode.generic,
+    exitReason: 'marked as failed by crm_resource --fail',
+  },
   output: '',
   startedAt: now,
   execMs: 0,

@@ -152,9 +152,9 @@ describe('an agent that', () => {
     const { record, effects } = await ask('exit 0', { metadata });
     expect(record).toMatchObject({ exitCode: 0, status: 0 });
     await vi.waitFor(() =>
-      expect(effects.some((effect) => effect.type === 'rejected' && effect.reason.includes('cannot read the metadata'))).toBe(
-        true,
-      ),
+      expect(
+        effects.some((effect) => effect.type === 'rejected' && effect.reason.includes('cannot read the metadata')),
+      ).toBe(true),
     );
   });
 

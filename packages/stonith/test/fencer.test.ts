@@ -160,7 +160,9 @@ describe('a fencing', () => {
     fencers.devices(device('bad', 'fence_bad', { pcmk_host_list: 'gamma', pcmk_off_retries: '1' }));
     const failed = fencers.fence('alpha', 'gamma');
     expect(failed.outcome).toBe('failed');
-    expect(failed.reason).toMatch(/bad on alpha: the agent exited with code 1: no answer from the power switch; bad on beta/);
+    expect(failed.reason).toMatch(
+      /bad on alpha: the agent exited with code 1: no answer from the power switch; bad on beta/,
+    );
   });
 
   test('that succeeds by another device tells everyone what went wrong before', () => {
@@ -679,7 +681,10 @@ describe('the watchdog', () => {
     const fencers = cluster();
     fencers.options({ watchdogTimeoutMs: 10_000, watchdogNodes: ['delta', 'beta'] });
     expect(fencers.fence('alpha', 'gamma').outcome).toBe('noDevice');
-    expect(fencers.fence('alpha', 'beta')).toMatchObject({ outcome: 'failed', reason: 'watchdog: the target is still responding' });
+    expect(fencers.fence('alpha', 'beta')).toMatchObject({
+      outcome: 'failed',
+      reason: 'watchdog: the target is still responding',
+    });
     fencers.members(['alpha', 'beta'], false);
     expect(fencers.fence('alpha', 'delta').outcome).toBe('noDevice');
   });

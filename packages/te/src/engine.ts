@@ -188,7 +188,12 @@ function ended({ id, progress, abort }: Execution): TransitionEnded {
     return { ...base, outcome, then: abort.then, reason: abort.reason };
   }
   if (waiting === 0) return { ...base, outcome: 'complete', then: 'restart' };
-  return { ...base, outcome: 'failed', then: 'restart', reason: `${waiting} actions are blocked by a dependency cycle` };
+  return {
+    ...base,
+    outcome: 'failed',
+    then: 'restart',
+    reason: `${waiting} actions are blocked by a dependency cycle`,
+  };
 }
 
 const timerOf = (execution: Execution, index: number): string => `te.${execution.id}.${index}`;

@@ -119,7 +119,10 @@ describe('a transition', () => {
     const run = play(transition([action('a', { timeoutMs: 5000 }), action('b')], [[0, 1]]));
     expect(run.timers()).toEqual([{ type: 'startTimer', id: 'te.t.0', delayMs: 6000 }]);
     run.give({ type: 'timerExpired', id: 'te.t.0' });
-    expect(run.ended()).toMatchObject({ outcome: 'aborted', reason: 'timed out waiting for the result of start of a on alpha' });
+    expect(run.ended()).toMatchObject({
+      outcome: 'aborted',
+      reason: 'timed out waiting for the result of start of a on alpha',
+    });
   });
 
   test('begins nothing more after an abort, and the strongest request for what follows counts', () => {

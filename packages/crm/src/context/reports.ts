@@ -47,7 +47,12 @@ export function operationEnded(from: string, message: ResultMessage): Report {
     return report(level, 'operation.done', `${name} done`, fields);
   }
   if (isProbe) {
-    return report('info', 'resource.found', `${resource} on ${from}: the probe returned ${outcomeInWords(record)}`, fields);
+    return report(
+      'info',
+      'resource.found',
+      `${resource} on ${from}: the probe returned ${outcomeInWords(record)}`,
+      fields,
+    );
   }
   if (operation === 'asyncmon') {
     return report('warn', 'resource.failed', `${resource} on ${from} was marked as failed`, fields);

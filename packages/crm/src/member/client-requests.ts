@@ -171,7 +171,11 @@ export class ClientRequests {
       this.#forget(messageId);
       if (outcome === 'applied') this.#unconfirmed = [...this.#unconfirmed, requestId];
       else
-        this.#refuse(requestId, 'timedOut', 'this node was disconnected after sending the request; the outcome is unknown');
+        this.#refuse(
+          requestId,
+          'timedOut',
+          'this node was disconnected after sending the request; the outcome is unknown',
+        );
     }
   }
 
@@ -210,10 +214,19 @@ export class ClientRequests {
       this.#forget(messageId);
       if (wasSent)
         this.#refuse(requestId, 'timedOut', 'quorum was lost after the change was sent; the outcome is unknown');
-      else this.#refuse(requestId, 'noQuorum', `this partition has no quorum (${this.#context.quorumReason()}): nothing was changed`);
+      else
+        this.#refuse(
+          requestId,
+          'noQuorum',
+          `this partition has no quorum (${this.#context.quorumReason()}): nothing was changed`,
+        );
     }
     for (const requestId of this.#unconfirmed) {
-      this.#refuse(requestId, 'timedOut', 'quorum was lost while the change was being stored; it may or may not persist');
+      this.#refuse(
+        requestId,
+        'timedOut',
+        'quorum was lost while the change was being stored; it may or may not persist',
+      );
     }
     this.#unconfirmed = [];
   }
@@ -282,11 +295,7 @@ export class ClientRequests {
   #setAttributes(requestId: string, request: Extract<ClientRequest, { type: 'setAttributes' }>): void {
     const { node, values, isPrivate, dampenMs = 0 } = request;
     if (nodeState(this.#context.cib(), node)?.inCluster !== 'true') {
-      this.#refuse(
-        requestId,
-        'notFound',
-        `${node} is not currently a member, so it cannot have transient attributes`,
-      );
+      this.#refuse(requestId, 'notFound', `${node} is not currently a member, so it cannot have transient attributes`);
       return;
     }
     if (dampenMs === 0) {

@@ -116,7 +116,8 @@ export class Agreement {
     if (losers.length === 0) return undefined;
     const who = `${losers.join(' and ')} ${losers.length === 1 ? 'has' : 'have'} lost the configuration`;
     const { previous } = newestCibHolderOf(heard);
-    const rest = previous === undefined ? 'an empty configuration' : `an older configuration (${formatVersion(previous.version)})`;
+    const rest =
+      previous === undefined ? 'an empty configuration' : `an older configuration (${formatVersion(previous.version)})`;
     return `${who}, and no member has a copy: start a node that has one, or run "systole quorum force" to continue with ${rest}`;
   }
 

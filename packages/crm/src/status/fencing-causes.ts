@@ -32,7 +32,8 @@ export function fencingCause(cib: Cib, node: string, at: number, reason = 'its s
 /** Why a node that is not a member is unclean. Only a node that was seen to disappear counts as lost. */
 export function absenceCause(cib: Cib, node: string): string {
   const state = nodeState(cib, node);
-  if (state?.inCluster === undefined) return 'it has not been seen since the cluster started, and may be running resources';
+  if (state?.inCluster === undefined)
+    return 'it has not been seen since the cluster started, and may be running resources';
   return state.expected === 'down'
     ? 'it shut down gracefully, but left resources running'
     : 'it was lost without shutting down, and its resources may still be running';

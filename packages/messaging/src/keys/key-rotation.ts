@@ -142,7 +142,8 @@ export class KeyRotation {
     const unknown = without.find((node) => !this.#nodes.includes(node));
     if (unknown !== undefined) return refuse('notFound', `there is no node ${unknown}`);
     const present = without.find((node) => this.#view?.members.includes(node));
-    if (present !== undefined) return refuse('refused', `${present} is online and cannot be excluded from the rotation`);
+    if (present !== undefined)
+      return refuse('refused', `${present} is online and cannot be excluded from the rotation`);
     const isMore = open !== undefined && without.some((node) => !open.without.includes(node));
     if (open !== undefined && !isMore)
       return refuse('refused', `a key rotation is already in progress: ${this.#waiting(open)}`);
@@ -220,29 +221,19 @@ export class KeyRotation {
     const key = ring.keys.find(({ id }) => id === under);
     const added = key && unwrapKey(key, this.#options.clusterName, fromHex(sealed));
     if (added === undefined || keyPrint({ key: added }, this.#options.clusterName) !== rotation.print) {
-      return this.#say(
-        'error',
-        'key.unreadable',
-        `cannot decrypt the new key from ${from} with any key of this node`,
-        {
-          from,
-          under,
-        },
-      );
+      return this.#say('error', 'key.unreadable', `cannot decrypt the new key from ${from} with any key of this node`, {
+        from,
+        under,
+      });
     }
     if (primaryOf(ring).id === rotation.to) {
       const text = `rejected the new key from ${from}: its id ${rotation.to} is the id of the key in use`;
       return this.#say('error', 'key.conflict', text, { from });
     }
-    this.#say(
-      'info',
-      'key.added',
-      `key rotation in progress: key ${rotation.to} (${rotation.print}) is now accepted`,
-      {
-        to: rotation.to,
-        print: rotation.print,
-      },
-    );
+    this.#say('info', 'key.added', `key rotation in progress: key ${rotation.to} (${rotation.print}) is now accepted`, {
+      to: rotation.to,
+      print: rotation.print,
+    });
     this.#save(withKey(ring, added, rotation));
   }
 
@@ -251,10 +242,15 @@ export class KeyRotation {
     const stage = stageOf(this.#reportOf(ring), rotation);
     if (step === 'primary' && stage === 'added') this.#save(withPrimary(ring, ring.rotation ?? rotation));
     if (step === 'remove' && stage === 'primary') {
-      this.#say('info', 'key.changed', `key rotation complete: key ${rotation.to} (${rotation.print}) is now the only cluster key`, {
-        to: rotation.to,
-        print: rotation.print,
-      });
+      this.#say(
+        'info',
+        'key.changed',
+        `key rotation complete: key ${rotation.to} (${rotation.print}) is now the only cluster key`,
+        {
+          to: rotation.to,
+          print: rotation.print,
+        },
+      );
       this.#save(withoutOthers(ring, rotation));
     }
   }

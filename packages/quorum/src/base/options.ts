@@ -133,8 +133,7 @@ function invalidValues(settings: QuorumSettings, options: QuorumOptions): readon
       `expected_votes is ${options.expectedVotes}, but the listed nodes have only ${sum} votes in total; list every node`,
     );
   }
-  if (sum > 0 && options.founders.every(({ votes }) => votes === 0))
-    problems.push('no founding node has a vote');
+  if (sum > 0 && options.founders.every(({ votes }) => votes === 0)) problems.push('no founding node has a vote');
   for (const list of [settings.autoTieBreaker, settings.device?.tieBreaker]) {
     if (typeof list !== 'object') continue;
     const unknown = list.find((node) => !nodes.includes(node));
@@ -165,7 +164,8 @@ function refusedCombinations(settings: QuorumSettings, options: QuorumOptions): 
         'last_man_standing has no effect with two_node, where one vote is already enough; turn one of them off',
       );
     }
-    if (options.allowDownscale) problems.push('two_node and allow_downscale are mutually exclusive; turn one of them off');
+    if (options.allowDownscale)
+      problems.push('two_node and allow_downscale are mutually exclusive; turn one of them off');
     if (options.device !== undefined) problems.push('a quorum device replaces two_node; turn two_node off');
   }
   if (options.device !== undefined) {

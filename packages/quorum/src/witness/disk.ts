@@ -355,11 +355,14 @@ export class DiskWitness {
     this.#lookIn(now, waitMs);
     const view = this.#claimant;
     if (view === undefined || this.#isHeldBy(view, now)) return [];
-    if (this.#problem !== undefined) return [verdictFor(view, 'wait', `the witness disk is not responding: ${this.#problem}`)];
+    if (this.#problem !== undefined)
+      return [verdictFor(view, 'wait', `the witness disk is not responding: ${this.#problem}`)];
     if (!view.isNeeded) return [verdictFor(view, 'wait', notNeeded)];
     const live = this.#liveLease();
     if (live === 'torn')
-      return [verdictFor(view, 'wait', 'a slot on the witness disk is corrupt (torn write); its lease may still be valid')];
+      return [
+        verdictFor(view, 'wait', 'a slot on the witness disk is corrupt (torn write); its lease may still be valid'),
+      ];
     if (live !== undefined) {
       const reason = `the disk's vote is held for view ${live.view.number} of nodes ${live.members.join(', ')}`;
       return [verdictFor(view, 'deny', reason)];

@@ -232,7 +232,8 @@ export class HttpWitness {
     this.#lookIn(now, waitMs);
     const view = this.#claimant;
     if (view === undefined || this.#isHeldBy(view, now)) return [];
-    if (this.#problem !== undefined) return [verdictFor(view, 'wait', `the witness is not responding: ${this.#problem}`)];
+    if (this.#problem !== undefined)
+      return [verdictFor(view, 'wait', `the witness is not responding: ${this.#problem}`)];
     if (!view.isNeeded) return [verdictFor(view, 'wait', notNeeded)];
     if (startAfterMs(view, this.#options.device) === undefined)
       return [verdictFor(view, 'deny', 'this view has fewer than half of the votes')];

@@ -89,7 +89,11 @@ export async function* checkFenceAgent(trial: FenceTrial): AsyncGenerator<Findin
     const check = `status after ${round}`;
     if (seen === action) yield { check, verdict: 'kept', text: `the plug is ${seen}` };
     else if (seen === 'unknown')
-      yield { check, verdict: 'warning', text: 'the agent cannot report the power state, so its success cannot be verified' };
+      yield {
+        check,
+        verdict: 'warning',
+        text: 'the agent cannot report the power state, so its success cannot be verified',
+      };
     else if (tried.code === 0) {
       yield {
         check,
@@ -148,7 +152,8 @@ async function attempt(
   });
   const { outcome, stdout, stderr, durationMs } = await trial.run(command, trial.timeoutMs);
   const last = `${stderr}\n${stdout}`.trim().split('\n').at(-1)?.trim() ?? '';
-  const ended = outcome.type === 'exited' ? `exited with code ${outcome.code}` : `did not exit normally (${outcome.type})`;
+  const ended =
+    outcome.type === 'exited' ? `exited with code ${outcome.code}` : `did not exit normally (${outcome.type})`;
   return {
     code: outcome.type === 'exited' ? outcome.code : undefined,
     text: last === '' ? ended : `${ended}: ${last}`,

@@ -250,7 +250,9 @@ function whyFailed(ended: ProcessEnded): string {
   const words = lastLine(ended);
   switch (outcome.type) {
     case 'exited':
-      return words === '' ? `the agent exited with code ${outcome.code}` : `the agent exited with code ${outcome.code}: ${words}`;
+      return words === ''
+        ? `the agent exited with code ${outcome.code}`
+        : `the agent exited with code ${outcome.code}: ${words}`;
     case 'signalled':
       return `the agent was killed by ${outcome.signal}`;
     case 'notStarted':

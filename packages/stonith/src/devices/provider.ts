@@ -205,7 +205,8 @@ export class Provider {
     const device = this.catalog.get(id);
     const command = device === undefined ? undefined : this.catalog.command(device, action, target);
     if (device === undefined || command === undefined) {
-      const what = device === undefined ? `no device ${id} is configured` : `the agent of ${id} is not installed on this node`;
+      const what =
+        device === undefined ? `no device ${id} is configured` : `the agent of ${id} is not installed on this node`;
       this.#context.emit({ type: 'deviceAnswered', requestId, device: id, isOk: false, reason: what });
       return;
     }

@@ -99,7 +99,10 @@ function* writeResetMessage(
     const { message: stands = 'nonsense', from = '?' } = found?.letter ?? {};
     return `${disk}: ${problem ?? `"${stands}" from ${from}`}`;
   });
-  return { code: 1, complaint: `the message was overwritten or unreadable, so ${target} may not have seen it: ${others.join('; ')}` };
+  return {
+    code: 1,
+    complaint: `the message was overwritten or unreadable, so ${target} may not have seen it: ${others.join('; ')}`,
+  };
 }
 
 /** The target's slots, as if a message had been written to each. */

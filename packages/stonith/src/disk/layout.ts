@@ -125,12 +125,14 @@ export function encodeHeader(header: DiskHeader): Uint8Array {
 
 export function decodeHeader(bytes: Uint8Array): Result<DiskHeader, string> {
   if (readText(bytes, 0, magic.length) !== magic) return fail('the disk has not been initialised');
-  if (bytes[8] !== headerVersion) return fail(`the disk has format version ${bytes[8]}, but only version ${headerVersion} is supported`);
+  if (bytes[8] !== headerVersion)
+    return fail(`the disk has format version ${bytes[8]}, but only version ${headerVersion} is supported`);
   const fields = view(bytes);
   const [sectorBytes = 0, watchdogS = 0, allocateS = 0, loopS = 0, msgwaitS = 0] = [0, 1, 2, 3, 4].map((index) =>
     fields.getUint32(12 + 4 * index),
   );
-  if (sectorBytes !== 512 && sectorBytes !== headerBytesMax) return fail(`unsupported sector size of ${sectorBytes} bytes`);
+  if (sectorBytes !== 512 && sectorBytes !== headerBytesMax)
+    return fail(`unsupported sector size of ${sectorBytes} bytes`);
   const uuid = (bytes[32] ?? 0) > 0 ? hexOf(bytes.subarray(33, 33 + uuidBytes)) : '';
   return ok({ slots: bytes[9] ?? 0, sectorBytes, watchdogS, allocateS, loopS, msgwaitS, uuid });
 }

@@ -46,7 +46,8 @@ export function actionAtStart(
   const found = actionFor(mailbox);
   if (found.type !== 'reset' || !hasBooted)
     return found.type === 'leave' ? { type: 'clear', reason: 'cleared a stale exit message' } : found;
-  if (start === 'always') return { type: 'clear', reason: `cleared the completed ${found.how} message from ${found.from}` };
+  if (start === 'always')
+    return { type: 'clear', reason: `cleared the completed ${found.how} message from ${found.from}` };
   const reason = `this node was fenced by ${found.from} (${found.how}); clear its disk message to let it start`;
   return { type: 'refuse', reason };
 }

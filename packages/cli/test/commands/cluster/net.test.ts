@@ -107,7 +107,9 @@ describe('key', () => {
       { node: 'n1', stage: 'primary' as const },
       { node: 'n2', stage: 'added' as const },
     ];
-    const { context, said } = played([ring(0, { rotation, members, waiting: 'the members are applying the next step' })]);
+    const { context, said } = played([
+      ring(0, { rotation, members, waiting: 'the members are applying the next step' }),
+    ]);
     await keyStatus(context);
     expect(said[0]).toMatch(/changing to key 1: the members/);
     expect(said[0]).toMatch(/n2 {2}accepts the new key/);
