@@ -50,6 +50,7 @@ export const folders: Readonly<Record<string, readonly string[]>> = {
   crm: ['.', 'dc', 'replication', 'member', 'status', 'context'],
   daemon: [
     '.',
+    'startup',
     'host host/alert-sender host/cluster-query host/console host/self-fencing http',
     'host/messaging host/remote http/routes',
     'host/sites',
@@ -105,18 +106,7 @@ export const folders: Readonly<Record<string, readonly string[]>> = {
 
 /** Packages, and folders of packages, that may use Node's modules. */
 export const mayTouchNode: readonly string[] = [
-  'packages/daemon/src/host/',
-  'packages/daemon/src/http/',
-  'packages/daemon/src/main.ts',
-  'packages/daemon/src/arbiter.ts',
-  'packages/daemon/src/remote.ts',
-  'packages/daemon/src/replica.ts',
-  'packages/daemon/src/start-replica.ts',
-  'packages/daemon/src/fence-disk.ts',
-  'packages/daemon/src/offline-command.ts',
-  'packages/daemon/src/announcer.ts',
-  'packages/daemon/src/alert-sender.ts',
-  'packages/daemon/src/configuration/',
+  'packages/daemon/src/',
   'packages/linux/src/',
   'packages/ra/src/installed.ts',
   'packages/cli/src/',

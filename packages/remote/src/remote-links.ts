@@ -1,26 +1,13 @@
 /**
- * This member's links to remote nodes: it connects where the cluster has ordered that, passes orders on and tells all members
- * what the nodes answer.
+ * This member's connections to remote nodes. Connects where the cluster has placed a connection resource, relays commands
+ * to the node, and forwards its replies to all members.
  *
- * A lost link is no lost node. It is made anew for 3 s; then the connection counts as stopped here, and as impossible, so that
- * the policy engine starts it on another member and leaves the services alone. Only where no member is left does it fence.
- * All others look as soon as one has failed, so that this is known after 3 s, however many members there are; and who has
- * failed looks again and again.
- *
- * A guest node is a machine that runs here as a resource. No other member is a way to it, so its link is kept without quorum
- * too, and tried for longer: at its start until that times out, since the machine boots; later for 10 s. Then the connection
- * has failed, and the policy engine has the machine restarted, which is the fencing of a guest. A replica of a bundle is a
- * guest node whose machine is a container.
+ * A lost link does not mean a lost node. The link is retried for 3 s. After that the connection is reported as stopped and
+ * unreachable from this member, so the policy engine starts it on another member and leaves the node's services running. The
+ * node is fenced only if no member can reach it (`reachability.ts`). Guest nodes follow different rules (`guest-link.ts`).
  */
-import {
-  type Cib,
-  configuredRemotes,
-  fencingGraceMs,
-  type RemoteAddress,
-  remoteAddress,
-  replicaAddress,
-} from '@systole/cib';
-import { type CrmInput, holderOf, type RemoteOrder, type RemoteTerm, transientAttributes } from '@systole/crm';
+import { remoteAddress, replicaAddress } from '@systole/cib';
+import type { CrmInput, RemoteOrder } from '@systole/crm';
 import {
   type AgentResult,
   elapsed,
@@ -30,8 +17,19 @@ import {
   type Subsystem,
   unreachable,
 } from '@systole/kernel';
-import type { AskConnection, LrmInput } from '@systole/lrm';
-import type { RemoteLinkEffect, RemoteLinkInput } from './remote-link.ts';
+import type { AskConnection } from '@systole/lrm';
+import { guestLinkState, guestTimeoutMs, isGuestLost } from './guest-link.ts';
+import { type Hold, type HoldRequest, isGuest, newHold } from './hold.ts';
+import {
+  answerMs,
+  dialAgainMs,
+  patienceMs,
+  refusedAgainMs,
+  refusedMaxMs,
+  refusedPatienceMs,
+  tickMs,
+} from './link-timing.ts';
+import type { LinksEffect, LinksInput, LinksParts } from './links-contract.ts';
 import {
   checkFromRemote,
   compareTerms,
@@ -42,93 +40,7 @@ import {
   silenceMs,
   type Welcome,
 } from './protocol.ts';
-import { UnconfirmedOrders } from './unconfirmed-orders.ts';
-
-export type LinksInput =
-  | AskConnection
-  | { readonly type: 'relay'; readonly node: string; readonly term: string; readonly order: RemoteOrder }
-  | { readonly type: 'acknowledge'; readonly node: string; readonly number: number }
-  | { readonly type: 'releaseRemotes'; readonly node?: string; readonly reason: string }
-  | RemoteLinkInput
-  | { readonly type: 'lookAround' };
-
-export type LinksEffect =
-  | RemoteLinkEffect
-  | { readonly type: 'toCrm'; readonly input: Extract<CrmInput, { type: 'remoteTold' | 'remoteReached' }> }
-  | {
-      readonly type: 'toLrm';
-      readonly input: Extract<LrmInput, { type: 'connectionAnswered' | 'connectionLost' | 'hint' }>;
-    }
-  | { readonly type: 'wake'; readonly delayMs: number };
-
-export interface LinksParts {
-  readonly self: string;
-  readonly cib: () => Cib;
-  readonly termOf: (node: string) => RemoteTerm | undefined;
-  /** This member may speak for others: it has quorum, or the configuration does not ask for it. */
-  readonly mayHold: () => boolean;
-}
-
-/** So long a node that does not answer is tried before it counts as not reached from here. */
-const patienceMs = 3000;
-/** A machine that refuses is alive: its executor is being started again. */
-const refusedPatienceMs = 10_000;
-/** So long the link to a guest may be down before its machine is restarted. */
-const guestPatienceMs = 10_000;
-/** The result of a start that fails must be there before the start has timed out. */
-const answerMs = 500;
-const dialAgainMs = 250;
-/** Whom another member holds is asked again after so long. */
-const refusedAgainMs = 1000;
-/** The holder it obeyed last may have to be silent for 5 s first. */
-const refusedMaxMs = silenceMs + 3000;
-const lookAgainMs = 10_000;
-const tickMs = 250;
-
-interface Hold {
-  readonly node: string;
-  readonly term: RemoteTerm;
-  /** Of a guest: when its start has failed. */
-  readonly giveUpAt: Instant | undefined;
-  address: RemoteAddress;
-  /** Of a replica: the resource that runs its container. */
-  readonly container: string | undefined;
-  /** What the local resource manager waits for. */
-  request: string | undefined;
-  /** The connection comes from another member, by a migration. */
-  readonly isArriving: boolean;
-  readonly since: Instant;
-  link: number | undefined;
-  phase: 'dialling' | 'greeting' | 'held' | 'waiting';
-  dialledAt: Instant;
-  /** While `waiting`: when to dial again. */
-  dialAt: Instant;
-  /** Since when nothing has worked; absent while it does. */
-  failingSince: Instant | undefined;
-  heardAt: Instant;
-  pingedAt: Instant;
-  /** Of the executor that was welcome first. */
-  incarnation: number | undefined;
-  /** Of a guest: its monitor has been brought forward. */
-  isToldLost: boolean;
-  /** Of a guest: its monitor has failed, and the link is still down. */
-  hasFailed: boolean;
-  /** Since when the cluster knows of another holder, or of none. */
-  strangeSince: Instant | undefined;
-  unsent: readonly RemoteOrder[];
-  /** Operations that were sent and have no result, by id, with their resources. */
-  readonly sent: Map<string, string>;
-  readonly unconfirmed: UnconfirmedOrders;
-  problem: string;
-}
-
-/** A link that takes nothing. */
-interface Look {
-  readonly node: string;
-  readonly since: Instant;
-}
-
-const isGuest = ({ giveUpAt }: Hold): boolean => giveUpAt !== undefined;
+import { Reachability } from './reachability.ts';
 
 const done: AgentResult = { status: 0, exitCode: 0 };
 const notHere: AgentResult = { status: 0, exitCode: 7 };
@@ -140,26 +52,17 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
   readonly #parts: LinksParts;
   readonly #context: StepContext<LinksEffect>;
   readonly #holds = new Map<string, Hold>();
-  /** Links that only look, by number. */
-  readonly #looks = new Map<number, Look>();
-  /** When each doubtful node is to be looked for. */
-  readonly #lookAt = new Map<string, Instant>();
-  /** Since when nobody listens on a doubtful node that is alive. */
-  readonly #refusedSince = new Map<string, Instant>();
+  readonly #reachability: Reachability;
   #links = 0;
   #isAwake = false;
-  /** What was read of this CIB: the remote nodes that it has, and those of them that are doubtful. */
-  #doubts:
-    | {
-        readonly cib: Cib;
-        readonly remotes: ReadonlyMap<string, RemoteAddress>;
-        readonly nodes: ReadonlyMap<string, RemoteAddress>;
-      }
-    | undefined;
 
   constructor(parts: LinksParts, now: Instant) {
     this.#parts = parts;
     this.#context = new StepContext<LinksEffect>(now);
+    this.#reachability = new Reachability(
+      { ...parts, isHeld: (node) => this.#holds.has(node), nextLink: () => this.#nextLink() },
+      this.#context,
+    );
   }
 
   /** Nodes that are connected through this member. */
@@ -187,13 +90,14 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
             this.#lost(hold, true, input.reason);
         break;
       case 'remoteOpened':
-        this.#opened(input.link);
+        if (!this.#reachability.opened(input.link)) this.#opened(input.link);
         break;
       case 'remoteReceived':
-        this.#received(input.link, input.message);
+        if (!this.#reachability.received(input.link, input.message)) this.#received(input.link, input.message);
         break;
       case 'remoteClosed':
-        this.#closed(input.link, input.reason, input.isRefused);
+        if (!this.#reachability.closed(input.link, input.reason, input.isRefused ?? false))
+          this.#closed(input.link, input.reason, input.isRefused);
         break;
       case 'said': {
         const hold = this.#holds.get(input.node);
@@ -252,7 +156,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
         break;
       case 'monitor':
         // A monitor that fails would have the node fenced. What was lost is told as a stop.
-        if (hold !== undefined && this.#isGuestLost(hold)) {
+        if (hold !== undefined && isGuestLost(hold, this.#parts.cib(), this.#context.now)) {
           answer(failed(hold.problem));
           this.#giveUpOrders(hold);
         } else if (intervalMs > 0) {
@@ -274,40 +178,10 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
     this.#context.emit({ type: 'toLrm', input: { type: 'connectionLost', resource } });
   }
 
-  #hold(asked: Pick<Hold, 'node' | 'term' | 'giveUpAt' | 'address' | 'container' | 'request' | 'isArriving'>): void {
-    const { now } = this.#context;
-    const hold: Hold = {
-      ...asked,
-      since: now,
-      link: undefined,
-      phase: 'waiting',
-      dialAt: now,
-      dialledAt: now,
-      failingSince: now,
-      heardAt: now,
-      pingedAt: now,
-      incarnation: undefined,
-      isToldLost: false,
-      hasFailed: false,
-      strangeSince: undefined,
-      unsent: [],
-      sent: new Map(),
-      unconfirmed: new UnconfirmedOrders(),
-      problem: 'it does not answer',
-    };
+  #hold(asked: HoldRequest): void {
+    const hold = newHold(asked, this.#context.now);
     this.#holds.set(asked.node, hold);
     this.#dial(hold);
-  }
-
-  /** It was connected, and has not been for so long that its machine is to be restarted. */
-  #isGuestLost({ giveUpAt, incarnation, failingSince }: Hold): boolean {
-    if (giveUpAt === undefined || incarnation === undefined || failingSince === undefined) return false;
-    return elapsed(failingSince, this.#context.now) >= this.#guestTimeoutMs;
-  }
-
-  /** A guest may only be paused, so it gets the fencing grace period. Its machine's own monitor notices if it has stopped. */
-  get #guestTimeoutMs(): number {
-    return Math.max(guestPatienceMs, fencingGraceMs(this.#parts.cib().configuration));
   }
 
   #answer(hold: Hold, result: AgentResult): void {
@@ -329,10 +203,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
   /** The connection counts as stopped here. `isReached`: the node answers, so this says nothing against this member. */
   #lost(hold: Hold, isReached: boolean, reason: string): void {
     const { node } = hold;
-    if (!isReached) {
-      this.#lookAt.set(node, later(this.#context.now, lookAgainMs));
-      this.#context.emit({ type: 'toCrm', input: { type: 'remoteReached', node, isReached, reason } });
-    }
+    if (!isReached) this.#reachability.connectionFailed(node, reason);
     // A migration that was only called off would be half done for ever: it has arrived, and is lost (simulator, seed 1316).
     const hasArrived = hold.isArriving && hold.request !== undefined;
     if (hasArrived) this.#answer(hold, done);
@@ -387,12 +258,16 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
 
   // ---- links ----------------------------------------------------------------------------------------------------------
 
-  #dial(hold: Hold): void {
+  #nextLink(): number {
     this.#links += 1;
-    hold.link = this.#links;
+    return this.#links;
+  }
+
+  #dial(hold: Hold): void {
+    hold.link = this.#nextLink();
     hold.phase = 'dialling';
     hold.dialledAt = this.#context.now;
-    this.#context.emit({ type: 'dialRemote', link: this.#links, node: hold.node, ...hold.address });
+    this.#context.emit({ type: 'dialRemote', link: hold.link, node: hold.node, ...hold.address });
   }
 
   #send(hold: Hold, message: FromMember): void {
@@ -405,12 +280,6 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
   }
 
   #opened(link: number): void {
-    const look = this.#looks.get(link);
-    if (look !== undefined) {
-      const message = { type: 'look', protocol: remoteProtocol, node: look.node } as const;
-      this.#context.emit({ type: 'sendRemote', link, message });
-      return;
-    }
     const hold = this.#holdOf(link);
     if (hold === undefined) {
       this.#context.emit({ type: 'closeRemote', link });
@@ -431,16 +300,6 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
 
   #received(link: number, raw: unknown): void {
     const checked = checkFromRemote(raw);
-    const look = this.#looks.get(link);
-    if (look !== undefined) {
-      this.#looks.delete(link);
-      this.#context.emit({ type: 'closeRemote', link });
-      const { node } = look;
-      const isReached = checked.ok && checked.value.type === 'held';
-      const reason = checked.ok ? 'it answers' : checked.error;
-      this.#context.emit({ type: 'toCrm', input: { type: 'remoteReached', node, isReached, reason } });
-      return;
-    }
     const hold = this.#holdOf(link);
     if (hold === undefined) return;
     if (!checked.ok) {
@@ -537,17 +396,6 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
   }
 
   #closed(link: number, reason: string, isRefused = false): void {
-    const look = this.#looks.get(link);
-    if (look !== undefined) {
-      this.#looks.delete(link);
-      const { now } = this.#context;
-      const since = this.#refusedSince.get(look.node) ?? now;
-      if (isRefused && elapsed(since, now) < refusedPatienceMs) {
-        this.#refusedSince.set(look.node, since);
-        this.#lookAt.set(look.node, later(now, refusedAgainMs));
-      } else this.#notSeen(look, reason);
-      return;
-    }
     const hold = this.#holdOf(link);
     if (hold !== undefined) this.#broken(hold, reason, isRefused);
   }
@@ -572,14 +420,8 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
   #lookAround(): void {
     const { now } = this.#context;
     for (const hold of this.#holds.values()) this.#look(hold, now);
-    for (const [link, look] of this.#looks) {
-      if (elapsed(look.since, now) < patienceMs) continue;
-      this.#looks.delete(link);
-      this.#context.emit({ type: 'closeRemote', link });
-      this.#notSeen(look, 'it does not answer');
-    }
-    this.#lookForDoubtful(now);
-    if (this.#isAwake || (this.#holds.size === 0 && this.#looks.size === 0 && this.#lookAt.size === 0)) return;
+    this.#reachability.poll(now);
+    if (this.#isAwake || (this.#holds.size === 0 && this.#reachability.isIdle)) return;
     this.#isAwake = true;
     this.#context.emit({ type: 'wake', delayMs: tickMs });
   }
@@ -595,26 +437,32 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
     return hold.strangeSince !== undefined && elapsed(hold.strangeSince, now) >= patienceMs;
   }
 
-  /** Its start has failed; or its monitor is to find that the link is lost, without waiting for its interval. */
+  /** Acts on the state of a guest's link. Returns whether the connection was dropped. */
   #hasGuestFailed(hold: Hold, now: Instant): boolean {
-    const { node, giveUpAt = now, incarnation, problem } = hold;
-    if (incarnation === undefined) {
-      if (giveUpAt > now) return false;
-      this.#answer(hold, timedOut(`${node} was not reached in time: ${problem}`));
-      this.#drop(hold, problem);
-      return true;
+    const { node, problem } = hold;
+    const cib = this.#parts.cib();
+    switch (guestLinkState(hold, cib, now)) {
+      case 'booting':
+        return false;
+      case 'startTimedOut':
+        this.#answer(hold, timedOut(`${node} was not reached in time: ${problem}`));
+        this.#drop(hold, problem);
+        return true;
+      case 'alive':
+        hold.isToldLost = false;
+        return false;
+      case 'lost': {
+        if (hold.isToldLost) return false;
+        // Run the connection's monitor now instead of at its next interval.
+        hold.isToldLost = true;
+        const what = `the link to ${node} has been down for ${guestTimeoutMs(cib) / 1000} s`;
+        this.#context.emit({ type: 'toLrm', input: { type: 'hint', resource: node, what } });
+        return false;
+      }
+      case 'unmonitored':
+        this.#lost(hold, true, problem);
+        return true;
     }
-    if (!this.#isGuestLost(hold)) hold.isToldLost = false;
-    else if (!hold.isToldLost) {
-      hold.isToldLost = true;
-      const what = `the link to ${node} has been down for ${this.#guestTimeoutMs / 1000} s`;
-      this.#context.emit({ type: 'toLrm', input: { type: 'hint', resource: node, what } });
-    } else if (hold.unsent.length > 0 && elapsed(hold.failingSince ?? now, now) >= this.#guestTimeoutMs + patienceMs) {
-      // No monitor has come, as after maintenance, and orders wait: the connection counts as stopped.
-      this.#lost(hold, true, problem);
-      return true;
-    }
-    return false;
   }
 
   #look(hold: Hold, now: Instant): void {
@@ -636,59 +484,5 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
     if (!isTooLong) return;
     if (hold.link !== undefined) this.#context.emit({ type: 'closeRemote', link: hold.link });
     this.#broken(hold, hold.phase === 'held' ? 'nothing is heard of it' : 'it does not answer');
-  }
-
-  #notSeen({ node }: { readonly node: string }, reason: string): void {
-    this.#context.emit({ type: 'toCrm', input: { type: 'remoteReached', node, isReached: false, reason } });
-  }
-
-  /** Nodes that some member could not reach, and nobody holds. */
-  #lookForDoubtful(now: Instant): void {
-    const doubtful = this.#doubtful();
-    for (const node of this.#lookAt.keys()) {
-      if (doubtful.has(node)) continue;
-      this.#lookAt.delete(node);
-      this.#refusedSince.delete(node);
-    }
-    if (!this.#parts.mayHold()) return;
-    for (const [node, address] of doubtful) {
-      const at = this.#lookAt.get(node) ?? now;
-      if (this.#holds.has(node) || at > now) {
-        this.#lookAt.set(node, at);
-        continue;
-      }
-      this.#lookAt.set(node, later(now, lookAgainMs));
-      this.#links += 1;
-      this.#looks.set(this.#links, { node, since: now });
-      this.#context.emit({ type: 'dialRemote', link: this.#links, node, ...address });
-    }
-  }
-
-  #doubtful(): ReadonlyMap<string, RemoteAddress> {
-    const cib = this.#parts.cib();
-    const before = this.#doubts;
-    if (before?.cib === cib) return before.nodes;
-    // The status changes often, and where there are no remote nodes it says nothing of them.
-    const remotes =
-      before?.cib.configuration === cib.configuration ? before.remotes : configuredRemotes(cib.configuration);
-    const nodes = remotes.size === 0 ? remotes : this.#doubtfulOf(remotes, cib);
-    this.#doubts = { cib, remotes, nodes };
-    return nodes;
-  }
-
-  #doubtfulOf(remotes: ReadonlyMap<string, RemoteAddress>, cib: Cib): ReadonlyMap<string, RemoteAddress> {
-    const failed = new Set(
-      cib.status.nodes.flatMap((state) =>
-        [...transientAttributes(state).keys()].flatMap((name) => /^fail-count-(.*)#start_0$/.exec(name)?.[1] ?? []),
-      ),
-    );
-    return new Map([...remotes].filter(([node]) => failed.has(node) && this.#isDoubtful(cib, node)));
-  }
-
-  /** Where it is held, only who has failed looks, so that it may take over one day. */
-  #isDoubtful(cib: Cib, node: string): boolean {
-    if (holderOf(cib, node) === undefined) return true;
-    const own = cib.status.nodes.find(({ id, name = id }) => name === this.#parts.self);
-    return transientAttributes(own).has(`fail-count-${node}#start_0`);
   }
 }

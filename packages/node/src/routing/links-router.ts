@@ -1,6 +1,6 @@
 /** Routes what the links to remote nodes want: news to the cluster, answers to the local resource manager, bytes to the host. */
 import { unreachable } from '@systole/kernel';
-import type { LinksEffect } from '@systole/remote/remote-links';
+import type { LinksEffect } from '@systole/remote/links-contract';
 import type { NodeContext } from './node-context.ts';
 
 export function routeLinksEffect(effect: LinksEffect, { enqueue, emit, startTimer }: NodeContext): void {

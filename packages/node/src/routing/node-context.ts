@@ -9,7 +9,7 @@ import type { EngineInput, KeyInput } from '@systole/messaging';
 import type { StonithInput } from '@systole/stonith';
 import type { AlertsInput } from '@systole/alerts/alerts';
 import type { NodeEffect, ProcessOwner } from '../context/contract.ts';
-import type { LinksInput } from '@systole/remote/remote-links';
+import type { LinksInput } from '@systole/remote/links-contract';
 import type { LocksInput } from '@systole/dlm/contract';
 import type { Submission } from './submissions.ts';
 import type { NetworkInput } from '../network/network.ts';

@@ -1,0 +1,60 @@
+/** First phase of startup: reads the cluster key and everything that the previous run left on disk and in the run directory. */
+import { resolve } from 'node:path';
+import type { DaemonConfiguration } from '../configuration/configuration.ts';
+import { hasRebooted } from '@systole/linux/system/boot';
+import { machineIdentity } from '@systole/linux/system/machine-identity';
+import { systemClock } from '@systole/linux/system/clock';
+import { readKnownConsoles } from '../host/console/open-console-peers.ts';
+import { ClusterNames } from '../host/names/cluster-names.ts';
+import { NodeHistory } from '../host/storage/node-history.ts';
+import { MemberNote } from '../host/storage/member-note.ts';
+import { RecordStore } from '../host/storage/record-store.ts';
+import { readStoredState } from '../host/storage/stored-state.ts';
+import { MemoryFolder } from '@systole/linux/processes/memory-folder';
+import { PreviousRun } from '@systole/linux/processes/previous-run';
+import { readKeyRing } from '../configuration/key-file.ts';
+import type { Logger } from '@systole/linux/system/log';
+
+export type Storage = Awaited<ReturnType<typeof openStorage>>;
+
+/** @param path Path of the configuration file. */
+export async function openStorage(configuration: DaemonConfiguration, path: string, log: Logger) {
+  const { node: self } = configuration;
+  const { keys, rotation } = await readKeyRing(configuration.key);
+  const complain = (text: string): void => log.error({ event: 'record.damaged' }, text);
+  const store = await RecordStore.open(configuration.state, complain);
+  const note = new MemberNote(
+    path,
+    { cluster: configuration.wireName, node: self, machine: machineIdentity() },
+    (error) =>
+      log.warn(
+        { event: 'record.failed', err: error },
+        'could not note beside the configuration that this node is a member',
+      ),
+  );
+  const known = await readStoredState({ folder: configuration.state, store, note, complain });
+  const knownConsoles = await readKnownConsoles(store, systemClock.wall(), log);
+  const hostNames = await ClusterNames.open(configuration, store, log);
+  const memory = MemoryFolder.open(resolve(path));
+  const previousRun = new PreviousRun(configuration.run, memory?.path);
+  const { resources, survivors, problems } = previousRun.read();
+  for (const problem of problems) log.warn({ event: 'record.damaged' }, problem);
+  const hasBooted = hasRebooted(configuration.run) && memory?.isOfThisBoot !== true;
+  const { losses } = known;
+  const history = await NodeHistory.open({ state: configuration.state, node: self, hasBooted, losses, log });
+  return {
+    keys,
+    rotation,
+    store,
+    note,
+    known,
+    knownConsoles,
+    hostNames,
+    memory,
+    previousRun,
+    resources,
+    survivors,
+    hasBooted,
+    history,
+  };
+}

@@ -1,0 +1,192 @@
+/** Last phase of startup: serves the API, runs the node until it stops, and then closes everything. */
+import { randomBytes } from 'node:crypto';
+import process from 'node:process';
+import type { DaemonConfiguration } from '../configuration/configuration.ts';
+import { serve } from '../http/server.ts';
+import { systemClock } from '@systole/linux/system/clock';
+import { strongRandom } from '@systole/linux/system/random';
+import { ConsoleHost } from '../host/console/console-host.ts';
+import { Passwords } from '../host/console/passwords.ts';
+import { HealthReporter } from '../host/health-reporter.ts';
+import { Identity } from '../http/request/caller-identity.ts';
+import { readKeys } from '../configuration/key-file.ts';
+import type { Logger } from '@systole/linux/system/log';
+import { notifySupervisor } from '@systole/linux/system/supervisor';
+import { createApp } from '../http/app.ts';
+import { answerRemote } from '../http/routes/agents.ts';
+import type { Backend } from '../http/request/backend.ts';
+import { configuredPrimitives } from '@systole/status/configured-resources';
+import { memberNames, nodeAddresses } from '@systole/status/membership';
+import { SharedStatus } from '@systole/status/shared-status';
+import { createClusterMetrics } from '../http/cluster-metrics.ts';
+import { createConsoleApp } from '../http/console-app.ts';
+import { SignIn } from '../http/passes/sign-in.ts';
+import { SiteService } from '../host/sites/site-service.ts';
+import type { StartedNode } from './start-node.ts';
+
+/** How long a node that has stopped waits for its last alerts to be delivered. */
+const lastAlertsMs = 5000;
+
+/** @returns The daemon's exit code. */
+export async function serveAndRun(configuration: DaemonConfiguration, started: StartedNode): Promise<number> {
+  const { version, daemon, timeZone, messaging, networkFile, selfFencing, history, isQuorum } = started;
+  const { metrics, log, dialer, consolePeers, answers, disk, hostNames } = started;
+  const { node: self, cluster } = configuration;
+  const { node } = daemon;
+  const { socketGroup } = configuration;
+  const identity = await Identity.create({
+    isPrivate: socketGroup === undefined,
+    ownUid: process.getuid?.() ?? 0,
+    now: () => systemClock.now(),
+  });
+  const passwords = new Passwords({ group: socketGroup, groupsOf: (user) => identity.groupsOf(user) });
+  if (!identity.isSure) {
+    const text =
+      'koffi is not installed: members of api.group cannot be told apart, and with enable-acl=true have no rights';
+    log.warn({ event: 'access.blind' }, text);
+  }
+  const record = (subsystem: string, ...[level, event, text, fields]: Parameters<Backend['record']>): void => {
+    log[level]({ subsystem, event, ...fields }, text);
+    daemon.events.add({ at: daemon.wall(), level, subsystem, event, text, fields });
+  };
+  const site =
+    configuration.site &&
+    (await SiteService.open({
+      settings: configuration.site,
+      keys: await readKeys(configuration.site.key),
+      node,
+      clock: systemClock,
+      random: strongRandom,
+      timeZone,
+      request: (request) => daemon.request(request),
+      isQuorumHeldNow: () => messaging.isQuorumHeldNow(),
+      record: (...told) => record('sites', ...told),
+    }));
+  if (site !== undefined) daemon.afterTurn(() => site.look());
+  const shutDown = (reason: string): void => {
+    const leave = (): void => daemon.give({ type: 'shutDown', reason });
+    if (site === undefined) leave();
+    else void site.whenPinned().then(leave);
+  };
+  const backend: Backend = {
+    get cluster() {
+      return networkFile.clusterName;
+    },
+    answers,
+    get status() {
+      return status;
+    },
+    node,
+    now: () => daemon.now(),
+    wall: () => daemon.wall(),
+    timeZone,
+    request: (request) => daemon.request(request),
+    events: daemon.events,
+    afterTurn: (listener) => daemon.afterTurn(listener),
+    shutDown: () => shutDown('asked through the interface'),
+    identify: (incoming, claimed) => identity.callerOf(incoming?.socket, claimed),
+    record: (...told) => record('access', ...told),
+    ...(configuration.watchdog === undefined && configuration.disks === undefined
+      ? {}
+      : { selfFencing: () => selfFencing.report() }),
+    ...(site === undefined ? {} : { site: () => site.report() }),
+    recordMessaging: () => messaging.record(),
+    ownAddress: (link) => networkFile.ownAddress(link) ?? messaging.address,
+    isOverCorosync: configuration.isOverCorosync,
+    isQuorum,
+    remoteKey: (remote) => ({ cluster: configuration.wireName, lines: dialer.keyFileOf(remote) }),
+    metrics: () => metrics.metrics(),
+    clusterMetrics: () => clusterMetrics(),
+    network: {
+      enableMetrics: (request) => consoleHost.enableMetrics(request),
+      disableMetrics: () => consoleHost.disableMetrics(),
+      enableConsole: (request) => consoleHost.enableConsole(request),
+      disableConsole: () => consoleHost.disableConsole(),
+      consoleAccess: () => consoleHost.consoleAccess(),
+      consoles: () => consoleHost.consoles(memberNames(backend)),
+    },
+    certificateProblem: () => consoleHost.certificateProblem,
+    passes: consolePeers,
+    signIn: new SignIn({
+      keys: () => readKeys(configuration.key),
+      now: () => daemon.wall(),
+      revocations: () => consolePeers.revocations,
+      random: () => randomBytes(16).toString('base64url'),
+      byPassword: (user, password, from) => passwords.guest({ user, password, from }),
+    }),
+  };
+  const status = new SharedStatus(backend, daemon.events);
+  const clusterMetrics = createClusterMetrics({
+    own: metrics,
+    cluster: () => backend.cluster,
+    status: () => backend.status.current(),
+    configured: () => configuredPrimitives(node.cib.configuration.resources),
+    isLeading: () => node.controller.state.dc === self && node.controller.state.quorum === 'held',
+    listen: (listener) => void daemon.events.listen(listener),
+  });
+  const consoleHost = new ConsoleHost({
+    configuration,
+    cluster: () => backend.cluster,
+    file: networkFile,
+    serve: async (socket) => {
+      const facts = {
+        groupsOf: (user: string, isFresh: boolean) => identity.groupsOf(user, isFresh),
+        group: socketGroup,
+        release: version,
+        takesPasswords: () => passwords.areTaken,
+        may: () => consoleHost.may,
+      };
+      const served = await serve(createConsoleApp(backend, facts), socket);
+      return () => served.close();
+    },
+    nodes: () => nodeAddresses(backend),
+    peers: consolePeers,
+    log,
+  });
+  daemon.answerRemote = (remote, call) => answerRemote(backend, remote, call);
+  const server = await serve(createApp(backend), {
+    path: configuration.socket,
+    ...(socketGroup === undefined ? {} : { group: socketGroup }),
+  });
+  log.info({ event: 'daemon.scheduling' }, `messaging's thread: ${messaging.scheduling}`);
+
+  for (const signal of ['SIGTERM', 'SIGINT'] as const) {
+    process.on(signal, () => shutDown(signal));
+  }
+  // Before anything can run here: a watchdog that cannot be armed keeps the node from starting.
+  await selfFencing.begin(node, () => messaging.isQuorumHeldNow());
+  const done = daemon.run();
+  const health = new HealthReporter({
+    self,
+    disk,
+    nameProblems: () => hostNames.resolver.problems,
+    cib: () => node.cib,
+    setAttributes: (values) => daemon.request({ type: 'setAttributes', node: self, values, isPrivate: true }),
+    record: (...told) => record('node', ...told),
+  });
+  health.start();
+  log.info({ event: 'daemon.ready', pid: process.pid }, `${self} of cluster ${cluster} is up`);
+  void consoleHost.begin();
+  void notify(log, 'READY=1', `STATUS=node ${self} of cluster ${cluster}`);
+  const { exitCode, reason, needsWatchdog } = await done;
+  health.stop();
+  hostNames.resolver.close();
+  site?.close();
+  log[exitCode === 0 ? 'info' : 'error']({ event: 'daemon.stopped', exitCode }, reason);
+  if (exitCode !== 0) process.stderr.write(`systoled: ${reason}\n`);
+  void notify(log, 'STOPPING=1');
+  await selfFencing.end(exitCode === 0 && !needsWatchdog);
+  await daemon.finishAlerts(lastAlertsMs);
+  server.close();
+  answers.close();
+  consoleHost.close();
+  consolePeers.close();
+  await daemon.finishSaves(history.close());
+  await daemon.close();
+  return exitCode;
+}
+
+async function notify(log: Logger, ...words: readonly string[]): Promise<void> {
+  const { problem } = await notifySupervisor(...words);
+  if (problem !== undefined) log.warn({ event: 'supervisor.failed' }, problem);
+}

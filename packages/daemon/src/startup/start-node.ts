@@ -1,0 +1,278 @@
+/** Second phase of startup: starts the messaging thread, creates the node and connects it to the host. No traffic flows yet. */
+import { existsSync, readlinkSync } from 'node:fs';
+import process from 'node:process';
+import { localTimeZone, SystoleError } from '@systole/kernel';
+import { emptyCib } from '@systole/cib';
+import { cryptoSeal } from '@systole/messaging';
+import { formatAgentName } from '@systole/ra';
+import { agentsIn } from '@systole/ra/installed';
+import type { Registry } from 'prom-client';
+import type { DaemonConfiguration } from '../configuration/configuration.ts';
+import { nodeConfigurationOf } from '../host/node-configuration.ts';
+import { rememberBoot } from '@systole/linux/system/boot';
+import { systemClock } from '@systole/linux/system/clock';
+import { strongRandom } from '@systole/linux/system/random';
+import type { ConsolePeers } from '../host/console/console-peers.ts';
+import { openConsolePeers } from '../host/console/open-console-peers.ts';
+import { Daemon } from '../host/daemon.ts';
+import { collect } from '../host/cluster-query/collector.ts';
+import { inputFolder } from '../host/policy/policy-inputs.ts';
+import { ClusterNames } from '../host/names/cluster-names.ts';
+import { DiskWatch } from '../host/storage/disk-watch.ts';
+import type { NodeHistory } from '../host/storage/node-history.ts';
+import { beginCib } from '../host/storage/stored-state.ts';
+import { agentPlaces, replicaPlaces } from '../host/agent-places.ts';
+import { readSecrets } from '@systole/linux/processes/secrets';
+import { writeKeyRing } from '../configuration/key-file.ts';
+import { launchByFork } from '@systole/linux/processes/launch';
+import { kernelEvents } from '@systole/linux/native/kernel-events';
+import { nativeLaunch } from '@systole/linux/native/launch';
+import { openKernelLocks } from '../host/locks/kernel-locks.ts';
+import { keepRank } from '@systole/linux/native/realtime';
+import { RemoteDialer } from '../host/remote/remote-dialer.ts';
+import type { CorosyncSettings } from '../host/corosync/corosync-link.ts';
+import { preparedLinks } from '../host/messaging/links.ts';
+import type { Logger } from '@systole/linux/system/log';
+import { MessagingClient } from '../host/messaging/messaging-client.ts';
+import { resetSelf, SelfFencing } from '../host/self-fencing/self-fencing.ts';
+import { NetworkFile } from '../host/messaging/network-changes.ts';
+import { corosyncConfWriter } from '../host/takeover/corosync-conf-file.ts';
+import type { Backend } from '../http/request/backend.ts';
+import { Answers } from '../host/answers/answers.ts';
+import { quorumOn } from '@systole/status/disk-problems';
+import { ownMetrics } from '../http/metrics.ts';
+import { allNames, createNode, messagingSetup, restored } from '@systole/node';
+import { quorumDeviceOptions } from '../host/quorum-device/quorum-settings.ts';
+import type { Storage } from './open-storage.ts';
+
+export interface Startup {
+  /** Path of the configuration file. */
+  readonly path: string;
+  /** Directory that contains all packages. */
+  readonly packages: string;
+  readonly version: string;
+  readonly takeover: Takeover;
+  readonly storage: Storage;
+  readonly log: Logger;
+}
+
+export interface StartedNode {
+  readonly version: string;
+  readonly disk: DiskWatch;
+  readonly hostNames: ClusterNames;
+  readonly answers: Answers;
+  readonly consolePeers: ConsolePeers;
+  readonly daemon: Daemon;
+  readonly timeZone: string;
+  readonly messaging: MessagingClient;
+  readonly networkFile: NetworkFile;
+  readonly selfFencing: SelfFencing;
+  readonly history: NodeHistory;
+  readonly isQuorum: Backend['isQuorum'];
+  readonly metrics: Registry;
+  readonly log: Logger;
+  readonly dialer: RemoteDialer;
+}
+
+const corosyncSettings = ({ wireName, node, nodes, timing, isRealtime }: DaemonConfiguration): CorosyncSettings => ({
+  group: `systole:${wireName}`,
+  node,
+  nodes,
+  suspectMs: timing.suspectMs,
+  isRealtime,
+});
+
+export async function startNode(
+  configuration: DaemonConfiguration,
+  { path, packages, version, takeover, storage, log }: Startup,
+): Promise<StartedNode> {
+  const { node: self } = configuration;
+  const { keys, rotation, store, note, known, knownConsoles, hostNames, memory, previousRun } = storage;
+  const { resources, survivors, hasBooted, history } = storage;
+  // What messaging and the disks say before the daemon is there waits for it.
+  const later: { daemon?: Daemon } = {};
+  const selfFencing = await SelfFencing.prepare({
+    node: self,
+    ...(configuration.watchdog === undefined ? {} : { watchdog: configuration.watchdog }),
+    ...(configuration.watchdogS === undefined ? {} : { watchdogS: configuration.watchdogS }),
+    ...(configuration.disks === undefined ? {} : { disks: configuration.disks }),
+    hasBooted,
+    store,
+    log,
+    leave: (reason) => later.daemon?.give({ type: 'shutDown', reason }),
+    fail: (reason) => later.daemon?.fail(reason),
+  });
+  // Only now: a node that is kept from starting has not run since its boot.
+  rememberBoot(configuration.run);
+  memory?.rememberBoot();
+  await beginCib({ folder: configuration.state, store }, known);
+  const { cib, hasLostCib = false, isFromElsewhere = false, fencing } = known;
+  const replicas = replicaPlaces(configuration, packages);
+  const places = { ...(await agentPlaces(configuration, packages, log)), replicas };
+  const timeZone = localTimeZone(readlinkSync, process.env['TZ']);
+  const { sockets, links } = preparedLinks(configuration);
+  const nodeConfiguration = nodeConfigurationOf(configuration, { keys, rotation, links, places });
+  const names = allNames(nodeConfiguration, restored(cib)?.state.cib ?? emptyCib);
+  const setup = messagingSetup(nodeConfiguration, names, cib?.format);
+  if (!setup.ok) throw new SystoleError('invalid', setup.error);
+  // Nothing is sent or received before `begin`.
+  const messaging = await MessagingClient.start(
+    setup.value,
+    sockets,
+    {
+      folder: configuration.state,
+      isRealtime: configuration.isRealtime,
+      ...(configuration.isOverCorosync ? { corosync: corosyncSettings(configuration) } : {}),
+      ...(known.membership === undefined ? {} : { saved: known.membership }),
+    },
+    {
+      effects: (effects) => later.daemon?.give({ type: 'messaging', effects }),
+      problem: (text) => log.error({ event: 'messaging.problem' }, text),
+      device: (vote, reason) => log[vote === 'grant' ? 'info' : 'warn']({ event: 'quorum.device', vote }, reason),
+      arbiters: (areBehind) => later.daemon?.give({ type: 'arbiters', areBehind }),
+      died: (error) => {
+        log.fatal({ event: 'messaging.died', err: error }, "messaging's thread has died; this node stops");
+        later.daemon?.fail(String(error));
+      },
+    },
+    quorumDeviceOptions(configuration, setup.value),
+  );
+  hostNames.follow((addresses) => messaging.useAddresses(addresses));
+  const { calls: events, problem: whyByLooking } = await kernelEvents();
+  if (whyByLooking !== undefined) {
+    const text = `a service that dies is noticed up to half a second later: ${whyByLooking}`;
+    log.info({ event: 'daemon.watching' }, text);
+  }
+  const networkFile = new NetworkFile(path, configuration, (changed) => messaging.useLinks(changed));
+  const ownAddress = (): string =>
+    links.map((link) => networkFile.ownAddress(link.id)).find((address) => address !== undefined) ??
+    messaging.address ??
+    '';
+  const kernelLocks = openKernelLocks({
+    self,
+    clusterName: configuration.wireName,
+    ownAddress,
+    agentState: places.agentState,
+    events,
+    give: (input) => later.daemon?.give(input),
+    log,
+  });
+  const node = createNode({
+    configuration: nodeConfiguration,
+    ports: {
+      random: strongRandom,
+      seal: cryptoSeal,
+      wallClock: systemClock.wall,
+      timeZone,
+      firstExisting: (paths) => paths.find((path) => existsSync(path)),
+      messaging,
+      ownAddress,
+      isBesidePacemaker: () => takeover.isBeside,
+      agentNames: () => agentsIn(places).map(formatAgentName),
+    },
+    saved: {
+      ...(cib === undefined ? {} : { cib }),
+      hasLostCib,
+      isFromElsewhere,
+      fencing,
+      resources,
+      survivors,
+      hasRebooted: hasBooted,
+      ...(kernelLocks === undefined ? {} : { locks: kernelLocks.saved }),
+    },
+    now: systemClock.now(),
+  });
+  const { calls: launch = launchByFork, problem: whyByFork } = await nativeLaunch();
+  if (whyByFork !== undefined) {
+    log.info({ event: 'daemon.launching' }, `agents are started by copies of the daemon: ${whyByFork}`);
+  }
+  const dialer = new RemoteDialer(
+    configuration.wireName,
+    keys,
+    replicas.sockets,
+    (input) => later.daemon?.give(input),
+    hostNames.resolver.lookup,
+  );
+  const daemon = new Daemon({
+    node,
+    clock: systemClock,
+    log,
+    events: history.events,
+    collect: (question) =>
+      collect(question, {
+        node,
+        events: history.events,
+        inputs: inputFolder(configuration.state),
+        profile: { version: version, path, places },
+        now: systemClock.now,
+        metrics: () => metrics.metrics(),
+        takeover,
+        answerConsole: (notice) => consolePeers.answer(notice),
+        lookAtRemote: (wanted) => dialer.look(wanted),
+      }),
+    store,
+    note,
+    messaging,
+    previousRun,
+    saveKeys: (ring) => writeKeyRing(configuration.key, ring),
+    networkFile,
+    dialer,
+    readSecrets,
+    resetSelf: (reason) => resetSelf(reason, log),
+    helpers: places.helpers,
+    policy: {
+      node: self,
+      release: version,
+      timeZone,
+      folder: inputFolder(configuration.state),
+      bounds: configuration.policyInputs,
+    },
+    launch,
+    kernelLocks,
+    kernelEvents: events,
+  });
+  later.daemon = daemon;
+  const consolePeers: ConsolePeers = openConsolePeers(daemon, knownConsoles, store, log);
+  const watchNames = (): void => hostNames.watch(node.cib.configuration, networkFile.peerHosts);
+  watchNames();
+  daemon.afterTurn(watchNames);
+  daemon.afterTurn(
+    corosyncConfWriter(
+      configuration.run,
+      () => ({
+        name: networkFile.clusterName,
+        nodes: node.cib.configuration.nodes,
+        isTwoNode: configuration.quorum.two_node === true,
+      }),
+      (error) => log.warn({ event: 'record.failed', err: error }, 'could not write corosync.conf for pcs'),
+    ),
+  );
+  const standingIn = takeover.standIn();
+  const disk = new DiskWatch({ folder: configuration.state, saveProblem: () => daemon.saveProblem });
+  const metrics = ownMetrics({
+    node,
+    disk,
+    unresolvedNames: () => hostNames.resolver.problems.length,
+    now: () => daemon.now(),
+    counters: () => ({ ...daemon.counters, ...messaging.counters }),
+  });
+  await keepRank(); // the daemon's own threads run by now
+  const isQuorum = quorumOn(node, setup.value, systemClock.now);
+  return {
+    version,
+    daemon,
+    consolePeers,
+    answers: new Answers(places),
+    timeZone,
+    messaging,
+    networkFile,
+    selfFencing,
+    history,
+    isQuorum,
+    metrics,
+    log,
+    dialer,
+    disk,
+    hostNames,
+  };
+}
