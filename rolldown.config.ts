@@ -50,8 +50,8 @@ const programs = {
 };
 
 /**
- * For Node as the daemon. Messaging's thread must not wait for threads that are not real-time ones (host/native/realtime.ts).
- * Threads that begin with a snapshot take 5 MB more each. `gc`: host/system/free-memory.ts.
+ * For Node as the daemon. Messaging's thread must not wait for threads that are not real-time ones (linux/src/native/realtime.ts).
+ * Threads that begin with a snapshot take 5 MB more each. `gc`: linux/src/system/free-memory.ts.
  *
  * By default V8 sizes each thread's heap by the machine's memory: a young generation of 128 MB, and an old one that may grow
  * fourfold between collections. The two limits keep a DC with 1000 resources within the 256 MB that its unit reserves.

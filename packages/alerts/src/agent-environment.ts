@@ -1,6 +1,6 @@
 /**
- * What an alert agent is told, by Pacemaker's contract: variables that begin with `CRM_alert_`, and the alert's parameters by
- * their own names. `SYSTOLE_alert_id` is the same on all nodes that tell of the same event.
+ * Builds the environment of an alert agent, following Pacemaker's interface: `CRM_alert_*` variables, plus the alert's
+ * parameters under their own names. `SYSTOLE_alert_id` is the same on every node that reports the same event.
  */
 import { formatDate } from '@systole/kernel/format-date';
 import { type Epoch, executionStatusWord, exitCodeWord, nodeIdOf } from '@systole/kernel';
@@ -10,24 +10,24 @@ import { eventInWords } from './event-words.ts';
 import type { Recipient } from './recipients.ts';
 import type { TellableEvent } from './tellable-event.ts';
 
-/** Agents compare it with the release from which on there are alerts. */
+/** Agents compare this version with the Pacemaker release that introduced alerts. */
 const pacemakerVersion = '3.0.2';
 
-/** Parameters must not change how the program is found, or what is loaded into it. */
+/** Parameters must not affect how the program is located or which libraries it loads. */
 const isReserved = (name: string): boolean => /^(?:PATH$|LD_|CRM_alert_|SYSTOLE_)/.test(name);
 const isVariable = (name: string): boolean => /^[A-Za-z_][A-Za-z0-9_]*$/.test(name);
 
-/** The variables of the node's `environment_file`. */
+/** Variables from the `environment_file` setting. */
 export const siteVariables = ({ inherited = {} }: Pick<AgentPlaces, 'inherited'>): Readonly<Record<string, string>> =>
   Object.fromEntries(Object.entries(inherited).filter(([name]) => !isReserved(name)));
 
 export interface AgentCall {
   readonly event: TellableEvent;
   readonly recipient: Recipient;
-  /** How many agents this node has been asked to run. */
+  /** Number of alert agent runs that this node has started. */
   readonly sequence: number;
   readonly timeZone: string;
-  /** For the helper programs that agents call: they ask this node's daemon. */
+  /** Lets the helper programs that an agent calls find this node's daemon. */
   readonly helpers: { readonly self: string; readonly places: Pick<AgentPlaces, 'socket' | 'node' | 'inherited'> };
 }
 
@@ -93,7 +93,7 @@ function factsOf(event: TellableEvent): Readonly<Record<string, string | number>
       };
     }
     case 'outage':
-      // Pacemaker's agents know no such kind, so it has the form of an operation's result.
+      // Pacemaker's agents have no outage kind, so an outage is presented as an operation result.
       return {
         kind: 'resource',
         rsc: event.resource,
@@ -111,7 +111,7 @@ function factsOf(event: TellableEvent): Readonly<Record<string, string | number>
 }
 
 const failed = -201;
-/** As Pacemaker's fencer numbers them: no device, no time left. */
+/** Return codes of Pacemaker's fencer for "no device" and "timeout". */
 const failureCodes: Readonly<Record<string, number>> = { noDevice: -19, timedOut: -62 };
 
 const capitalized = (text: string): string =>

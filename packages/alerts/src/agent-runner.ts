@@ -1,6 +1,7 @@
 /**
- * Runs alert agents by Pacemaker's contract: each member tells of nodes and fencing, the member that ran an operation tells of
- * it, and the DC of attributes and outages. Nothing of the cluster waits for them.
+ * Runs alert agents, following Pacemaker's rules: every member reports node and fencing events, the member that ran an
+ * operation reports its result, and the DC reports attribute changes and outages. The cluster never waits for an alert
+ * agent.
  */
 import type { Instant, ProcessEnded, QueueUsage } from '@systole/kernel';
 import { agentProgram } from './recipient-program.ts';
@@ -16,16 +17,16 @@ interface Call {
   readonly recipient: Recipient;
 }
 
-/** When the node stops, no more than so many programs are started at once. */
+/** Maximum number of queued agent runs that are started when the node shuts down. */
 const lastMax = 50;
 
 export class AgentRunner {
   readonly #context: AlertsContext;
   readonly #queues = new Map<string, RecipientQueue<Call>>();
   readonly #running = new Map<string, Call>();
-  /** Events that found a queue full, since it was last said. */
+  /** Number of events dropped because the queue was full and not yet logged, by recipient. */
   readonly #dropped = new Map<string, number>();
-  /** What was told of each node last. */
+  /** The last state reported for each node. */
   readonly #nodes = new Map<string, string>();
   #sequence = 0;
 
@@ -48,14 +49,14 @@ export class AgentRunner {
       this.#queues.set(key, queue);
       if (queue.add({ event, recipient })) continue;
       if (!this.#dropped.has(key)) {
-        const text = `is late: ${waitingMax} events wait, and more are not told until there is room`;
+        const text = `is falling behind: ${waitingMax} events are queued, and further events are dropped until the queue drains`;
         this.#context.report('alert.full', recipient, text);
       }
       this.#dropped.set(key, (this.#dropped.get(key) ?? 0) + 1);
     }
   }
 
-  /** True for nodes that were told as gone, and are here. */
+  /** Whether the node was last reported as lost or as having left. */
   isMissed(node: string): boolean {
     const told = this.#nodes.get(node);
     return told !== undefined && told !== 'member';
@@ -65,7 +66,7 @@ export class AgentRunner {
     const { self, isDc } = this.#context.options;
     switch (event.kind) {
       case 'node': {
-        // A node that is back is seen before it has joined.
+        // A returning node appears in the view before it has joined; report it only once.
         const isSame = this.#nodes.get(event.node) === event.state;
         this.#nodes.set(event.node, event.state);
         return !isSame;
@@ -80,7 +81,7 @@ export class AgentRunner {
     }
   }
 
-  /** Starts whose turn has come. Answers with when to look again, if nothing ends before. */
+  /** Starts the agents that are due. Returns when to call again if no agent exits earlier. */
   startNext(): Instant | undefined {
     const { now } = this.#context;
     let next: Instant | undefined;
@@ -111,19 +112,19 @@ export class AgentRunner {
     const problem = problemOf(ended, recipient.timeoutMs);
     this.#context.ended(recipient, ended.startedAt, problem);
     if (problem !== undefined)
-      this.#context.report('alert.failed', recipient, `was not told that ${eventInWords(event)}: ${problem}`);
+      this.#context.report('alert.failed', recipient, `failed to deliver "${eventInWords(event)}": ${problem}`);
     const dropped = this.#dropped.get(key);
     if (dropped === undefined || (this.#queues.get(key)?.waitingCount ?? 0) > waitingMax / 2) return;
     this.#dropped.delete(key);
-    this.#context.report('alert.dropped', recipient, `was not told of ${dropped} events: too many waited`);
+    this.#context.report('alert.dropped', recipient, `dropped ${dropped} events: the queue was full`);
   }
 
-  /** This node stops: what waits is told now, or never. */
+  /** Called at shutdown: starts the queued runs immediately, and drops those over the limit. */
   tellLast(): void {
     const waiting = [...this.#queues.values()].flatMap((queue) => queue.takeAll());
     for (const call of waiting.slice(0, lastMax)) this.#start(call);
     for (const { event, recipient } of waiting.slice(lastMax)) {
-      const text = `was not told that ${eventInWords(event)}: this node stops`;
+      const text = `failed to deliver "${eventInWords(event)}": this node is shutting down`;
       this.#context.report('alert.failed', recipient, text);
     }
   }

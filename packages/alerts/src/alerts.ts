@@ -1,6 +1,6 @@
 /**
- * Alerts of one node: hands what happens to those who tell people and programs of it. What happened is the same at all members;
- * who tells whom of it is decided by each alone, from what all have seen.
+ * The alert subsystem of one node. Passes cluster events to alert agents and to the built-in senders. All members see
+ * the same events, and each decides independently, from that shared history, which notifications it is responsible for.
  */
 import {
   type Epoch,
@@ -20,7 +20,7 @@ import { Trials } from './trials.ts';
 import { fencingEnded, type TellableEvent } from './tellable-event.ts';
 
 export type AlertsInput =
-  /** The view ends; what comes until `viewInstalled` is seen by these members. */
+  /** The view is ending. Only these members see the events that arrive before `viewInstalled`. */
   | { readonly type: 'viewEnding'; readonly survivors: readonly string[] }
   | {
       readonly type: 'viewInstalled';
@@ -29,18 +29,18 @@ export type AlertsInput =
       readonly at: Epoch;
     }
   | { readonly type: 'happened'; readonly event: AlertEvent; readonly at: Epoch }
-  /** A fencer has announced it to all members. */
+  /** A fencer has broadcast this fencing event to all members. */
   | { readonly type: 'fencingAnnounced'; readonly fencing: FencingEvent; readonly at: Epoch }
   | Extract<CrmEffect, { type: 'alerted' }>
-  /** Tells all recipients, or those of one alert, that this is a test. */
+  /** Sends a test notification to all recipients, or to those of one alert. */
   | { readonly type: 'test'; readonly requestId: string; readonly alert?: string }
-  /** This node stops: what waits is told now, or never. */
+  /** The node is shutting down: this is the last chance to deliver queued notifications. */
   | { readonly type: 'stopping' }
   | ProcessEnded
   | TimerExpired;
 
 const timerId = 'alerts.next';
-/** So many fencings are remembered, to tell of each once. */
+/** Number of recent fencing events remembered so that each is reported only once. */
 const fencingsMax = 200;
 
 export class Alerts implements Subsystem<AlertsInput, AlertsEffect> {
@@ -107,7 +107,7 @@ export class Alerts implements Subsystem<AlertsInput, AlertsEffect> {
         this.#trials.ended(input);
         break;
       case 'timerExpired':
-        break; // the turn of some has come
+        break; // a queued notification is due
       default:
         unreachable(input);
     }
@@ -118,7 +118,10 @@ export class Alerts implements Subsystem<AlertsInput, AlertsEffect> {
     this.#messages.happened(event);
   }
 
-  /** The agents of a part that gives way hear of the others here: these do not join, since the cluster's CIB is theirs. */
+  /**
+   * After a partition heals, notifies agents on the superseded side that the other nodes are back. Those nodes produce
+   * no join event, because the cluster continues with their CIB.
+   */
   #tellReturned({ number, members, at }: Extract<AlertsInput, { type: 'viewInstalled' }>): void {
     for (const { name: node } of members) {
       if (!this.#agents.isMissed(node)) continue;

@@ -1,4 +1,7 @@
-/** What the parts of the alerts share: the options, the present instant, where their effects go, and how each recipient was told last. */
+/**
+ * State shared by the parts of the alert subsystem: options, the current time, pending effects, and the last delivery
+ * result for each recipient.
+ */
 import type { Cib } from '@systole/cib';
 import type { CrmEffect, CrmInput, Report } from '@systole/crm';
 import type { Epoch, Instant, StartProcess, StartTimer } from '@systole/kernel';
@@ -14,29 +17,29 @@ export type AlertsEffect =
 
 export interface AlertsOptions {
   readonly self: string;
-  /** Tells this run of the daemon from others. */
+  /** Distinguishes this run of the daemon from earlier and later ones. */
   readonly incarnation: number;
   readonly clusterName: string;
-  /** Dates in rules and timestamps are in this zone. */
+  /** Time zone for dates in rules and for timestamps. */
   readonly timeZone: string;
   readonly places: Pick<AgentPlaces, 'socket' | 'node' | 'alertSender' | 'inherited'>;
   readonly wallClock: () => Epoch;
   readonly cib: () => Cib;
   readonly isDc: () => boolean;
   readonly hasQuorum: () => boolean;
-  /** This node is on its way out of the cluster. */
+  /** Whether this node is leaving the cluster. */
   readonly isLeaving: () => boolean;
-  /** All members say whom they have alerted. */
+  /** Whether every member runs a release that broadcasts which notifications it has delivered. */
   readonly isShared: () => boolean;
 }
 
-/** How a recipient was told last from this node. */
+/** The result of this node's last delivery to a recipient. */
 export interface AlertResult {
   readonly alert: string;
-  /** Without what in it may be secret. */
+  /** The recipient's address, with any secret part removed. */
   readonly to: string;
   readonly at: Epoch;
-  /** Why it failed; undefined: it was told. */
+  /** Why delivery failed; undefined on success. */
   readonly problem?: string;
   readonly failedInRow: number;
 }
@@ -64,7 +67,7 @@ export class AlertsContext {
     this.emit({ type: 'report', level: 'warn', event, text: `${nameOf({ alert, to })} ${text}`, fields });
   }
 
-  /** `problem`: why the recipient was not told. */
+  /** Records the result of a delivery. `problem` is undefined on success. */
   ended(recipient: Recipient, at: Epoch, problem: string | undefined): void {
     const { alert, to } = recipient;
     const key = keyOf(recipient);
@@ -73,7 +76,7 @@ export class AlertsContext {
     this.#results.set(key, result);
   }
 
-  /** One for each recipient that is still configured. */
+  /** The last result for each recipient that is still configured. */
   get results(): readonly AlertResult[] {
     const configured = new Set(
       this.options

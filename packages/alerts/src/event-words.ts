@@ -1,4 +1,4 @@
-/** An event in a few words, for the log. */
+/** Describes an event in one short line, for logs and notifications. */
 import { diskHealthAttribute, parseDiskHealth } from '@systole/crm';
 import { outcomeInWords } from '@systole/kernel';
 import { maskValue } from '@systole/cib';
@@ -22,12 +22,12 @@ export function eventInWords(event: TellableEvent): string {
     }
     case 'outage':
       return event.isOver
-        ? `${event.resource} runs again`
-        : `${event.resource} runs nowhere, although it should be running`;
+        ? `${event.resource} is running again`
+        : `${event.resource} should be running but is not running on any node`;
     case 'attribute':
       if (event.name === diskHealthAttribute) {
         const health = parseDiskHealth(event.value);
-        return health === undefined ? `the state disk of ${node} works again` : `${node}: ${health.description}`;
+        return health === undefined ? `the state disk of ${node} has recovered` : `${node}: ${health.description}`;
       }
       return event.value === null
         ? `attribute ${event.name} of ${node} was removed`

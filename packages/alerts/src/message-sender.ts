@@ -1,9 +1,10 @@
 /**
- * Sends messages to people: one for all that has happened within some seconds, from one member.
+ * Sends the built-in notifications (webhook and email). Events that occur within a few seconds are combined into one
+ * message, sent by one member.
  *
- * All members keep what is to be told. The first of those who have seen an event, in order of rank, tells of it, and then says
- * so to the others. When it is gone, the next one goes on: what was not told is told by another, and what was told is told
- * again only if its teller died between the two.
+ * Every member queues every event. The highest-ranking member that saw an event sends it and then broadcasts that it
+ * has done so. If that member is lost, the next one takes over. An event is therefore never dropped, and is sent twice
+ * only if its sender dies between delivery and the broadcast.
  */
 import type { ViewMember } from '@systole/crm';
 import { elapsed, type Instant, later, type ProcessEnded, type QueueUsage } from '@systole/kernel';
@@ -16,14 +17,14 @@ import { isBuiltIn, keyOf, type Recipient, recipientsOf } from './recipients.ts'
 import { ToldEvents } from './told-events.ts';
 import { isForPeople, type TellableEvent } from './tellable-event.ts';
 
-/** A run of a node's daemon: the next one knows nothing of what this one has seen. */
+/** One run of a node's daemon. A restarted daemon is a different member, because it has lost its queue. */
 type Member = `${string}/${number}`;
 
 const memberOf = ({ name, incarnation }: ViewMember): Member => `${name}/${incarnation}`;
 
 interface Pending {
   readonly event: TellableEvent;
-  /** In order of rank. */
+  /** Members that saw the event, in order of rank. */
   readonly seenBy: readonly Member[];
   readonly since: Instant;
 }
@@ -31,43 +32,45 @@ interface Pending {
 interface Outbox {
   recipient: Recipient;
   pending: readonly Pending[];
-  /** Events that did not fit, since the last message. */
+  /** Number of events dropped since the last message because the queue was full. */
   omittedCount: number;
-  /** What the message under way tells. */
+  /** The delivery in progress and the events that it contains. */
   sending?: { readonly process: string; readonly events: readonly TellableEvent[] };
   attempts: number;
   nextAt: Instant;
 }
 
-/** More are counted, and not told one by one. */
+/** Maximum number of queued events per recipient. Older events are only counted. */
 const pendingMax = 500;
-/** After so long an event is old news; what could not be told until then is in the log. */
+/** How long delivery is retried. Events that expire are written to the log. */
 const keptMs = 3_600_000;
-/** Between attempts; the last one counts for all that follow. */
+/** Backoff between attempts. The last value applies to all further attempts. */
 const waitsMs = [5000, 30_000, 60_000, 300_000];
 /** The longest `Retry-After` that is honoured. It leaves time for another attempt before events expire. */
 const retryAfterMaxMs = keptMs / 2;
 const settleMs = 2000;
-/** The new view has one CIB by then, and can be spoken to. */
+/**
+ * Delay before broadcasting delivered events in a new view. By then the view has agreed on a CIB and accepts messages.
+ */
 const reportMs = 300;
 /**
- * Who leaves lets the others tell, unless it takes longer than that: a message could still be on its way when its sender is gone,
- * and would be sent again.
+ * How long a node that is leaving defers to the other members. If it sent a message and left before confirming it,
+ * another member would send it again.
  */
 const leavingMs = 10_000;
 
 export class MessageSender {
   readonly #context: AlertsContext;
   readonly #outboxes = new Map<string, Outbox>();
-  /** Members, in order of rank. */
+  /** Current members, in order of rank. */
   #here: readonly Member[];
-  /** Those who were in the previous view with this node: they know of its losses what this node knows. */
+  /** Members that shared the previous view with this node, and so saw the same departures. */
   #companions: readonly Member[];
   readonly #self: Member;
   #count = 0;
   #leavingSince: Instant | undefined;
   readonly #told = new ToldEvents();
-  /** When to say what has been told. */
+  /** When to broadcast the list of delivered events. */
   #reportAt: Instant | undefined;
 
   constructor(context: AlertsContext) {
@@ -92,18 +95,22 @@ export class MessageSender {
     const now = members.map(memberOf);
     this.#companions = now.filter((member) => this.#here.includes(member) || member === this.#self);
     this.#here = now;
-    // One for each part of the cluster that meets others here. (Simulator, with alerts, seed 201.)
+    // When partitions merge, one member of each reports what its side has delivered, so that the other side does not
+    // repeat it.
     const isMeeting = this.#companions.length < now.length && this.#companions[0] === this.#self;
     this.#reportAt = isMeeting ? later(this.#context.now, reportMs) : undefined;
   }
 
-  /** Members that were away, and saw some of the same events before, learn what has been told since. */
+  /** Broadcasts the delivered events, so that returning members can remove them from their queues. */
   #reportTold(): void {
     this.#reportAt = undefined;
     for (const [recipient, events] of this.#told.all) this.#context.emit({ type: 'alerted', recipient, events });
   }
 
-  /** The loss of a member is told with what it had not told, not after it; and others may say that they have told it. */
+  /**
+   * Delays sending, so that a member's loss goes into the same message as the events that it left unsent, and so that
+   * delivery confirmations from other members can arrive.
+   */
   #waitForDepartures(): void {
     const soon = later(this.#context.now, settleMs);
     for (const outbox of this.#outboxes.values()) if (outbox.nextAt < soon) outbox.nextAt = soon;
@@ -114,7 +121,7 @@ export class MessageSender {
     const { cib, timeZone, isShared } = this.#context.options;
     const isDeparture = event.kind === 'node' && event.state !== 'member';
     const seenBy = isDeparture ? this.#companions : this.#here;
-    // Members of an earlier release do not say whom they have told.
+    // Members on an earlier release do not confirm deliveries, so only the first member queues the event.
     if (!isShared() && seenBy[0] !== this.#self) return;
     for (const recipient of recipientsOf(cib().configuration, event, { at: event.at, timeZone })) {
       if (!isBuiltIn(recipient)) continue;
@@ -129,14 +136,14 @@ export class MessageSender {
     }
   }
 
-  /** A member has told a recipient, or given up. */
+  /** A member has delivered these events to the recipient, or has given up on them. */
   alerted({ recipient, events }: { readonly recipient: string; readonly events: readonly string[] }): void {
     this.#told.add(recipient, events);
     const outbox = this.#outboxes.get(recipient);
     if (outbox !== undefined) remove(outbox, events);
   }
 
-  /** Sends what is due. Answers with when to look again, if nothing happens before. */
+  /** Sends the messages that are due. Returns when to call again if nothing happens earlier. */
   startNext(): Instant | undefined {
     const { now } = this.#context;
     if (this.#context.options.isLeaving()) this.#leavingSince ??= now;
@@ -203,7 +210,7 @@ export class MessageSender {
     this.#context.report(
       'alert.failed',
       recipient,
-      `was not told of ${what}, next attempt in ${waitMs / 1000} s: ${problem}`,
+      `failed to deliver ${what}, next attempt in ${waitMs / 1000} s: ${problem}`,
     );
   }
 
@@ -224,10 +231,10 @@ export class MessageSender {
 
   #tellLost(recipient: Recipient, lost: readonly Pending[], why: string): void {
     for (const { event } of lost)
-      this.#context.report('alert.failed', recipient, `will not be told that ${eventInWords(event)}: ${why}`);
+      this.#context.report('alert.failed', recipient, `gave up delivering "${eventInWords(event)}": ${why}`);
   }
 
-  /** This node stops. Who stays tells the rest; the last one tells it now. */
+  /** Called at shutdown. Sends the queued events immediately if no remaining member has them. */
   tellLast(): void {
     for (const outbox of this.#outboxes.values()) {
       const isLast = ({ seenBy }: Pending): boolean =>

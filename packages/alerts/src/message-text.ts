@@ -1,6 +1,6 @@
 /**
- * A message to people, from all that has happened since the last one: what, why, and what to do. What went well is told in a
- * line for each node, so that a failover of many resources is read at a glance.
+ * Composes a notification from the events since the previous one: what happened, why, and what to do. Successful
+ * operations are grouped into one line per node, so that a failover of many resources stays readable.
  */
 import { diskHealthAttribute } from '@systole/crm';
 import { type Cib, fencingFailures, whyNotFenced } from '@systole/cib';
@@ -9,34 +9,34 @@ import { outcomeInWords, printable, sh } from '@systole/kernel';
 import { eventInWords } from './event-words.ts';
 import type { TellableEvent } from './tellable-event.ts';
 
-/** What is sent; a webhook gets it as it is. Fields are only ever added. */
+/** A notification. JSON webhooks receive this object unchanged, so fields may be added but never removed. */
 export interface AlertMessage {
   readonly format: 'systole-alert/1';
   readonly cluster: string;
-  /** The node that tells. */
+  /** The node that sends the notification. */
   readonly node: string;
-  /** In one line. */
+  /** One-line summary. */
   readonly subject: string;
-  /** All of it, for people. */
+  /** The full human-readable text. */
   readonly text: string;
   readonly events: readonly AlertMessageEvent[];
-  /** Events that are not among them. */
+  /** Number of events left out of `events`. */
   readonly omitted: number;
 }
 
 type Level = 'error' | 'warning' | 'info';
 
 interface AlertMessageEvent {
-  /** The same wherever it is told, and if it is told again. */
+  /** Stable across senders and redeliveries, so that receivers can deduplicate. */
   readonly id: string;
-  /** Milliseconds since 1970. */
+  /** Milliseconds since the Unix epoch. */
   readonly at: number;
   readonly kind: TellableEvent['kind'];
   readonly node: string;
   readonly resource?: string;
   readonly level: Level;
   readonly text: string;
-  /** What to do, where there is something. */
+  /** Suggested action, if there is one. */
   readonly advice?: string;
 }
 
@@ -44,16 +44,16 @@ export interface MessageContext {
   readonly cluster: string;
   readonly node: string;
   readonly hasQuorum: boolean;
-  /** Events that were dropped before. */
+  /** Number of events that were dropped from the queue. */
   readonly omittedCount: number;
   readonly cib: Cib;
 }
 
-/** So many lines are told, the worst first of all. */
+/** Maximum number of lines in the text. The most severe are kept. */
 const linesMax = 20;
-/** So many names are in one line. */
+/** Maximum number of resource names in one line. */
 const namesMax = 8;
-/** So many events are in a message beside its text. */
+/** Maximum length of a message's `events` list. */
 const eventsMax = 200;
 
 const urgency: Readonly<Record<Level, number>> = { error: 0, warning: 1, info: 2 };
@@ -69,7 +69,7 @@ export function composeMessage(events: readonly TellableEvent[], context: Messag
   const more = lines.length > 1 ? ` (and ${lines.length - 1} more)` : '';
   const left = [
     ...(hidden === 0 ? [] : [`… and ${hidden} more lines: systole history events 1h`]),
-    ...(omittedCount === 0 ? [] : [`${omittedCount} earlier events are not told: too many waited`]),
+    ...(omittedCount === 0 ? [] : [`${omittedCount} earlier events were dropped: the queue was full`]),
   ];
   return {
     format: 'systole-alert/1',
@@ -88,8 +88,8 @@ const lineText = ({ text, advice }: Line): string => (advice === undefined ? tex
 
 const noQuorum = (node: string): Line => ({
   level: 'error',
-  text: `${node} and the nodes that it hears have no quorum: they start nothing`,
-  advice: 'look at the other nodes and the network between: systole quorum status',
+  text: `the partition of ${node} has no quorum and will not start any resources`,
+  advice: 'check the other nodes and the network between them: systole quorum status',
 });
 
 const done: Readonly<Record<string, string>> = {
@@ -101,7 +101,7 @@ const done: Readonly<Record<string, string>> = {
   migrate_from: 'arrived on',
 };
 
-/** In the order in which things happened. What went well stands where the first of its kind did. */
+/** Builds the lines in chronological order. A group of successful operations takes the position of its first member. */
 function inLines(events: readonly TellableEvent[], told: readonly AlertMessageEvent[]): readonly Line[] {
   const lines: (Line | { readonly title: string; readonly names: Set<string> })[] = [];
   const groups = new Map<string, Set<string>>();
@@ -109,7 +109,7 @@ function inLines(events: readonly TellableEvent[], told: readonly AlertMessageEv
     const line = told[index];
     if (line === undefined) continue;
     if (event.kind !== 'resource' || !event.hasSucceeded) {
-      // A monitor that goes on failing is told once.
+      // A monitor that fails repeatedly is listed once.
       if (!lines.some((earlier) => 'text' in earlier && earlier.text === line.text)) lines.push(line);
       continue;
     }
@@ -141,8 +141,8 @@ function lineOf(event: TellableEvent, { cib, hasQuorum }: MessageContext): Line 
     case 'node': {
       if (event.state !== 'lost') return { level: 'info', text: eventInWords(event) };
       const why = event.reason === undefined ? '' : `: ${event.reason}`;
-      const next = hasQuorum ? 'what it ran starts elsewhere once it is certainly off; ' : '';
-      const advice = `${next}what came of it: ${sh`systole history node ${node}`}`;
+      const next = hasQuorum ? 'its resources will start elsewhere once it is confirmed to be down; ' : '';
+      const advice = `${next}for details: ${sh`systole history node ${node}`}`;
       return { level: 'warning', text: `${node} is lost${why}`, advice };
     }
     case 'fencing': {
@@ -155,13 +155,13 @@ function lineOf(event: TellableEvent, { cib, hasQuorum }: MessageContext): Line 
         return {
           level: 'warning',
           text: `${node} was fenced (${action})${by}${because}`,
-          advice: `if it does not come back: look at its console, then systole cluster start there`,
+          advice: 'if it does not rejoin, check its console, then run systole cluster start on it',
         };
       }
       return {
         level: 'error',
-        text: `fencing of ${node} (${action}) failed: ${reason}; its resources are not recovered before that`,
-        advice: `systole stonith test DEVICE; if ${node} is certainly off: ${sh`systole node clearstate ${node}`}`,
+        text: `fencing of ${node} (${action}) failed: ${reason}; its resources cannot be recovered until it is fenced`,
+        advice: `systole stonith test DEVICE; if you are certain that ${node} is powered off: ${sh`systole node clearstate ${node}`}`,
       };
     }
     case 'resource': {
@@ -173,23 +173,23 @@ function lineOf(event: TellableEvent, { cib, hasQuorum }: MessageContext): Line 
         return {
           level: 'error',
           text: `${resource} is blocked on ${node}: its ${record.operation} failed: ${outcomeInWords(record)}; ${node} is not fenced, because ${withheld}`,
-          advice: `fix its configuration or stop it by hand, then: ${sh`systole resource cleanup ${resource} ${node}`}`,
+          advice: `fix its configuration or stop it manually, then run: ${sh`systole resource cleanup ${resource} ${node}`}`,
         };
       }
       const isFatal = record.operation === 'stop';
       return {
         level: isFatal ? 'error' : 'warning',
         text: `${record.operation} of ${resource} on ${node} failed: ${outcomeInWords(record)}`,
-        advice: `what became of it: ${sh`systole explain ${resource}`}; when the cause is mended: ${sh`systole resource cleanup ${resource} ${node}`}`,
+        advice: `for details: ${sh`systole explain ${resource}`}; after fixing the cause: ${sh`systole resource cleanup ${resource} ${node}`}`,
       };
     }
     case 'outage':
       return event.isOver
         ? { level: 'info', text: eventInWords(event) }
-        : { level: 'error', text: eventInWords(event), advice: `why: systole explain ${event.resource}` };
+        : { level: 'error', text: eventInWords(event), advice: `for details: systole explain ${event.resource}` };
     case 'attribute':
       if (event.name === diskHealthAttribute && event.value !== null)
-        return { level: 'warning', text: eventInWords(event), advice: 'what to do: systole status' };
+        return { level: 'warning', text: eventInWords(event), advice: 'for details: systole status' };
       return { level: 'info', text: eventInWords(event) };
   }
 }

@@ -1,4 +1,4 @@
-/** Why a program that was to tell a recipient has not done so; undefined if it has. */
+/** Explains why a delivery program failed. Returns undefined if it succeeded. */
 import { type ProcessEnded, stuckInWords } from '@systole/kernel';
 
 export function problemOf(ended: ProcessEnded, timeoutMs: number): string | undefined {
@@ -7,11 +7,11 @@ export function problemOf(ended: ProcessEnded, timeoutMs: number): string | unde
   const last = said === '' ? '' : ` (${said})`;
   switch (outcome.type) {
     case 'exited':
-      return outcome.code === 0 ? undefined : `its program ended with exit code ${outcome.code}${last}`;
+      return outcome.code === 0 ? undefined : `the program exited with code ${outcome.code}${last}`;
     case 'signalled':
-      return `its program was ended by ${outcome.signal}${last}`;
+      return `the program was killed by ${outcome.signal}${last}`;
     case 'timedOut':
-      return `its program was not done after ${timeoutMs / 1000} s${last}${stuckInWords(ended)}`;
+      return `the program timed out after ${timeoutMs / 1000} s${last}${stuckInWords(ended)}`;
     case 'notStarted':
       return outcome.message;
   }

@@ -1,4 +1,4 @@
-/** The program that tells one recipient: an alert agent, or the one that sends messages. */
+/** Builds the process that notifies one recipient: either an alert agent or the built-in `alert-sender`. */
 import type { StartProcess } from '@systole/kernel';
 import { agentEnvironment, siteVariables } from './agent-environment.ts';
 import type { AlertsOptions } from './context.ts';
@@ -6,7 +6,7 @@ import type { AlertMessage } from './message-text.ts';
 import type { Recipient } from './recipients.ts';
 import type { TellableEvent } from './tellable-event.ts';
 
-/** Between SIGTERM and SIGKILL. */
+/** Delay between SIGTERM and SIGKILL. */
 const killAfterMs = 1000;
 const outputLimitBytes = 4096;
 
@@ -38,7 +38,7 @@ export function messageProgram(
   message: AlertMessage,
   { places }: Pick<AlertsOptions, 'places'>,
 ): StartProcess {
-  // A line for each setting, in which the host puts secrets, an empty one, and the message.
+  // Standard input has one line per setting (the host substitutes secrets there), an empty line, and the message.
   const settings = Object.entries({ ...recipient.parameters, to: recipient.to, by: recipient.path });
   const lines = settings.map(([name, value]) => `${name}=${value.replaceAll('\n', ' ')}`);
   return {

@@ -1,14 +1,14 @@
 /**
- * What one recipient is yet to be told. Its programs run one after the other, so that messages arrive in order; one that takes
- * longer does not hold up the next for ever. Recipients do not wait for each other.
+ * The queue of agent runs for one recipient. Runs are sequential so that notifications arrive in order, but a slow run
+ * delays the next one only briefly. Each recipient has its own queue.
  */
 import { elapsed, type Instant, later } from '@systole/kernel';
 
-/** The next program is started beside one that has run for so long. */
+/** How long a run may take before the next one is started alongside it. */
 const patienceMs = 1000;
-/** So many run at once for a recipient. */
+/** Maximum number of concurrent runs per recipient. */
 const runningMax = 4;
-/** So many events wait for a recipient; those that come then are not told. */
+/** Maximum number of queued events per recipient. Further events are dropped. */
 export const waitingMax = 500;
 
 export class RecipientQueue<T> {
@@ -24,14 +24,14 @@ export class RecipientQueue<T> {
     return this.#waiting.length === 0 && this.#runningCount === 0;
   }
 
-  /** False: too many wait already. */
+  /** Returns false if the queue is full. */
   add(one: T): boolean {
     if (this.#waiting.length >= waitingMax) return false;
     this.#waiting.push(one);
     return true;
   }
 
-  /** The next, if its turn has come; the caller starts it. */
+  /** Dequeues the next item if it is due. The caller must start it. */
   take(now: Instant): T | undefined {
     const at = this.dueAt(now);
     if (at === undefined || at > now) return undefined;
@@ -40,7 +40,7 @@ export class RecipientQueue<T> {
     return this.#waiting.shift();
   }
 
-  /** When the next may begin if nothing ends before; undefined: not before something ends, or nothing waits. */
+  /** When the next item may start. Undefined if the queue is empty or a running item must finish first. */
   dueAt(now: Instant): Instant | undefined {
     if (this.#waiting.length === 0 || this.#runningCount >= runningMax) return undefined;
     if (this.#runningCount === 0 || this.#lastBegun === undefined) return now;
@@ -51,7 +51,7 @@ export class RecipientQueue<T> {
     this.#runningCount -= 1;
   }
 
-  /** All that waits, which is not to wait any more. */
+  /** Empties the queue and returns its items, ignoring the concurrency limit. */
   takeAll(): readonly T[] {
     return this.#waiting.splice(0);
   }

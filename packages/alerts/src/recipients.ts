@@ -1,4 +1,4 @@
-/** Whom alerts tell, and how: each recipient of each alert with the settings that hold for it now. */
+/** Reads the recipients of alerts from the configuration, each with the settings that currently apply to it. */
 import { diskHealthAttribute } from '@systole/crm';
 import {
   type Alert,
@@ -17,16 +17,19 @@ export interface Recipient {
   readonly alert: string;
   /** The program to run, or `systole:webhook` or `systole:mail`. */
   readonly path: string;
-  /** Who is to be told, as the program understands it; empty: the alert names nobody, and its program runs once. */
+  /**
+   * The recipient's address, in the form that the program expects. Empty if the alert has no recipients, in which case
+   * the program runs once.
+   */
   readonly to: string;
   readonly timeoutMs: number;
   readonly timestampFormat: string;
-  /** Events of so long go into one message; for what is built in. */
+  /** Built-in senders combine the events of this period into one message. */
   readonly digestMs: number;
   readonly parameters: Readonly<Record<string, string>>;
 }
 
-/** Present for what sends messages itself. */
+/** Whether the alert uses a built-in sender instead of an agent. */
 export const isBuiltIn = ({ path }: Pick<Recipient, 'path'>): boolean => path.startsWith('systole:');
 
 type Named = Pick<Recipient, 'alert' | 'to'>;
@@ -36,10 +39,10 @@ export const keyOf = ({ alert, to }: Named): string => `${alert} ${to}`;
 export const nameOf = ({ alert, to }: Named): string =>
   to === '' ? `alert ${alert}` : `alert ${alert} to ${shownAddress(to)}`;
 
-/** Whoever knows the path of a webhook may write there: it is not for logs. */
+/** Shortens an address for display. The path of a webhook URL is a credential and must not be logged. */
 export const shownAddress = (to: string): string => to.replace(/^(https?:\/\/)(?:[^/@]*@)?([^/?#]*).+$/i, '$1$2/…');
 
-/** Those who want to hear of the event, in the order of the configuration. */
+/** The recipients whose alerts select this event, in configuration order. */
 export function recipientsOf(
   configuration: Configuration,
   event: TellableEvent,
@@ -50,7 +53,7 @@ export function recipientsOf(
   return allRecipients({ ...configuration, alerts }, { at, timeZone });
 }
 
-/** Whatever they want to hear of; without those that are switched off. */
+/** All enabled recipients, regardless of which events they select. */
 export function allRecipients(
   configuration: Configuration,
   { at, timeZone }: { readonly at: Epoch; readonly timeZone: string },
@@ -59,7 +62,7 @@ export function allRecipients(
   return configuration.alerts.flatMap((alert) => readRecipients(alert, context));
 }
 
-/** Without a selection all but attributes are told; one that selects nothing counts as none. */
+/** Without a selection, or with an empty one, an alert receives everything except attribute changes. */
 function isSelected({ select }: Alert, event: TellableEvent): boolean {
   const { nodes = false, fencing = false, resources = false, attributes } = select ?? {};
   const isAny = nodes || fencing || resources || attributes !== undefined;
@@ -99,5 +102,5 @@ function readRecipients(alert: Alert, context: RuleContext): readonly Recipient[
   return alert.recipients.flatMap(({ value, meta, parameters }) => read(value, meta, parameters));
 }
 
-/** What is neither yes nor no switches it off, as in Pacemaker. */
+/** As in Pacemaker, a value that is not a valid boolean disables the alert. */
 const isEnabled = (meta: ReadonlyMap<string, string>): boolean => optionValue(alertMeta.enabled, meta.get('enabled'));

@@ -1,4 +1,7 @@
-/** What alerts tell of: what the controller has seen, and fencings that have ended, with the time at which this node saw it. */
+/**
+ * Events that can trigger an alert: controller events and completed fencing operations, with the time at which this
+ * node saw them.
+ */
 import type { AlertEvent } from '@systole/crm';
 import type { Epoch } from '@systole/kernel';
 import type { FencingEvent } from '@systole/stonith';
@@ -9,7 +12,7 @@ type Seen =
 
 export type TellableEvent = Seen & { readonly at: Epoch };
 
-/** Undefined where there is nothing to tell yet, or nothing was done: its target came back and is well. */
+/** Returns undefined if the fencing is still pending, or was refused because its target recovered. */
 export const fencingEnded = (fencing: FencingEvent, at: Epoch): TellableEvent | undefined =>
   fencing.state === 'pending' || fencing.outcome === 'refused'
     ? undefined
@@ -17,14 +20,16 @@ export const fencingEnded = (fencing: FencingEvent, at: Epoch): TellableEvent | 
 
 const changing = new Set(['start', 'stop', 'promote', 'demote', 'migrate_to', 'migrate_from']);
 
-/** Of operations people are told what has failed, and what runs elsewhere now; a probe tells nothing new. */
+/**
+ * Whether the built-in senders report the event. They report failures and changes of resource state, but not probes.
+ */
 export const isForPeople = (event: TellableEvent): boolean =>
   event.kind !== 'resource' ||
   (event.hasSucceeded
     ? changing.has(event.record.operation)
     : event.record.intervalMs > 0 || changing.has(event.record.operation));
 
-/** A probe that found what it expected is no news. */
+/** Whether alert agents receive the event. Probes with the expected result are skipped. */
 export const isNews = (event: TellableEvent): boolean =>
   event.kind !== 'resource' ||
   event.record.operation !== 'monitor' ||

@@ -1,6 +1,9 @@
-/** What each recipient was told last, by whichever member: for members that have been away, and still have it to tell. */
+/**
+ * The events recently delivered to each recipient by any member. Sent to returning members, which may still have them
+ * queued.
+ */
 
-/** So many events are remembered for a recipient; members away for longer tell again. */
+/** Number of events remembered per recipient. A member that missed more than this delivers duplicates. */
 const eventsMax = 500;
 const recipientsMax = 50;
 
@@ -10,7 +13,7 @@ export class ToldEvents {
   add(recipient: string, events: readonly string[]): void {
     const known = this.#events.get(recipient) ?? [];
     const news = events.filter((id) => !known.includes(id));
-    this.#events.delete(recipient); // the one that was told last stands last
+    this.#events.delete(recipient); // move the recipient to the end, so that the least recently used is evicted
     this.#events.set(recipient, [...known, ...news].slice(-eventsMax));
     const [oldest] = this.#events.keys();
     if (this.#events.size > recipientsMax && oldest !== undefined) this.#events.delete(oldest);

@@ -1,4 +1,4 @@
-/** Tells every recipient that this is a test, whatever they select, and answers with what came of it. */
+/** Sends a test notification to every recipient, regardless of its event selection, and replies with the results. */
 import type { AlertTestRow } from '@systole/api';
 import type { Answer } from '@systole/crm';
 import type { ProcessEnded, StartProcess } from '@systole/kernel';
@@ -18,7 +18,7 @@ interface Running {
   readonly recipient: Recipient;
 }
 
-/** So many may be tried at once; a person waits for them. */
+/** Maximum number of concurrent test deliveries. */
 const runningMax = 100;
 
 export class Trials {
@@ -36,7 +36,7 @@ export class Trials {
     const { configuration } = cib();
     const now = wallClock();
     if (alert !== undefined && !configuration.alerts.some(({ id }) => id === alert)) {
-      this.#answer(requestId, { ok: false, code: 'notFound', message: `there is no alert "${alert}"` });
+      this.#answer(requestId, { ok: false, code: 'notFound', message: `alert "${alert}" does not exist` });
       return;
     }
     const recipients = allRecipients(configuration, { at: now, timeZone }).filter(
@@ -46,7 +46,7 @@ export class Trials {
       this.#answer(requestId, {
         ok: false,
         code: 'refused',
-        message: 'too many recipients are being tried: try again',
+        message: 'too many alert tests are in progress: try again later',
       });
       return;
     }
@@ -64,7 +64,7 @@ export class Trials {
     const { options } = this.#context;
     const { self, clusterName, wallClock } = options;
     if (isBuiltIn(recipient)) {
-      const text = `This is a test of alert ${recipient.alert} from ${self}: nothing has happened.`;
+      const text = `This is a test of alert ${recipient.alert} from ${self}. No action is required.`;
       const subject = `${clusterName}: test of alert ${recipient.alert}`;
       const message = { format: 'systole-alert/1', cluster: clusterName, node: self, subject, text } as const;
       return messageProgram(id, recipient, { ...message, events: [], omitted: 0 }, options);

@@ -281,8 +281,8 @@ describe('a recipient', () => {
     trial.end(2);
     expect(trial.alerts.results).toEqual([{ alert: 'a', to: 'x', at, failedInRow: 0 }]);
     expect(trial.reports).toEqual([
-      'alert.failed: alert a to x was not told that n2 is lost: its program ended with exit code 75 (no route to host)',
-      'alert.failed: alert a to x was not told that monitor (every 10 s) of web on n1: not running: its program was not done after 30 s',
+      'alert.failed: alert a to x failed to deliver "n2 is lost": the program exited with code 75 (no route to host)',
+      'alert.failed: alert a to x failed to deliver "monitor (every 10 s) of web on n1": not running: its program was not done after 30 s',
     ]);
   });
 
@@ -294,7 +294,7 @@ describe('a recipient', () => {
     expect(trial.started).toHaveLength(501);
     expect(trial.reports).toEqual([
       expect.stringMatching(/^alert.full: alert a is late: 500 events wait/) as string,
-      'alert.dropped: alert a was not told of 499 events: too many waited',
+      'alert.dropped: alert a dropped 499 events: the queue was full',
     ]);
   });
 
@@ -322,7 +322,7 @@ describe('a test', () => {
     trial.end(1, { type: 'exited', code: 1 }, 'HTTP 404');
     expect(trial.answers).toEqual([]);
     trial.end(0);
-    const problem = 'its program ended with exit code 1 (HTTP 404)';
+    const problem = 'the program exited with code 1 (HTTP 404)';
     expect(trial.answers).toEqual([
       {
         ok: true,

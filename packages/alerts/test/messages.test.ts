@@ -194,10 +194,10 @@ describe('a message to people', () => {
     members.wait(5000);
     expect(members.sent.map(({ message }) => message.text)).toEqual([
       [
-        'n1 and the nodes that it hears have no quorum: they start nothing',
-        '  → look at the other nodes and the network between: systole quorum status',
+        'the partition of n1 has no quorum and will not start any resources',
+        '  → check the other nodes and the network between them: systole quorum status',
         'monitor of web on n1 failed: not running',
-        '  → what became of it: systole explain web; when the cause is mended: systole resource cleanup web n1',
+        '  → for details: systole explain web; after fixing the cause: systole resource cleanup web n1',
       ].join('\n'),
     ]);
   });
@@ -277,8 +277,8 @@ describe('a receiver that does not answer', () => {
     members.wait(60_000);
     expect(members.texts).toEqual(['n1: started on n1: web, db']);
     expect(members.reports).toEqual([
-      'n1 alert.failed: alert chat to https://chat.example.com/… was not told of an event, next attempt in 5 s: its program ended with exit code 1 (connect ECONNREFUSED)',
-      'n1 alert.failed: alert chat to https://chat.example.com/… was not told of an event, next attempt in 30 s: its program ended with exit code 1 (connect ECONNREFUSED)',
+      'n1 alert.failed: alert chat to https://chat.example.com/… was not told of an event, next attempt in 5 s: the program exited with code 1 (connect ECONNREFUSED)',
+      'n1 alert.failed: alert chat to https://chat.example.com/… was not told of an event, next attempt in 30 s: the program exited with code 1 (connect ECONNREFUSED)',
     ]);
   });
 
@@ -304,7 +304,7 @@ describe('a receiver that does not answer', () => {
     members.wait(600_000);
     expect(members.sent).toEqual([]);
     expect(members.reports.length).toBeLessThan(20);
-    expect(members.reports.at(-1)).toContain('will not be told that start of web on n1: ok: no attempt has succeeded');
+    expect(members.reports.at(-1)).toContain('gave up delivering "start of web on n1": ok: no attempt has succeeded');
     expect(members.reports.every((text) => text.startsWith('n1 '))).toBe(true);
   });
 });

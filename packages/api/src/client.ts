@@ -1,6 +1,6 @@
 /**
- * The typed client of a daemon. How bytes travel is given to it (a Unix socket in the shell, `app.request` in tests), so
- * that this package needs no sockets.
+ * Typed client for the daemon's HTTP API. The caller supplies the transport (a Unix socket in the shell, `app.request`
+ * in tests), so this package does no I/O.
  */
 import type { Change, Cib, CibVersion, Configuration } from '@systole/cib';
 import { type ErrorCode, SystoleError } from '@systole/kernel';
@@ -43,28 +43,30 @@ export { routes } from './routes.ts';
 
 export interface TransportRequest {
   readonly method: 'GET' | 'POST';
-  /** With its query. */
+  /** The path, including the query string. */
   readonly path: string;
-  /** JSON. */
+  /** The request body as JSON. */
   readonly body?: string;
-  /** After so long the transport fails with `timedOut`; absent: 40 s. */
+  /** How long before the transport fails with `timedOut`. Default: 40 s. */
   readonly timeoutMs?: number;
 }
 
-/** Members get eight seconds to answer; a busy machine packs slowly. */
+/**
+ * Timeout for cluster-wide queries. Members have 8 s to reply, and compressing the replies is slow on a busy machine.
+ */
 const GATHER_MS = 30_000;
 
 export interface Transport {
-  /** @throws SystoleError `unavailable` where no daemon answers, `permission` where the socket may not be used. */
+  /** @throws SystoleError `unavailable` if no daemon is listening, `permission` if access to the socket is denied. */
   request(request: TransportRequest): Promise<{ readonly status: number; readonly body: string }>;
-  /** The lines of a stream, until it ends or the caller stops reading. */
+  /** Yields the lines of a streaming response until it ends or the caller stops reading. */
   lines(path: string): AsyncIterable<string>;
 }
 
 export interface Versioned {
   readonly version: CibVersion;
   readonly text: string;
-  /** What admission control found in the change without refusing it. */
+  /** Problems that admission control found in the change but that did not cause it to be rejected. */
   readonly warnings?: readonly Finding[];
 }
 
@@ -74,11 +76,14 @@ interface ChangeOptions {
   readonly override?: Override | undefined;
 }
 
-/** In the query rather than the body, because a daemon of an earlier release refuses unknown fields. */
+/**
+ * Adds `override` to the query string. It is not in the body because daemons of an earlier release reject unknown
+ * fields.
+ */
 const overridden = (path: string, override: Override | undefined): string =>
   override === undefined ? path : `${path}?override=${override}`;
 
-/** All methods throw SystoleError with the daemon's code and message where it refuses. */
+/** If the daemon rejects a request, the method throws a SystoleError with the daemon's code and message. */
 export class Client {
   readonly #transport: Transport;
 
@@ -94,7 +99,7 @@ export class Client {
     return (await this.#get<{ readonly cib: Cib }>(routes.cib)).cib;
   }
 
-  /** Answers when the change is on the disks of a quorum. */
+  /** Resolves once a quorum of members has written the change to disk. */
   change(change: Change, { override, ...options }: ChangeOptions = {}): Promise<Versioned> {
     return this.#post(overridden(routes.change, override), { change, ...options });
   }
@@ -108,7 +113,7 @@ export class Client {
       .configurations;
   }
 
-  /** The configuration that was in force at `epoch`; the last hundred are kept. */
+  /** The configuration as of `epoch`. The last 100 are retained. */
   async configurationAt(epoch: number): Promise<Configuration> {
     return (await this.#get<{ readonly configuration: Configuration }>(`${routes.configurationAt}?epoch=${epoch}`))
       .configuration;
@@ -126,7 +131,7 @@ export class Client {
     return this.#post(routes.cleanUp, request);
   }
 
-  /** Answers when the node is fenced; a device may take its time. */
+  /** Resolves once the node is fenced, which can take minutes with some devices. */
   fence(request: FenceRequest): Promise<{ readonly target: string; readonly reason: string }> {
     return this.#post(routes.fence, request, 180_000);
   }
@@ -150,7 +155,7 @@ export class Client {
     );
   }
 
-  /** Answers when all have been told, or their time is over. */
+  /** Resolves once every delivery has finished or timed out. */
   async testAlerts(alert?: string): Promise<readonly AlertTestRow[]> {
     const request = alert === undefined ? {} : { alert };
     const answer = await this.#post<{ readonly recipients: readonly AlertTestRow[] }>(
@@ -175,7 +180,7 @@ export class Client {
     return this.#get(routes.messaging);
   }
 
-  /** What messaging did in the last minute, written to a file on the daemon's machine. */
+  /** Writes the last minute of messaging activity to a file on the daemon's machine, and returns its path. */
   async recordMessaging(): Promise<string> {
     return (await this.#post<{ readonly path: string }>(routes.recordMessaging, {})).path;
   }
@@ -192,12 +197,12 @@ export class Client {
     return this.#post(routes.quorumForce, {});
   }
 
-  /** Links and timing as they are in force on the node that answers. */
+  /** The link and timing settings in effect on the queried node. */
   network(): Promise<NetworkReport> {
     return this.#get(routes.network);
   }
 
-  /** Answers when all nodes have it, or none. */
+  /** Resolves once the change is applied on all nodes, or rolled back on all. */
   changeNetwork(change: NetworkRequest['change']): Promise<unknown> {
     return this.#post(routes.network, { change });
   }
@@ -206,7 +211,10 @@ export class Client {
     return this.#get(routes.keys);
   }
 
-  /** Answers when the new key is on this node's disk; the rest happens by itself, and `keys` tells how far it is. */
+  /**
+   * Resolves once the new key is on this node's disk. The rotation continues in the background; `keys` reports its
+   * progress.
+   */
   rotateKey(without: readonly string[]): Promise<{ readonly to: number }> {
     return this.#post(routes.rotateKey, { without });
   }
@@ -215,22 +223,22 @@ export class Client {
     return (await this.#get<{ readonly transitions: readonly TransitionRow[] }>(routes.transitions)).transitions;
   }
 
-  /** What this daemon has kept, oldest first, from number `since` on. */
+  /** The events that this daemon has retained, oldest first, starting at number `since`. */
   async events(since = 0): Promise<readonly EventRow[]> {
     return (await this.#get<{ readonly events: readonly EventRow[] }>(`${routes.events}?since=${since}`)).events;
   }
 
-  /** What all members of the cluster remember; `since` is in milliseconds since 1970. */
+  /** Collects data from all members. `since` is in milliseconds since the Unix epoch. */
   gather(what: 'events' | 'files' | 'inputs' | 'likeness', since = 0): Promise<Gathered> {
     return this.#get(`${routes.gather}?what=${what}&since=${since}`, GATHER_MS);
   }
 
-  /** Has machines do what a takeover needs, and tells how all of them are then. */
+  /** Runs takeover steps on the given nodes and returns the resulting state of every node. */
   takeover(request: TakeoverRequest): Promise<Gathered> {
     return this.#post(routes.takeover, request, GATHER_MS);
   }
 
-  /** Every member tries to reach it, and takes nothing. */
+  /** Has every member test its connection to a remote node, without taking the node over. */
   checkRemote(node: string, server: string, port: number): Promise<Gathered> {
     const query = new URLSearchParams({ what: 'remote', node, server, port: String(port) });
     return this.#get(`${routes.gather}?${query.toString()}`, GATHER_MS);
@@ -240,25 +248,25 @@ export class Client {
     return this.#get(`${routes.remoteKey}?node=${encodeURIComponent(node)}`);
   }
 
-  /** What a transition was decided from, from the node that keeps it. */
+  /** Fetches the policy engine's input for a transition from the node that stores it. */
   gatherInput(transition: string): Promise<Gathered> {
     return this.#get(`${routes.gather}?what=input&transition=${encodeURIComponent(transition)}`, GATHER_MS);
   }
 
-  /** Events as they happen. */
+  /** Streams events as they occur. */
   async *eventStream(): AsyncGenerator<EventRow> {
     for await (const line of this.#transport.lines(routes.eventStream)) {
       if (line.startsWith('data:')) yield JSON.parse(line.slice('data:'.length)) as EventRow;
     }
   }
 
-  /** True once the cluster is idle; false if it was not within `timeoutMs`. */
+  /** Resolves to true once the cluster is idle, or to false after `timeoutMs`. */
   async waitUntilIdle(timeoutMs: number): Promise<boolean> {
     const path = `${routes.wait}?timeout=${timeoutMs}`;
     return (await this.#get<{ readonly isIdle: boolean }>(path, timeoutMs + 5000)).isIdle;
   }
 
-  /** The node leaves the cluster in order, and its daemon ends. Answers at once. */
+  /** Makes the node leave the cluster gracefully and its daemon exit. Resolves immediately. */
   shutDown(): Promise<unknown> {
     return this.#post(routes.shutDown, {});
   }
@@ -313,7 +321,7 @@ function thrown(status: number, body: string): never {
   } catch {
     error = undefined;
   }
-  if (error === undefined) throw new SystoleError('failed', `the daemon answered ${status}: ${body.slice(0, 200)}`);
+  if (error === undefined) throw new SystoleError('failed', `the daemon responded with status ${status}: ${body.slice(0, 200)}`);
   const code: ErrorCode = error.code;
   throw new SystoleError(code, error.message, error.details === undefined ? {} : { details: error.details });
 }

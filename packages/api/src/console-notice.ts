@@ -1,19 +1,22 @@
-/** What members tell each other of their consoles. */
+/** The console state that members exchange: their URLs and revoked sessions. */
 
-/** Ends one session of a user, all sessions of a user, or without a user all sessions. Times are milliseconds since 1970. */
+/**
+ * Revokes one session, all sessions of a user, or, without a user, all sessions. Times are milliseconds since the Unix
+ * epoch.
+ */
 export interface Revocation {
   readonly at: number;
   readonly user?: string;
-  /** `until`: it would have ended then anyway. */
+  /** `until` is the session's expiry time, after which the revocation can be discarded. */
   readonly session?: { readonly id: string; readonly until: number };
 }
 
-/** More of them become one that ends all passes. */
+/** Maximum number of revocations. Beyond this, they are replaced by one that revokes all sessions. */
 export const revocationsMax = 1000;
 
 export interface ConsoleNotice {
   readonly node: string;
-  /** Absent: it is off. */
+  /** Absent if the node's console is disabled. */
   readonly url?: string;
   readonly revocations: readonly Revocation[];
 }

@@ -1,4 +1,4 @@
-/** Schemas of what pages send. */
+/** Schemas of the requests that the web console sends. */
 import { Type } from 'typebox';
 
 const strict = { additionalProperties: false } as const;
@@ -7,7 +7,7 @@ const names = Type.Optional(Type.Array(name, { maxItems: 64 }));
 const literals = <Word extends string>(...words: readonly Word[]) =>
   Type.Union(words.map((word) => Type.Literal(word)));
 
-/** A draft is typed by hand, or pasted: more belongs into a file, and into a shell. */
+/** Drafts are typed or pasted. Anything longer should be loaded from a file with the shell. */
 export const draftLinesMax = 500;
 
 const draft = Type.Union([

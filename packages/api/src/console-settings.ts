@@ -1,6 +1,7 @@
 /**
- * What the daemon tells `systole-console`, in a folder that both can read: a process without rights sees neither the node's
- * file nor the folder of keys. The certificate and its key lie beside the settings.
+ * Settings that the daemon passes to `systole-console` through a directory that both can read. That process is
+ * unprivileged and cannot read the configuration file or the cluster key. The TLS certificate and its key are in the
+ * same directory.
  */
 import { Type } from 'typebox';
 import { revocationsMax } from './console-notice.ts';
@@ -10,11 +11,11 @@ export const consoleFiles = {
   settings: 'settings.json',
   certificate: 'certificate.pem',
   key: 'key.pem',
-  /** The daemon's socket for this process alone. */
+  /** The daemon's socket, reserved for `systole-console`. */
   socket: 'console.sock',
 } as const;
 
-/** What monitoring asks, of the process and the process of the daemon. */
+/** Monitoring routes. `systole-console` serves them and forwards them to the daemon under the same paths. */
 export const monitoringRoutes = {
   metrics: '/metrics',
   health: '/health',
@@ -23,24 +24,24 @@ export const monitoringRoutes = {
 } as const;
 
 export interface ListenAddress {
-  /** Absent: all addresses of the machine. */
+  /** Absent: listen on all addresses. */
   readonly host?: string;
   readonly port: number;
 }
 
-/** What monitoring may ask without a token. */
+/** Monitoring routes that can be opened to clients without a token. */
 export type OpenToAll = 'here' | 'health';
 
 export interface ConsoleSettings {
   readonly format: 'systole-console/1';
   readonly cluster: string;
   readonly node: string;
-  /** Absent: browsers have no port. */
+  /** Absent if the web console is disabled. */
   readonly pages?: { readonly listen: ListenAddress };
-  /** Absent: monitoring has no port. */
+  /** Absent if the monitoring port is disabled. */
   readonly metrics?: {
     readonly listen: ListenAddress;
-    /** SHA-256 of each token that is accepted, in hexadecimal digits. */
+    /** SHA-256 digest of each accepted token, in hexadecimal. */
     readonly tokens: readonly string[];
     readonly open: readonly OpenToAll[];
   };
@@ -48,52 +49,52 @@ export interface ConsoleSettings {
 
 const strict = { additionalProperties: false } as const;
 
-/** How a node is opened to monitoring; what is absent stays as it is. */
+/** Enables the monitoring port. Omitted settings are left unchanged. */
 export interface MetricsRequest {
-  /** `ADDRESS:PORT`, or a port of all addresses. */
+  /** `ADDRESS:PORT`, or only a port to listen on all addresses. */
   readonly listen?: string;
   readonly open?: readonly OpenToAll[];
 }
 
-/** How a node is opened to browsers; what is absent stays as it is. */
+/** Enables the web console. Omitted settings are left unchanged. */
 export interface ConsoleRequest {
   readonly listen?: string;
   readonly may?: ConsoleCeiling;
 }
 
-/** A link that signs in whoever makes it. */
+/** Requests a sign-in link for the calling user. */
 export interface LinkRequest {
-  /** The pass only looks. */
+  /** Whether the session is read-only. */
   readonly look?: boolean;
-  /** Looking lasts so long. */
+  /** How long the session grants read access. */
   readonly forMs?: number;
 }
 
 export interface ConsoleAccess {
   readonly node: string;
   readonly url: string;
-  /** SHA-256 of the certificate, where browsers cannot know who has signed it. */
+  /** SHA-256 fingerprint of the certificate, if it is not signed by an authority that browsers know. */
   readonly print?: string;
-  /** As in `MetricsAccess`. */
+  /** See `MetricsAccess.isUp`. */
   readonly isUp: boolean;
   readonly start?: string;
 }
 
 export interface ConsoleLink extends ConsoleAccess {
-  /** Milliseconds since 1970. */
+  /** Expiry time, in milliseconds since the Unix epoch. */
   readonly until: number;
 }
 
-/** Whose passes end; without a field, those of the caller. */
+/** Selects whose sessions to revoke. Without any field, the caller's. */
 export interface EndPassesRequest {
   readonly user?: string;
   readonly all?: true;
 }
 
 export interface PassesEnded {
-  /** Absent: everybody's. */
+  /** Absent if the sessions of all users were revoked. */
   readonly user?: string;
-  /** Nodes that have not confirmed it; they are told when they can be. */
+  /** Nodes that have not confirmed the revocation. They receive it when they become reachable. */
   readonly unreached: readonly string[];
 }
 
@@ -141,16 +142,19 @@ export const consoleSettingsSchemas = {
   ),
 } as const;
 
-/** Everything that monitoring has to be told. */
+/** Everything needed to configure a monitoring system. */
 export interface MetricsAccess {
   readonly node: string;
   readonly url: string;
-  /** `ADDRESS:PORT` of each node, as far as this one knows their addresses. */
+  /** `ADDRESS:PORT` of each node whose address this node knows. */
   readonly targets: readonly string[];
   readonly token: string;
-  /** Who has signed the certificate, as PEM; absent where the node's file names a certificate. */
+  /** The CA certificate in PEM format. Absent if the configuration file specifies its own certificate. */
   readonly authority?: string;
-  /** False: `systole-console` does not answer yet; `start` says how it is started where no systemd does it. */
+  /**
+   * False if `systole-console` is not responding yet. On systems without systemd, `start` then has the command that
+   * starts it.
+   */
   readonly isUp: boolean;
   readonly start?: string;
 }

@@ -1,6 +1,6 @@
 /**
- * What a page asks of a daemon, under `/v1/console/`: the same for the browser and for `console.sock`. Imports types only,
- * so that a page can take this file as it is.
+ * The web console's API under `/v1/console/`, identical in the browser and on `console.sock`. This file imports only
+ * types, so that it can be bundled into the page.
  */
 import type { InstanceAnswer, NodeAnswer } from './explanation.ts';
 import type { Availability, ConfigurationRow, Failover, TimelineRow } from './history.ts';
@@ -8,66 +8,67 @@ import type { EventRow, NodeRow, ResourceRow, StatusReport } from './status.ts';
 import type { Draft, Trouble } from './trouble.ts';
 
 export const consoleRoutes = {
-  /** Who answers, and who asks. */
+  /** Identifies the node and the signed-in user. */
   hello: '/v1/console/hello',
   signIn: '/v1/console/sign-in',
   signOut: '/v1/console/sign-out',
   handover: '/v1/console/handover',
-  /** The status, then what changes of it: a stream. */
+  /** A stream of the full status, followed by incremental updates. */
   now: '/v1/console/now',
-  /** `?about=` a resource or node; `&node=` only there. */
+  /** Explains the resource or node `?about=`. `&node=` restricts the explanation to one node. */
   why: '/v1/console/why',
   plan: '/v1/console/plan',
   do: '/v1/console/do',
-  /** `?before=` milliseconds since 1970, `&about=`, `&level=`, `&limit=`. */
+  /** Parameters: `?before=` (milliseconds since the Unix epoch), `&about=`, `&level=`, `&limit=`. */
   timeline: '/v1/console/timeline',
-  /** `?since=` milliseconds since 1970. */
+  /** Parameter: `?since=` (milliseconds since the Unix epoch). */
   failovers: '/v1/console/failovers',
-  /** `?since=`, `&until=` milliseconds since 1970. */
+  /** Parameters: `?since=` and `&until=` (milliseconds since the Unix epoch). */
   availability: '/v1/console/availability',
   changes: '/v1/console/changes',
-  /** `?epoch=`: what that change made different. */
+  /** The diff of the configuration change `?epoch=`. */
   difference: '/v1/console/difference',
-  /** `?epoch=` of an earlier one. */
+  /** The current configuration, or an earlier one with `?epoch=`. */
   configuration: '/v1/console/configuration',
-  /** `?name=`; absent: the node that answers. */
+  /** Details of the node `?name=`, by default the queried node. */
   node: '/v1/console/node',
-  /** Their names; with `?name=` the form for one. */
+  /** Lists agent names. With `?name=`, returns the parameter form of one agent. */
   agents: '/v1/console/agents',
 } as const;
 
-// --- who answers, who asks ---------------------------------------------------------------------------------------
+// --- identity and sessions ---
 
 export interface Hello {
   readonly signIn: readonly ('link' | 'password')[];
-  /** Absent without a pass. */
+  /** Absent without a valid session. */
   readonly known?: KnownHello;
 }
 
 export interface KnownHello {
   readonly cluster: string;
-  /** The node that answers. */
+  /** The node that serves the request. */
   readonly node: string;
   readonly release: string;
   readonly user: string;
   readonly may: ConsoleCeiling;
-  /** It allows actions, and its proof is not too old. */
+  /** Whether the session allows changes and the user has authenticated recently enough. */
   readonly mayDo: boolean;
-  /** Until when it does; milliseconds since 1970. */
+  /** When `mayDo` expires, in milliseconds since the Unix epoch. */
   readonly doUntil?: number;
   readonly nodes: readonly NodeConsole[];
 }
 
 export interface NodeConsole {
   readonly name: string;
-  /** Absent: its console is off. */
+  /** Absent if the node's console is disabled. */
   readonly url?: string;
   readonly isMember: boolean;
 }
 
 /**
- * What anybody may do from a page, whatever his roles allow. `operate`: actions, and edits that start, stop, move or leave
- * alone what is configured; `configure`: all that roles allow.
+ * The upper limit on what any user may do from the console, regardless of roles. `look` is read-only. `operate` allows
+ * actions, and edits that start, stop, move or unmanage existing resources. `configure` allows everything that the
+ * user's roles allow.
  */
 export type ConsoleCeiling = 'look' | 'operate' | 'configure';
 
@@ -78,51 +79,51 @@ export type SignInRequest =
 
 export interface SignedIn {
   readonly user: string;
-  /** Goes with each request, beside the cookie: `x-systole-page`. */
+  /** Anti-CSRF token. Must be sent with every request in the `x-systole-page` header, in addition to the cookie. */
   readonly page: string;
-  /** Milliseconds since 1970. */
+  /** Expiry time of the session, in milliseconds since the Unix epoch. */
   readonly until: number;
   readonly doUntil?: number;
 }
 
 export interface SignOutRequest {
-  /** All passes of the user. */
+  /** Whether to revoke all of the user's sessions. */
   readonly everywhere?: boolean;
 }
 
 export interface Handover {
   readonly pass: string;
-  /** Milliseconds since 1970. */
+  /** Expiry time, in milliseconds since the Unix epoch. */
   readonly until: number;
 }
 
-// --- the stream --------------------------------------------------------------------------------------------------
+// --- status stream ---
 
-/** As the page shows it: always with its troubles. */
+/** The status as sent to the console, where findings are always present. */
 export interface ConsoleStatus extends StatusReport {
   readonly troubles: readonly Trouble[];
 }
 
-/** Each is the `data` of a server-sent event whose `event` is the name of the field. */
+/** Server-sent events: each key is an `event` name, and its type is that of the event's `data`. */
 export interface StreamMessages {
-  /** The whole: at first, and whenever nodes or resources come or go. */
+  /** The full status. Sent first, and whenever nodes or resources are added or removed. */
   readonly status: ConsoleStatus;
   readonly rows: StatusRows;
   readonly event: EventRow;
-  /** Every five seconds; milliseconds since 1970. */
+  /** Keep-alive, sent every 5 s. `at` is in milliseconds since the Unix epoch. */
   readonly alive: { readonly at: number; readonly nodes?: readonly NodeConsole[] };
 }
 
-/** What is different from the status before; `applyRows` puts it in. */
+/** The changes since the previous status. Apply them with `applyRows`. */
 export interface StatusRows {
-  /** Other fields than nodes and resources; null: the field is gone. */
+  /** Changed fields other than `nodes` and `resources`. Null means that the field was removed. */
   readonly head?: Readonly<Record<string, unknown>>;
-  /** By their places in the list. */
+  /** Changed rows, with their indexes. */
   readonly nodes?: readonly (readonly [place: number, row: NodeRow])[];
   readonly resources?: readonly (readonly [place: number, row: ResourceRow])[];
 }
 
-/** Rows that have not changed stay the same objects, so that only the others need be drawn again. */
+/** Applies an update. Unchanged rows keep their identity, so that only changed rows are re-rendered. */
 export function applyRows(status: ConsoleStatus, { head = {}, nodes, resources }: StatusRows): ConsoleStatus {
   const fields = Object.entries({ ...status, ...head }).filter(([, value]) => value !== null);
   const next = Object.fromEntries(fields) as unknown as ConsoleStatus;
@@ -142,59 +143,59 @@ const replaced = <Row>(
   return rows.map((row, place) => byPlace.get(place) ?? row);
 };
 
-// --- plans and actions ---------------------------------------------------------------------------------------------
+// --- plans and actions ---
 
 export interface Plan {
-  /** Digest of the draft, its difference and what it disturbs: `do` wants it back. */
+  /** Digest of the draft, its diff and its impact. The `do` request must repeat it. */
   readonly shown: string;
-  /** Version of the CIB that it was planned from. */
+  /** The CIB version on which the plan is based. */
   readonly base: string;
-  /** Of the configuration, as statements with `+` and `-`; empty: it stays as it is. */
+  /** The configuration diff, as statements prefixed with `+` and `-`. Empty if nothing changes. */
   readonly difference: string;
-  /** What an action does by itself, in a sentence. */
+  /** One sentence that describes the action's direct effect. */
   readonly effect?: string;
-  /** The same in a shell. */
+  /** The equivalent shell command. */
   readonly command: string;
-  /** `name`: it harms, so the name of what it harms is to be typed. */
+  /** The confirmation required. `name` is for destructive actions: the user must type the name of the target. */
   readonly asks: 'yes' | 'name';
-  /** What has to be typed. */
+  /** The name that the user must type to confirm. */
   readonly name?: string;
-  /** Traps that the draft would add to the configuration. */
+  /** Configuration problems that the draft would introduce. */
   readonly findings: readonly Finding[];
   readonly steps: readonly PlanStep[];
-  /** Why it cannot be done now or by this user; absent: it can. */
+  /** Why the draft cannot be applied now or by this user. Absent if it can. */
   readonly refusal?: string;
   /**
-   * What ends it, for a page that is open then: as soon as what it stops is down, or when the cluster is idle. Without a page it
-   * ends by itself, or stays until somebody takes it back.
+   * A follow-up draft that the page applies once the affected resources have stopped or the cluster is idle. If the
+   * page is closed first, the change either expires or stays until someone reverts it.
    */
   readonly finish?: { readonly draft: Draft; readonly when: 'stopped' | 'idle' };
-  /** What leads back where an undo of the configuration does not. */
+  /** A draft that reverts this one, if undoing the configuration change would not. */
   readonly back?: Draft;
 }
 
 export interface PlanStep {
   readonly text: string;
-  /** Why the resource ends up there and not elsewhere, in the policy engine's sentences. */
+  /** The policy engine's reasons for choosing this node. */
   readonly why?: readonly string[];
-  /** Users of a service notice it. */
+  /** Whether the step interrupts a service. */
   readonly disturbs: boolean;
-  /** Would happen without the draft, too. */
+  /** Whether the step would also happen without the draft. */
   readonly isAnyway: boolean;
-  /** About so long a service is away: what its last stop and start took. */
+  /** Estimated downtime, based on the resource's last stop and start. */
   readonly outageMs?: number;
-  /** What it is about, and where that leaves and arrives: so the status says how far it is. */
+  /** The resource and, in `from` and `to`, its nodes. The page matches them against the status to show progress. */
   readonly resource?: string;
   readonly from?: string;
   readonly to?: string;
 }
 
-/** A known trap in a configuration. */
+/** A known configuration mistake. */
 export interface Finding {
   readonly level: 'error' | 'warning';
-  /** What it is about: an id, or nothing. */
+  /** The id of the affected object, if any. */
   readonly id?: string;
-  /** The parameter of that resource that is at fault. */
+  /** The offending resource parameter. */
   readonly parameter?: string;
   readonly text: string;
   readonly advice: string;
@@ -202,27 +203,32 @@ export interface Finding {
 
 export interface DoRequest {
   readonly draft: Draft;
-  /** Of the plan that was shown. Counts once. */
+  /** The digest of the plan that the user confirmed. Single-use. */
   readonly shown: string;
-  /** No answer came before: what was done then is answered, and not done again. */
+  /**
+   * Marks a retry after a lost response. If the first request was executed, its result is returned and nothing is
+   * repeated.
+   */
   readonly again?: true;
 }
 
 export interface Done {
-  /** Of the CIB with it: when the cluster is idle at this version or a later one, it is over. */
+  /**
+   * The CIB version that includes the change. The change is complete once the cluster is idle at this version or later.
+   */
   readonly version?: string;
-  /** Of the configuration before it, where it was changed: an `undo` of that takes it back. */
+  /** The previous configuration epoch, if the configuration changed. Pass it to `undo` to revert. */
   readonly before?: number;
-  /** What a device answered that was tested. */
+  /** The fence device's reply, for a device test. */
   readonly reason?: string;
 }
 
-// --- questions ---------------------------------------------------------------------------------------------------
+// --- queries ---
 
 export interface Why {
-  /** The instant it was decided for; milliseconds since 1970. */
+  /** The time for which the decision was computed, in milliseconds since the Unix epoch. */
   readonly at: number;
-  /** Empty for a node. */
+  /** Empty when a node is explained. */
   readonly answers: readonly InstanceAnswer[];
   readonly node?: NodeAnswer;
 }
@@ -233,7 +239,7 @@ export interface Timeline {
   /** Members that did not answer in time. */
   readonly missing: readonly string[];
   readonly hasEarlier: boolean;
-  /** To which some of the rows belong; newest first. */
+  /** Failovers that overlap these rows, newest first. */
   readonly failovers: readonly Failover[];
 }
 
@@ -252,14 +258,14 @@ export interface Changes {
 }
 
 export interface Difference {
-  /** Statements with `+` and `-`; secrets are `******`. */
+  /** Statements prefixed with `+` and `-`. Secrets are masked as `******`. */
   readonly difference: string;
 }
 
 export interface ConfigurationText {
-  /** `0.41.2`. */
+  /** The CIB version, for example `0.41.2`. */
   readonly version: string;
-  /** Secrets are `******`. */
+  /** Secrets are masked as `******`. */
   readonly items: readonly ConfigurationItem[];
 }
 
@@ -267,14 +273,14 @@ export interface ConfigurationItem {
   readonly id: string;
   readonly kind: string;
   readonly text: string;
-  /** Of a primitive that a form can show. */
+  /** Present for primitives that can be edited in a form. */
   readonly values?: PrimitiveValues;
 }
 
 export interface PrimitiveValues {
   readonly agent: string;
   readonly parameters: readonly (readonly [name: string, value: string])[];
-  /** A timeout that is not set is empty. */
+  /** `timeout` is empty if it is not set. */
   readonly operations: readonly { readonly name: string; readonly interval: string; readonly timeout: string }[];
 }
 
@@ -282,18 +288,18 @@ export interface AgentNames {
   readonly names: readonly string[];
 }
 
-/** In the agent's own words. */
+/** A form for an agent, built from its metadata. */
 export interface AgentForm {
   readonly summary: string;
   readonly parameters: readonly ParameterField[];
-  /** What it advises. */
+  /** The operations that the agent recommends. */
   readonly operations: PrimitiveValues['operations'];
 }
 
 export interface ParameterField {
   readonly name: string;
   readonly description: string;
-  /** Empty: any text. */
+  /** The allowed values. Empty if any text is allowed. */
   readonly options: readonly string[];
   readonly default: string;
   readonly isRequired: boolean;
@@ -301,9 +307,9 @@ export interface ParameterField {
 }
 
 export interface NodeFacts {
-  /** As the answering node sees them. */
+  /** Link states as seen by the queried node. */
   readonly links: readonly LinkFacts[];
-  /** What is not the same on all nodes: kernels, releases, agents. */
+  /** Properties that differ between nodes, such as kernel, release and agents. */
   readonly unlike: readonly { readonly name: string; readonly here: string; readonly others: string }[];
 }
 
@@ -312,11 +318,14 @@ export interface LinkFacts {
   readonly link: number;
   readonly isUp: boolean;
   readonly rttMs?: number;
-  /** Share of heartbeats that were lost lately: 0 to 1. */
+  /** Fraction of recent heartbeats that were lost, from 0 to 1. */
   readonly loss: number;
 }
 
-/** `2026-11` in the time zone of who asks, as milliseconds since 1970; undefined: that is no month. */
+/**
+ * Converts a month such as `2026-11` to a range in the local time zone, in milliseconds since the Unix epoch. Returns
+ * undefined for invalid input.
+ */
 export function monthOf(text: string): { readonly since: number; readonly until: number } | undefined {
   const [, year, month] = /^(2\d{3})-(0[1-9]|1[0-2])$/.exec(text)?.map(Number) ?? [];
   if (year === undefined || month === undefined) return undefined;

@@ -6,6 +6,6 @@
 const deprecatedLine =
   /^(?:# (?:HELP|TYPE) )?(?:systole_\w+_milliseconds|systole_(?:transitions|messaging|host)_total|nodejs_active_\w+_total)[ {].*\n?/gm;
 
-/** `deprecated`: the query parameter of that name. `false` removes the deprecated metrics from the exposition text. */
+/** Removes the deprecated metrics from the exposition text if the query parameter `deprecated` is `false`. */
 export const selectMetrics = (text: string, deprecated: string | undefined): string =>
   deprecated === 'false' ? text.replaceAll(deprecatedLine, '') : text;

@@ -1,22 +1,22 @@
-/** Why something is where it is: the scheduler's own numbers in words, as `systole explain --json` tells them. */
+/** Explanations of the policy engine's placement decisions, as printed by `systole explain --json`. */
 import type { Cure } from './trouble.ts';
 
-/** One instance of a resource. */
+/** The explanation for one instance of a resource. */
 export interface InstanceAnswer {
   readonly resource: string;
   readonly role: string;
   readonly nodes: readonly string[];
-  /** Where the scheduler would have it now. */
+  /** The node that the policy engine would choose now. */
   readonly wanted?: string;
-  /** Why it will be where it will be, or nowhere; the tie-break where scores are equal. */
+  /** Why the instance is placed there, or nowhere. Includes the tie-break if scores are equal. */
   readonly sentence: string;
-  /** What would be done with it now, why, and after what. */
+  /** The actions that would run now, with their reasons and dependencies. */
   readonly actions: readonly ActionAnswer[];
-  /** What keeps it from running, or from being managed. */
+  /** Conditions that prevent the instance from running or from being managed. */
   readonly obstacles: readonly string[];
-  /** The best node first. */
+  /** Candidate nodes, best first. */
   readonly where: readonly PlaceAnswer[];
-  /** What would take an obstacle away; absent: nothing does, or there is none. */
+  /** Remedies for the obstacles. Absent if there are none. */
   readonly cures?: readonly Cure[];
 }
 
@@ -25,23 +25,26 @@ export interface ActionAnswer {
   readonly operation: string;
   readonly node?: string;
   readonly sentence: string;
-  /** Keys of the actions that must be complete before. */
+  /** Keys of the actions that must complete first. */
   readonly waitsFor: readonly string[];
 }
 
 export interface PlaceAnswer {
   readonly node: string;
   readonly isHere: boolean;
-  /** The score it was placed with; absent where it is not allowed at all. `-1000000`: it must not. */
+  /** The placement score. Absent if the node is not a candidate; `-1000000` means banned. */
   readonly score?: number;
   readonly reasons: readonly string[];
 }
 
-/** What is done to a node and why, and what is on it, would be, or is kept off. */
+/**
+ * The explanation for a node: its state, the actions planned for it, and the resources that run on it, would run on it,
+ * or are banned from it.
+ */
 export interface NodeAnswer {
   readonly node: string;
   readonly state: readonly string[];
   readonly deeds: readonly string[];
-  /** Resource, where it is, and more about it. */
+  /** Table rows: the resource, its location, and details. */
   readonly resources: readonly (readonly string[])[];
 }

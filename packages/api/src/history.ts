@@ -1,14 +1,17 @@
-/** What happened, made from the events of all nodes: one timeline, failovers with their phases, how long resources were up. */
+/**
+ * Cluster history derived from the events of all nodes: a merged timeline, failovers with their phases, and resource
+ * availability.
+ */
 import type { CibVersion } from '@systole/cib';
 import type { EventRow } from './status.ts';
 
 export interface TimelineRow extends EventRow {
-  /** Who tells it, sorted. */
+  /** The nodes that reported the event, sorted. */
   readonly tellers: readonly string[];
 }
 
 export interface Outage {
-  /** Milliseconds since 1970. */
+  /** Milliseconds since the Unix epoch. */
   readonly from: number;
   readonly to: number;
   readonly cause: string;
@@ -23,15 +26,15 @@ export interface Availability {
   readonly meanRepairMs?: number;
 }
 
-/** From the first sign that something was lost until the cluster had nothing left to do. */
+/** A failover, from the first sign of failure until the cluster was idle again. */
 export interface Failover {
-  /** Of the transition that recovered most. */
+  /** The id of the transition that recovered the most resources. */
   readonly id: string;
-  /** Milliseconds since 1970. */
+  /** Milliseconds since the Unix epoch. */
   readonly from: number;
   readonly to: number;
   readonly cause: string;
-  /** One after the other, without gaps. */
+  /** Consecutive phases, without gaps. */
   readonly phases: readonly FailoverPhase[];
   readonly outages: readonly { readonly resource: string; readonly ms: number }[];
 }
@@ -42,10 +45,10 @@ export interface FailoverPhase {
   readonly text: string;
 }
 
-/** One change of the configuration. */
+/** One configuration change. */
 export interface ConfigurationRow {
   readonly version: CibVersion;
-  /** Seconds since 1970. */
+  /** Seconds since the Unix epoch. */
   readonly at: number;
   readonly user: string;
   readonly command?: string;

@@ -1,4 +1,4 @@
-/** The contract between the daemon and everyone else: paths, requests, answers, events, and a typed client. */
+/** The daemon's HTTP API: routes, request and response types, events, and a typed client. */
 export * from './client.ts';
 export * from './console.ts';
 export * from './console-notice.ts';

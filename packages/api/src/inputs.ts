@@ -1,38 +1,38 @@
-/** Inputs of the policy engine that the node which led a transition has kept: what was decided from, to be decided again. */
+/** Policy engine inputs that the DC stores for each transition, so that the decision can be replayed. */
 import type { Cib } from '@systole/cib';
 
-/** All that `schedule` was given, and what is needed to find it and to trust it. */
+/** The complete input of `schedule`, with metadata to identify and verify it. */
 export interface StoredInput {
   readonly format: 'systole-input/1';
-  /** Id of the transition, as in the timeline. */
+  /** The transition's id, as shown in the timeline. */
   readonly transition: string;
-  /** Its number with the node that led; 0 where the policy engine failed and no transition came of it. */
+  /** The transition's number on the DC. 0 if the policy engine failed and produced no transition. */
   readonly number: number;
   readonly node: string;
-  /** What the policy engine took for the present; milliseconds since 1970. */
+  /** The current time as given to the policy engine, in milliseconds since the Unix epoch. */
   readonly at: number;
-  /** In which dates of rules without an offset were read; absent: UTC. */
+  /** The time zone for rule dates without an offset. Default: UTC. */
   readonly timeZone?: string;
   readonly cause: string;
-  /** Of the program that decided. */
+  /** The release that made the decision. */
   readonly release: string;
-  /** `transitionDigest` of what was decided; absent where the policy engine failed. */
+  /** The `transitionDigest` of the result. Absent if the policy engine failed. */
   readonly decision?: string;
-  /** What it failed with. */
+  /** The policy engine's error message. */
   readonly failure?: string;
-  /** Secrets were taken out since: digests of parameters cannot be compared any more. */
+  /** Whether secrets have been masked. If so, parameter digests can no longer be compared. */
   readonly isMasked?: boolean;
   readonly cib: Cib;
 }
 
-/** One of them without its content. */
+/** The metadata of a stored input, without the CIB. */
 export interface InputRow {
   readonly transition: string;
   readonly number: number;
-  /** Milliseconds since 1970. */
+  /** Milliseconds since the Unix epoch. */
   readonly at: number;
-  /** On the disk, compressed. */
+  /** Compressed size on disk. */
   readonly bytes: number;
-  /** Grows by one with each that a node keeps. */
+  /** Increases by one with each input that a node stores. */
   readonly serial: number;
 }

@@ -1,4 +1,4 @@
-/** What can be asked of a daemon, with the schemas that it checks them by. */
+/** Request types and the schemas that the daemon validates them against. */
 import type { Change, Configuration } from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
 import { Ajv, type ValidateFunction } from 'ajv';
@@ -13,12 +13,12 @@ import { takeoverSchema } from './takeover.ts';
  */
 export type Override = 'force' | 'import';
 
-/** Applies a change that was made from a known state; edits that meet something else are refused as conflicts. */
+/** Applies a change computed from a known CIB. Edits that conflict with later changes are rejected. */
 export interface ChangeRequest {
   readonly change: Change;
-  /** Refused unless the configuration still has this epoch. */
+  /** Reject the change unless the configuration is still at this epoch. */
   readonly ifEpoch?: number;
-  /** The command as it was given, for the history. */
+  /** The command as the user typed it, for the history. */
   readonly command?: string;
 }
 
@@ -31,9 +31,12 @@ export interface ReplaceRequest {
 
 export interface AttributesRequest {
   readonly node: string;
-  /** Null removes. They last until the node leaves; permanent ones are part of the configuration. */
+  /**
+   * Transient attributes, which last until the node leaves. Null deletes one. Permanent attributes are part of the
+   * configuration.
+   */
   readonly values: Readonly<Record<string, string | null>>;
-  /** Set only after so long without another change. */
+  /** Delay the update until the value has been stable for this long. */
   readonly dampenMs?: number;
 }
 
@@ -42,9 +45,9 @@ export interface CleanUpRequest {
   readonly node?: string;
   readonly operation?: string;
   readonly intervalMs?: number;
-  /** Forget all history, not only failures: everything is probed anew. */
+  /** Clear the whole operation history, not only failures, so that everything is probed again. */
   readonly isWhole?: boolean;
-  /** What runs is another cluster manager's from now on: it runs on, and is not looked for any more. */
+  /** Hand the running resources over to another cluster manager: they keep running and are not probed again. */
   readonly isGivenAway?: true;
 }
 
@@ -66,37 +69,39 @@ export interface DeviceRequest {
 }
 
 export interface TestAlertsRequest {
-  /** Absent: all. */
+  /** Absent: test all alerts. */
   readonly alert?: string;
 }
 
 export interface UndoRequest {
-  /** The configuration of this epoch is to be in force again. */
+  /** The epoch of the configuration to restore. */
   readonly epoch: number;
 }
 
 export interface RotateKeyRequest {
-  /** Nodes that are away and are not waited for. */
+  /** Offline nodes that the rotation should not wait for. */
   readonly without?: readonly string[];
 }
 
-/** A change of what the files of all nodes say about the cluster they make: its network, its name. */
+/**
+ * A change to the cluster-wide settings in every node's configuration file, such as links, timing or the cluster name.
+ */
 export type NetworkChange =
-  /** A link as it is to be: each node's address on it, by node, and what all have in common. */
+  /** Adds or modifies a link: its address on each node, and the options shared by all nodes. */
   | {
       readonly type: 'setLink';
       readonly link: number;
-      /** There is none of this number yet; else what is not said stays as it is. */
+      /** Whether the link is being added. For an existing link, omitted settings are left unchanged. */
       readonly isNew: boolean;
       readonly addresses: Readonly<Record<string, string>>;
       readonly options: Readonly<Record<string, string | number | boolean>>;
     }
   | { readonly type: 'removeLink'; readonly link: number }
-  /** One value outside the links: `link_mode`, `timing.heartbeat`. */
+  /** Sets a value that is not specific to a link, such as `link_mode` or `timing.heartbeat`. */
   | { readonly type: 'setValue'; readonly name: string; readonly value: string | number }
-  /** Another name of the cluster for people; datagrams, arbiters and witnesses keep the first one. */
+  /** Changes the cluster's display name. Datagrams, arbiters and witnesses continue to use the original name. */
   | { readonly type: 'rename'; readonly name: string }
-  /** A node that is gone for good is expected no more. */
+  /** Permanently removes a node from the expected members. */
   | { readonly type: 'removeNode'; readonly name: string };
 
 export interface NetworkRequest {
@@ -210,7 +215,7 @@ export type RequestKind = keyof typeof requestSchemas;
 const ajv = new Ajv({ allErrors: true });
 const validators = new Map<RequestKind, ValidateFunction>();
 
-/** Accepts a body of that kind, or says what is wrong with it. */
+/** Validates a request body against the schema for its kind. */
 export function checkRequest<T>(kind: RequestKind, body: unknown): Result<T, string> {
   let validate = validators.get(kind);
   if (validate === undefined) {

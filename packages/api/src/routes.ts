@@ -1,73 +1,76 @@
-/** Paths of the interface, in one place for the daemon and its clients. */
+/** The paths of the HTTP API, shared by the daemon and its clients. */
 
-/** Bodies and answers are JSON, except `events/stream` (server-sent events) and `metrics` (Prometheus text). */
+/** Requests and responses are JSON, except for `events/stream` (server-sent events) and `metrics` (Prometheus text). */
 export const routes = {
   status: '/v1/status',
   cib: '/v1/cib',
   change: '/v1/cib/change',
   replace: '/v1/cib/replace',
   configurations: '/v1/cib/configurations',
-  /** The configuration that was in force at `?epoch=`. */
+  /** The configuration as of `?epoch=`. */
   configurationAt: '/v1/cib/configurations/at',
   undo: '/v1/cib/undo',
   attributes: '/v1/attributes',
   cleanUp: '/v1/clean-up',
   fence: '/v1/fencing/fence',
   confirmDown: '/v1/fencing/confirm',
-  /** Lets in a node that is kept out, or another machine of its name. */
+  /** Readmits a quarantined node, or admits a replacement machine with the same name. */
   readmit: '/v1/nodes/readmit',
   fencingHistory: '/v1/fencing/history',
   device: '/v1/fencing/device',
   devices: '/v1/fencing/devices',
-  /** Sends a test to the recipients of alerts. */
+  /** Sends a test notification to alert recipients. */
   testAlerts: '/v1/alerts/test',
   messaging: '/v1/messaging',
   recordMessaging: '/v1/messaging/record',
   quorum: '/v1/quorum',
   quorumProceed: '/v1/quorum/proceed',
   quorumForce: '/v1/quorum/force',
-  /** Links and timing, in the files of all nodes. */
+  /** Reads or changes the link and timing settings in every node's configuration file. */
   network: '/v1/network',
   keys: '/v1/keys',
   rotateKey: '/v1/keys/rotate',
-  /** The key of the remote node `?node=`, for its own file. */
+  /** Returns the key for the remote node `?node=`. */
   remoteKey: '/v1/remotes/key',
   transitions: '/v1/transitions',
   events: '/v1/events',
   /**
-   * What all members remember: `?what=events|files`, `&since=` milliseconds since 1970. With `?what=remote&node=&server=&port=`
-   * whether each reaches a remote node.
+   * Collects data from all members: `?what=events|files`, with `&since=` in milliseconds since the Unix epoch.
+   * `?what=remote&node=&server=&port=` tests whether each member can reach a remote node.
    */
   gather: '/v1/gather',
   eventStream: '/v1/events/stream',
-  /** Acts of a takeover of Pacemaker's cluster, on all machines; only root may. */
+  /** Runs the steps of a takeover from Pacemaker. Requires root. */
   takeover: '/v1/takeover',
-  /** Answers once the cluster is idle, or after `?timeout=` milliseconds. */
+  /** Responds once the cluster is idle, or after `?timeout=` milliseconds. */
   wait: '/v1/wait',
   shutDown: '/v1/shut-down',
-  /** For the helper programs that agents call: netstrings in, lines `o …`, `e …` and `x CODE` out. */
+  /**
+   * Used by the Pacemaker-compatible programs. The request is netstrings; the response is lines of the form `o …`, `e
+   * …` and `x CODE`.
+   */
   agentCommand: '/v1/agent-command',
   metrics: '/metrics',
-  /** The port for monitoring. Answers with all that Prometheus has to be told. */
+  /** Enables the monitoring port and returns the settings for Prometheus. */
   enableMetrics: '/v1/metrics/enable',
   disableMetrics: '/v1/metrics/disable',
-  /** The port for browsers, and links that sign in there. */
+  /** Enables the web console. The next routes disable it, create a sign-in link and revoke sessions. */
   enableConsole: '/v1/console/enable',
   disableConsole: '/v1/console/disable',
   consoleLink: '/v1/console/link',
   endPasses: '/v1/console/end',
 } as const;
 
-/** `code` of an error to the HTTP status it is sent with. */
+/** Maps error codes to HTTP status codes. */
 export const statusOfCode = {
   invalid: 400,
-  /** `details.need`: `pass`, or `proof` that is newer. */
+  /** `details.need` is `pass` if there is no session, or `proof` if the user must authenticate again. */
   signIn: 401,
   permission: 403,
   notFound: 404,
   conflict: 409,
   refused: 422,
-  /** `details.retryMs`: after so long. */
+  /** `details.retryMs` is how long to wait before retrying. */
   tooMany: 429,
   failed: 500,
   unavailable: 503,
@@ -75,7 +78,7 @@ export const statusOfCode = {
   timedOut: 504,
 } as const;
 
-/** The body of every answer that is no success. */
+/** The body of every error response. */
 export interface ErrorBody {
   readonly error: {
     readonly code: keyof typeof statusOfCode;

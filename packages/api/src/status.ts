@@ -1,4 +1,4 @@
-/** `GET /v1/status`: the cluster as a person or a program asks for it, format `systole-status/1`. Fields are only ever added. */
+/** The response to `GET /v1/status`, in the format `systole-status/1`. Fields may be added but never removed. */
 import type { ConsoleNotice } from './console-notice.ts';
 import type { InputRow, StoredInput } from './inputs.ts';
 import type { TakeoverFacts } from './takeover.ts';
@@ -7,65 +7,82 @@ import type { Trouble } from './trouble.ts';
 export interface StatusReport {
   readonly format: 'systole-status/1';
   readonly cluster: string;
-  /** The node that answers. */
+  /** The node that produced the report. */
   readonly node: string;
-  /** In which this node reads dates of rules that have no offset. */
+  /** The time zone in which this node evaluates rule dates without an offset. */
   readonly timeZone?: string;
-  /** The designated controller; absent while none is known. */
+  /** The designated controller. Absent while none is known. */
   readonly dc?: string;
   readonly quorate: boolean;
   readonly quorum: QuorumReport;
-  /** `0.12.3`; absent only before the node has any. */
+  /** The CIB version, for example `0.12.3`. */
   readonly cibVersion: string;
   readonly nodes: readonly NodeRow[];
   readonly resources: readonly ResourceRow[];
-  /** Live migrations under way; absent if there are none. `orderedBy`: the DC then. */
+  /** Live migrations in progress. Absent if there are none. `orderedBy` is the DC that started the migration. */
   readonly moving?: readonly {
     readonly resource: string;
     readonly from: string;
     readonly to: string;
     readonly orderedBy?: string;
   }[];
-  /** What the whole cluster was told to do less than usual. */
+  /** Cluster-wide modes that restrict normal operation. */
   readonly modes?: readonly ('maintenance' | 'stop-all')[];
   readonly transition: TransitionReport;
-  /** Newest first, at most twenty. */
+  /** The last 20 fencing operations, newest first. */
   readonly fencing: readonly FencingRow[];
   /** Fail counts above 0. */
   readonly failures: readonly FailureRow[];
-  /** How the node that answers goes down by itself; absent where it has neither watchdog nor disks. */
+  /** The self-fencing state of the reporting node. Absent if it has neither a watchdog nor fencing disks. */
   readonly selfFencing?: SelfFencingReport;
-  /** Resources that ran on several nodes at once, until `cleanup` says that an operator has seen it. Times are seconds since 1970. */
+  /**
+   * Resources that were found active on several nodes at once. Listed until acknowledged with `cleanup`. Times are
+   * seconds since the Unix epoch.
+   */
   readonly ranTwice?: readonly { readonly resource: string; readonly nodes: readonly string[]; readonly at: number }[];
-  /** Resources that are blocked on a node which was not fenced, because their failure comes from the configuration. */
+  /** Resources that are blocked on a node that was not fenced, because their failure is caused by the configuration. */
   readonly withheldFencing?: readonly { readonly resource: string; readonly node: string; readonly reason: string }[];
-  /** Changes of another part of the cluster that gave way when the parts met, until the next change. `epoch`: to restore them. */
+  /**
+   * Changes made in another partition that were superseded when the partitions merged. Listed until the next change.
+   * Restoring `epoch` brings them back.
+   */
   readonly gaveWay?: { readonly epoch: number; readonly what: string };
-  /** Recipients of alerts whom the node that answers could not tell several times in a row; absent if there are none. */
+  /**
+   * Alert recipients to which the reporting node has failed to deliver several times in a row. Absent if there are
+   * none.
+   */
   readonly alertFailures?: readonly AlertFailureRow[];
-  /** Lockspaces that kernels share, for cluster file systems and volume groups; absent if there are none. */
+  /** DLM lockspaces, used by cluster file systems and shared volume groups. Absent if there are none. */
   readonly lockspaces?: readonly LockspaceRow[];
-  /** DRBD devices of which some copies are behind, by what its handlers have entered; absent if there are none. */
+  /**
+   * DRBD devices with outdated replicas, according to the constraints that DRBD's handlers have created. Absent if
+   * there are none.
+   */
   readonly outdatedCopies?: readonly OutdatedCopies[];
-  /** Why no change of the configuration can be kept now; absent: it can. */
+  /** Why configuration changes cannot be committed at the moment. Absent if they can. */
   readonly changesRefused?: string;
-  /** This cluster as one of several sites, as the node that answers sees it; absent where its file says nothing of others. */
+  /** The multi-site state as seen by the reporting node. Absent if no other sites are configured. */
   readonly site?: SiteReport;
-  /** What is wrong with the configuration, in words. */
+  /** Configuration errors and warnings. */
   readonly messages: readonly { readonly level: 'error' | 'warning'; readonly text: string }[];
-  /** Who asks is shown only what his roles allow. */
+  /** Set if the report has been filtered by the caller's ACL roles. */
   readonly isPartial?: true;
-  /** All that is wrong, the worst first. Absent in reports of earlier releases. */
+  /** All findings, most severe first. Absent in reports from earlier releases. */
   readonly troubles?: readonly Trouble[];
 }
 
 export interface SiteReport {
   readonly name: string;
-  /** This node asks and answers for the site. */
+  /** Whether this node currently represents the site. */
   readonly isActing: boolean;
-  /** The others that lend tickets, and how long ago this node has heard them: they speak where a ticket is lent. */
+  /**
+   * The other voters, and how long ago this node last heard from each. They send messages only while a ticket is
+   * leased.
+   */
   readonly voters: readonly { readonly name: string; readonly heardMsAgo?: number }[];
-  /** What this site has now, and from whom; known to the node that acts. */
+  /**
+   * The tickets that this site holds and the voters that granted them. Known only to the node that represents the site.
+   */
   readonly tickets: readonly {
     readonly id: string;
     readonly lentBy: readonly string[];
@@ -74,7 +91,7 @@ export interface SiteReport {
   }[];
 }
 
-/** What came of a test, by recipient. */
+/** The result of a test notification for one recipient. */
 export interface AlertTestRow {
   readonly alert: string;
   readonly recipient: string;
@@ -83,19 +100,22 @@ export interface AlertTestRow {
   readonly problem?: string;
 }
 
-/** `waitsFor`: why it does not change, or who needs a lock has to wait. `forMs`: how long already. */
+/** A DLM lockspace. `waitsFor` says what is blocking a membership change or lock requests, and `forMs` for how long. */
 export interface LockspaceRow {
   readonly name: string;
   readonly members: readonly string[];
   readonly waitsFor?: {
-    /** `proof`: that these nodes are off, or their return; `stop`: their kernels; `report`: their daemons' word. */
+    /**
+     * `proof`: the nodes must be fenced or return. `stop`: their kernels must stop locking. `report`: their daemons
+     * must report their state.
+     */
     readonly what: 'proof' | 'quorum' | 'stop' | 'report';
     readonly nodes: readonly string[];
     readonly forMs: number;
   };
 }
 
-/** `current`: the nodes whose data are up to date; only there may it be promoted. */
+/** `current` lists the nodes with up-to-date data. The resource can be promoted only there. */
 export interface OutdatedCopies {
   readonly resource: string;
   readonly current: readonly string[];
@@ -104,82 +124,94 @@ export interface OutdatedCopies {
 
 export interface AlertFailureRow {
   readonly alert: string;
-  /** Empty: the alert names nobody. */
+  /** Empty if the alert has no recipients. */
   readonly recipient: string;
   readonly count: number;
-  /** Milliseconds since 1970, of the last attempt. */
+  /** Time of the last attempt, in milliseconds since the Unix epoch. */
   readonly at: number;
   readonly problem: string;
 }
 
 export interface SelfFencingReport {
-  /** `countdownS`: seconds from the last feeding to the reset, where the driver tells. */
+  /** `countdownS` is the watchdog's timeout in seconds, if the driver reports it. */
   readonly watchdog?: { readonly device: string; readonly countdownS?: number };
   readonly disks: readonly DiskRow[];
 }
 
-/** One of the disks through which the node can be told to die. */
+/** A shared disk through which the node can be fenced. */
 export interface DiskRow {
   readonly disk: string;
-  /** It has been read lately. */
+  /** Whether the disk was read recently. */
   readonly isSeen: boolean;
-  /** The node's watchdog is noted on it: messages on it prove something. */
+  /**
+   * Whether the node's watchdog is recorded on the disk. Only then does a message on the disk count as successful
+   * fencing.
+   */
   readonly isArmed: boolean;
   readonly times?: { readonly watchdogS: number; readonly msgwaitS: number };
   readonly problem?: string;
 }
 
 export interface QuorumReport {
-  /** `held`: this partition may act. `uncertain`: for the moment it starts nothing. `lost`: it may not act. */
+  /**
+   * `held`: this partition may run resources. `uncertain`: it temporarily starts nothing. `lost`: it must not run
+   * resources.
+   */
   readonly state: 'held' | 'uncertain' | 'lost' | 'unknown';
   readonly reason: string;
-  /** Members have lost the configuration, and none has one: what that means, and what to do. Absent: it is not so. */
+  /** Present if members have lost their configuration and none has a copy. Explains the consequences and what to do. */
   readonly loss?: string;
-  /** Each of two nodes may act alone. */
+  /** Whether two-node mode is on, in which either node has quorum alone. */
   readonly isTwoNode?: boolean;
-  /** What votes beside the nodes. `hasVoted`: for this partition; a witness is asked only where its vote is needed. */
+  /**
+   * The quorum device. `hasVoted` says whether it votes for this partition. A witness is consulted only when its vote
+   * is needed.
+   */
   readonly device?: { readonly kind: 'arbiter' | 'disk' | 'http'; readonly hasVoted: boolean };
-  /** Settings that are allowed and dangerous, a sentence each. */
+  /** Warnings about settings that are allowed but risky, one sentence each. */
   readonly warnings?: readonly string[];
 }
 
 export interface NodeRow {
   readonly name: string;
   readonly kind: 'member' | 'remote' | 'guest';
-  /** Of a guest node: the resource that it runs in. */
+  /** For a guest node, the resource that runs its virtual machine. */
   readonly machine?: string;
   readonly state: 'online' | 'offline' | 'pending';
   readonly unclean?: true;
-  /** It is lost, and is not fenced for this much longer, because it may only be paused (`fencing-grace`). */
+  /** Time left until a lost node is fenced. The `fencing-grace` period lets a paused node return. */
   readonly graceLeftMs?: number;
   readonly standby?: true;
-  /** Nobody has ordered that standby: an operation with `on-fail=standby` has failed there. */
+  /** Set if the node is in standby because an operation with `on-fail=standby` failed on it. */
   readonly standbyByFailure?: true;
   readonly maintenance?: true;
   readonly health?: 'yellow' | 'red';
-  /** Why it cannot keep a change of the configuration: its disk is full, or fails. */
+  /** Why the node cannot store configuration changes, such as a full or failing disk. */
   readonly diskProblem?: string;
-  /** What is wrong with its state disk; absent while it is healthy. */
+  /** The problem with the node's state disk. Absent while the disk is healthy. */
   readonly disk?: { readonly state: 'slow' | 'hung' | 'failed' | 'full'; readonly description: string };
-  /** The host names that it cannot resolve, each with the error. */
+  /** The host names that the node cannot resolve, each with its error. */
   readonly dnsProblem?: string;
-  /** Why its watchdog cannot be relied on, though `fencing-watchdog-timeout` does. */
+  /** Why the node's watchdog is unreliable although `fencing-watchdog-timeout` depends on it. */
   readonly watchdogProblem?: string;
-  /** It runs, and is kept out for so long, since it was lost too often. */
+  /** Remaining quarantine of a running node that was lost too often. */
   readonly keptOutMs?: number;
-  /** It runs, in a part of the cluster that has quorum and does not let the answering node in at present. */
+  /** Set if the node is running in a quorate partition that currently refuses to admit the reporting node. */
   readonly keepsOut?: true;
-  /** It runs, and is not let in: its release does not know remote nodes, or is later than this one and not understood. */
+  /**
+   * Set if the node is running but is refused: its release is too old to support remote nodes, or is newer and
+   * incompatible.
+   */
   readonly release?: 'earlier' | 'later';
-  /** Another machine, at this address, calls itself by the node's name and has to wait. */
+  /** The address of another machine that claims this node's name and is being refused. */
   readonly claimedFrom?: string;
   readonly isDc: boolean;
-  /** Of an unclean node that is offline: whether it was lost, never seen, or left resources running. */
+  /** Why an offline node is unclean: it was lost, was never seen, or left with resources still running. */
   readonly uncleanReason?: string;
 }
 
 export interface ResourceRow {
-  /** The resource's name; with an instance number only if instances can be told apart. The same as `rsc`. */
+  /** The resource's name, with an instance number only for unique clone instances. Same as `rsc`. */
   readonly id: string;
   readonly rsc: string;
   /** `Started`, `Stopped`, `Promoted`, `Unpromoted`, `Starting`, … */
@@ -187,41 +219,50 @@ export interface ResourceRow {
   readonly nodes: readonly string[];
   readonly managed: boolean;
   readonly failed: boolean;
-  /** What is unusual: `failed`, `disabled`, `blocked`, `unmanaged`, … */
+  /** Unusual conditions: `failed`, `disabled`, `blocked`, `unmanaged`, … */
   readonly flags: readonly string[];
   /** `class:provider:type`. */
   readonly agent?: string;
-  /** The group, clone or bundle that it belongs to. */
+  /** The group, clone or bundle that contains the resource. */
   readonly within?: string;
-  /** The group in that clone. */
+  /** For a member of a cloned group, the group. */
   readonly group?: string;
-  /** Of a bundle's replica: the resources on its host that have no rows, its container and its address. */
+  /** For a bundle replica, its container and IP address resources, which have no rows of their own. */
   readonly parts?: readonly string[];
-  /** Of a bundle's replica: the primitive that runs in it, on the node that is called as the replica is. */
+  /** For a bundle replica, the primitive that runs inside it, on the guest node named after the replica. */
   readonly inside?: string;
-  /** Of a stopped resource: the ticket that it needs. With the flag `awaits-ticket`, this site is not meant to have it now. */
+  /**
+   * For a stopped resource, the ticket that it requires. The flag `awaits-ticket` means that this site is not supposed
+   * to hold the ticket now.
+   */
   readonly ticket?: string;
 }
 
 export interface TransitionReport {
-  /** `idle`: nothing is left to do, and nothing has happened since that was found. */
+  /** `idle`: the last transition left nothing to do, and nothing has changed since. */
   readonly state: 'idle' | 'busy';
-  /** What this node's controller is doing: `dc.scheduling`, `following`, … */
+  /** The state of this node's controller: `dc.scheduling`, `following`, … */
   readonly controller: string;
   readonly id?: string;
   readonly done?: number;
   readonly pending?: number;
-  /** What is being done now; told by the node that leads. */
+  /** Actions in progress, as reported by the DC. */
   readonly running?: readonly RunningAction[];
-  /** Nothing is begun before that; told by the node that leads. `until`: milliseconds since 1970. */
+  /** Why the DC is starting no actions, and until when, in milliseconds since the Unix epoch. */
   readonly waitsFor?: { readonly reason: string; readonly until: number };
-  /** Actions that have not begun, as the DC reported them within the last second or two. At most 50; absent if there are none. */
+  /**
+   * Actions that have not started, as the DC reported them within the last second or two. At most 50; absent if there
+   * are none.
+   */
   readonly waiting?: readonly WaitingAction[];
-  /** How many more actions are waiting. */
+  /** Number of waiting actions beyond those listed. */
   readonly waitingUnlisted?: number;
 }
 
-/** It waits for an operation in flight (`waitsFor`), or because of a concurrency limit or `transition-delay` (`cause`). */
+/**
+ * An action that waits for an operation in flight (`waitsFor`), or for a concurrency limit or `transition-delay`
+ * (`cause`).
+ */
 export interface WaitingAction extends RunningAction {
   readonly waitsFor?: RunningAction;
   readonly cause?: 'limit' | 'transition-delay';
@@ -242,16 +283,19 @@ export interface FencingRow {
   readonly devices: readonly string[];
   readonly originator: string;
   readonly client: string;
-  /** Milliseconds since 1970. */
+  /** Milliseconds since the Unix epoch. */
   readonly startedAt: number;
   readonly endedAt?: number;
-  /** Of one that is pending: its devices wait until then. */
+  /** For a pending operation, the time at which its delay ends. */
   readonly actsFrom?: number;
   readonly reason: string;
-  /** Why the cluster wanted it: `the stop of db failed: timed out`. Absent where a person did, or it is not known any more. */
+  /**
+   * Why the cluster requested the fencing, for example `the stop of db failed: timed out`. Absent if a user requested
+   * it or the reason is no longer known.
+   */
   readonly cause?: string;
   readonly outcome?: string;
-  /** Attempts that failed before one succeeded, a sentence each. */
+  /** Attempts that failed before one succeeded, one sentence each. */
   readonly setbacks?: readonly string[];
 }
 
@@ -262,27 +306,27 @@ export interface FailureRow {
   readonly intervalMs: number;
   /** `1000000` is INFINITY. */
   readonly count: number;
-  /** Seconds since 1970; 0 if unknown. */
+  /** Time of the last failure, in seconds since the Unix epoch. 0 if unknown. */
   readonly last: number;
-  /** What the last of them ended with: `not running`, `timed out`, `error (port 80 is in use)`. */
+  /** The result of the last failure: `not running`, `timed out`, `error (port 80 is in use)`. */
   readonly reason?: string;
 }
 
-/** Something that happened, as the log and the event stream tell it. */
+/** An event, as it appears in the log and the event stream. */
 export interface EventRow {
-  /** Grows by one with every event of this node's daemon. */
+  /** Sequence number among this daemon's events. */
   readonly number: number;
-  /** Milliseconds since 1970. */
+  /** Milliseconds since the Unix epoch. */
   readonly at: number;
   readonly level: 'error' | 'warn' | 'info' | 'debug';
   readonly subsystem: string;
-  /** Stable: `node.lost`, `dc.elected`, `resource.failed`, … */
+  /** Stable event name: `node.lost`, `dc.elected`, `resource.failed`, … */
   readonly event: string;
   readonly text: string;
   readonly fields: Readonly<Record<string, unknown>>;
 }
 
-/** One transition of the DC that answers. Times are seconds since 1970. */
+/** A transition that the queried node ran as DC. Times are seconds since the Unix epoch. */
 export interface TransitionRow {
   readonly id: string;
   readonly number: number;
@@ -297,21 +341,21 @@ export interface TransitionRow {
   readonly skipped?: number;
 }
 
-/** `GET /v1/keys`: which cluster keys this node has, never the keys. */
+/** The response to `GET /v1/keys`: ids and fingerprints of this node's cluster keys, never the keys themselves. */
 export interface KeyReport {
   readonly keys: readonly { readonly id: number; readonly print: string }[];
-  /** Id of the key that this node seals with. */
+  /** The id of the key that this node encrypts with. */
   readonly primary: number;
-  /** A change of the key that is under way. */
+  /** The key rotation in progress, if any. */
   readonly rotation?: { readonly to: number; readonly print: string; readonly without: readonly string[] };
-  /** How far each member is. */
+  /** Each member's progress in the rotation. */
   readonly members: readonly { readonly node: string; readonly stage: 'before' | 'added' | 'primary' | 'done' }[];
   readonly waitingFor: readonly string[];
-  /** What it waits for, in words. */
+  /** A description of what the rotation is waiting for. */
   readonly waiting?: string;
 }
 
-/** `GET /v1/network`: what is in force of the links and the timing. */
+/** The response to `GET /v1/network`: the link and timing settings in effect. */
 export interface NetworkReport {
   readonly links: readonly {
     readonly id: number;
@@ -324,42 +368,42 @@ export interface NetworkReport {
   readonly timing: { readonly heartbeatMs: number; readonly suspectMs: number; readonly suspectMaxMs: number };
 }
 
-/** Whether a member reaches a remote node. */
+/** The result of one member's attempt to reach a remote node. */
 export interface RemoteReach {
-  /** Why not; absent: it does. */
+  /** Why the attempt failed. Absent on success. */
   readonly problem?: string;
   readonly durationMs: number;
-  /** The member that the node obeys, and in how many milliseconds it was heard last. */
+  /** The member that holds the node's connection. `heardMs` is how long ago the node last heard from it. */
   readonly holder?: string;
   readonly heardMs?: number;
 }
 
-/** What the key file of a remote node holds: it opens no member and no other remote node. */
+/** The contents of a remote node's key file. The key gives no access to members or to other remote nodes. */
 export interface RemoteKey {
-  /** As the node's file must name the cluster. */
+  /** The cluster name to use in the remote node's configuration file. */
   readonly cluster: string;
   readonly lines: readonly string[];
 }
 
-/** What one member remembers; only what was asked for. */
+/** One member's reply to a cluster-wide query. Only the requested fields are present. */
 export interface GatheredPart {
   readonly node: string;
   readonly events?: readonly EventRow[];
-  /** Text by file name. */
+  /** File contents by name. */
   readonly files?: Readonly<Record<string, string>>;
   /** Oldest first. */
   readonly inputs?: readonly InputRow[];
   readonly input?: StoredInput;
-  /** What should be the same on all nodes, by name. */
+  /** Properties that should be identical on all nodes, by name. */
   readonly likeness?: Readonly<Record<string, string>>;
   readonly takeover?: TakeoverFacts;
   readonly remote?: RemoteReach;
   readonly console?: ConsoleNotice;
-  /** Why it cannot tell what it has. */
+  /** Why the member could not answer the query. */
   readonly problem?: string;
 }
 
-/** What all members remember. */
+/** The replies of all members to a cluster-wide query. */
 export interface Gathered {
   readonly parts: readonly GatheredPart[];
   /** Members that did not answer in time. */

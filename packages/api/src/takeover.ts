@@ -1,22 +1,22 @@
 /**
- * What a takeover of Pacemaker's cluster asks of machines. An act is data for a fixed list of deeds, never a command line: no
- * member can be made to run something else.
+ * The steps that a takeover from Pacemaker runs on each machine. A step is one of a fixed set of actions, never a
+ * command line, so the API cannot be used to run arbitrary programs on a member.
  */
 import { Type } from 'typebox';
 
-/** Of the old cluster, in the order in which they are started. */
+/** The systemd units of the old cluster, in start order. */
 export const oldUnits = ['corosync', 'corosync-qdevice', 'pacemaker'] as const;
 export type OldUnit = (typeof oldUnits)[number];
 
 export type TakeoverAct =
-  /** Keep the CIB of the old cluster and its settings, and prepare for Pacemaker's stop. `run` names this attempt. */
+  /** Saves the old cluster's CIB and settings, and prepares to stop Pacemaker. `run` identifies this attempt. */
   | { readonly type: 'save'; readonly run: string; readonly wasInMaintenance: boolean }
   | { readonly type: 'unit'; readonly unit: OldUnit; readonly to: 'running' | 'stopped' }
-  /** Which manager this machine starts when it boots; the other one is kept from starting. */
+  /** Selects the cluster manager that starts at boot, and prevents the other from starting. */
   | { readonly type: 'boot'; readonly manager: 'pacemaker' | 'systole' }
-  /** Pacemaker has the services again, or still: what was kept of it is old news from now on. */
+  /** Marks the saved state as obsolete because Pacemaker is managing the services again, or never stopped. */
   | { readonly type: 'close' }
-  /** Delete what was kept. */
+  /** Deletes the saved state. */
   | { readonly type: 'forget' };
 
 export interface TakeoverOrder {
@@ -25,45 +25,48 @@ export interface TakeoverOrder {
 }
 
 export interface TakeoverRequest {
-  /** None: the machines are only looked at. */
+  /** If empty, the request only reports the state of the machines. */
   readonly orders: readonly TakeoverOrder[];
 }
 
-/** How one machine is. */
+/** The takeover state of one machine. */
 export interface TakeoverFacts {
-  /** A takeover has begun here and is not forgotten. */
+  /** Whether a takeover has been started here and its saved state still exists. */
   readonly isOpen: boolean;
-  /** `moving`: on its way to running or stopped. */
+  /** `moving`: the unit is starting or stopping. */
   readonly units: Readonly<Record<OldUnit, 'running' | 'moving' | 'stopped'>>;
-  /** Which manager starts at boot. */
+  /** The cluster manager that starts at boot. */
   readonly boot: 'pacemaker' | 'systole';
   readonly saved?: SavedCluster;
-  /** It has booted since `saved`: what Pacemaker knew of its services is not true any more. */
+  /** Whether the machine has rebooted since `saved`. If so, Pacemaker's saved resource state is no longer valid. */
   readonly hasRebooted?: boolean;
-  /** Which parts of sbd's work its daemon does. Absent in earlier releases. */
+  /** Which of sbd's functions the daemon provides. Absent in earlier releases. */
   readonly selfFencing?: { readonly hasWatchdog: boolean; readonly hasDisks: boolean };
-  /** Why an act could not be done. */
+  /** Why a step failed. */
   readonly problem?: string;
 }
 
 export interface SavedCluster {
   readonly run: string;
-  /** Milliseconds since 1970. */
+  /** Milliseconds since the Unix epoch. */
   readonly at: number;
-  /** The whole old cluster was in maintenance before the takeover. */
+  /** Whether the old cluster was in maintenance mode before the takeover. */
   readonly wasInMaintenance: boolean;
-  /** The old cluster's units that this machine started at boot. */
+  /** The old cluster's units that were enabled at boot on this machine. */
   readonly enabled: readonly string[];
-  /** The CIB, on that machine. */
+  /** Path of the saved CIB on that machine. */
   readonly file: string;
-  /** The kernel's id of the boot in which it was kept. */
+  /** The kernel's boot id at the time of saving. */
   readonly bootId?: string;
 }
 
-/** Where distributions have sbd's settings. */
+/** Locations of sbd's settings on the various distributions. */
 export const sbdSettingsFiles = ['/etc/default/sbd', '/etc/sysconfig/sbd'] as const;
 
-/** Why a running sbd must not be stopped; undefined if it may. `textOf` reads a file, and is empty for one that is missing. */
+/**
+ * Returns why a running sbd must not be stopped, or undefined if it is safe. `textOf` reads a file and returns an empty
+ * string if it is missing.
+ */
 export function sbdStopProblem(
   textOf: (path: string) => string,
 ): { readonly text: string; readonly cure: string } | undefined {
@@ -72,8 +75,8 @@ export function sbdStopProblem(
   const name = device === '/dev/watchdog' ? 'watchdog0' : device.slice(device.lastIndexOf('/') + 1);
   if (textOf(`/sys/class/watchdog/${name}/nowayout`).trim() !== '1') return undefined;
   return {
-    text: `sbd's watchdog ${device} cannot be stopped (nowayout): it would reset the machine when sbd ends`,
-    cure: 'give its driver the option nowayout=0 in /etc/modprobe.d, and reboot one node after the other',
+    text: `sbd's watchdog ${device} cannot be stopped (nowayout): it would reset the machine when sbd exits`,
+    cure: 'set nowayout=0 for its driver in /etc/modprobe.d, then reboot the nodes one at a time',
   };
 }
 
@@ -91,7 +94,7 @@ const act = Type.Union([
   Type.Object({ type: Type.Literal('forget') }, strict),
 ]);
 
-/** At most one act for each unit of each node at a time. */
+/** A request has at most one step for each unit of each node. */
 export const takeoverSchema = Type.Object(
   {
     orders: Type.Array(Type.Object({ node: Type.String({ minLength: 1, maxLength: 64 }), act }, strict), {

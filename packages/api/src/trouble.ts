@@ -1,50 +1,53 @@
-/** What is wrong with the cluster, and what cures it: told by the daemon, the same to the shell, to pages and to alarms. */
+/**
+ * Findings about the cluster and their remedies. The daemon computes them, so the shell, the console and monitoring all
+ * show the same.
+ */
 
 /** Something an operator should act on. */
 export interface Trouble {
-  /** Stable: `resource.failed`, `node.offline`, … */
+  /** Stable identifier: `resource.failed`, `node.offline`, … */
   readonly code: string;
-  /** A note is about something that was ordered, such as standby: it is no alarm, but must not be forgotten. */
+  /** A `note` is a reminder of a deliberate state such as standby. It does not indicate a failure. */
   readonly level: 'error' | 'warning' | 'note';
   readonly text: string;
-  /** Why it is so, and what the cluster has done about it. */
+  /** The cause, and what the cluster has done in response. */
   readonly cause?: string;
-  /** Milliseconds since 1970. */
+  /** Milliseconds since the Unix epoch. */
   readonly since?: number;
-  /** What to do that no cure can do. */
+  /** Manual steps that no remedy can perform. */
   readonly advice?: string;
   readonly about: { readonly resource?: string; readonly node?: string };
-  /** The likelier first; two at most. */
+  /** At most two remedies, the more likely first. */
   readonly cures: readonly Cure[];
 }
 
 export interface Cure {
-  /** What a button says: `Clean up www on n1`. */
+  /** Button text, for example `Clean up www on n1`. */
   readonly label: string;
   readonly draft: Draft;
-  /** The same in a shell. */
+  /** The equivalent shell command. */
   readonly command: string;
 }
 
-/** Something that could be done: it is planned and shown first. */
+/** A proposed action. It is planned and shown to the user before it is applied. */
 export type Draft =
-  /** Commands of the shell that only edit the configuration: `node standby n1`, `configure primitive …`. */
+  /** Shell commands that only edit the configuration: `node standby n1`, `configure primitive …`. */
   | { readonly lines: readonly string[] }
-  /** Back to the configuration that was in force at this epoch. */
+  /** Restores the configuration of this epoch. */
   | { readonly undo: number }
   | { readonly act: 'cleanUp'; readonly resource: string; readonly node?: string }
   | { readonly act: 'testDevice'; readonly device: string }
   | { readonly act: 'fence'; readonly node: string; readonly action: 'reboot' | 'off' | 'on' }
   | { readonly act: 'confirmDown'; readonly node: string }
-  /** What was fenced of it is seen to: the status tells it no more. */
+  /** Clears the node's fencing history, which removes it from the status. */
   | { readonly act: 'forgetFencing'; readonly node: string }
-  /** Is planned, never done. */
+  /** A simulation. It can be planned but not applied. */
   | { readonly whatIf: WhatIf };
 
 export interface WhatIf {
-  /** They fall silent. */
+  /** Nodes that stop responding. */
   readonly nodesFailed?: readonly string[];
-  /** They leave in order. */
+  /** Nodes that shut down gracefully. */
   readonly nodesDown?: readonly string[];
   readonly nodesUp?: readonly string[];
 }

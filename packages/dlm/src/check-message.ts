@@ -1,10 +1,10 @@
-/** Checks that what a peer has sent is a message about locks, before it is read. */
+/** Validates lock manager messages from peers. */
 import { fail, ok, type Result } from '@systole/kernel';
 import { Ajv } from 'ajv';
 import { Type } from 'typebox';
 import { type LockMessage, lockspacesMax } from './contract.ts';
 
-/** The kernel's own limit of a lockspace's name is 64. */
+/** The kernel limits lockspace names to 64 characters. */
 const name = Type.String({ minLength: 1, maxLength: 64, pattern: '^[^/\\s]+$' });
 const text = Type.String({ maxLength: 256 });
 const whole = Type.Integer({ minimum: 0 });
@@ -51,9 +51,9 @@ const message = Type.Union([
 
 const ajv = new Ajv();
 
-/** The shape is compiled for the first message: that takes long, and most clusters share no locks. */
+/** The schema is compiled on first use, because compiling is slow and most clusters do not use the DLM. */
 export function checkLockMessage(value: unknown): Result<LockMessage, string> {
   if (ajv.validate<LockMessage>(message, value)) return ok(value);
   const [first] = ajv.errors ?? [];
-  return fail(`${first?.instancePath ?? ''} ${first?.message ?? 'is no message about locks'}`);
+  return fail(`${first?.instancePath ?? ''} ${first?.message ?? 'is not a lock manager message'}`);
 }

@@ -1,54 +1,58 @@
 /**
- * Inputs, effects and messages of the lock manager's part of a node.
+ * Inputs, effects and messages of the lock manager.
  *
- * Cluster file systems (GFS2, OCFS2) and `lvmlockd` take their locks in the kernel, in a lockspace each. The kernels find out
- * neither who takes part nor who has died: they are told. Here it is decided what they are told, and when.
+ * Cluster file systems (GFS2, OCFS2) and `lvmlockd` use the kernel's distributed lock manager (DLM), each with its own
+ * lockspace. The kernel does not track membership or detect failures itself. This package decides which membership to
+ * give it, and when.
  */
 
-/** A machine in a lockspace, from the boot in which it joined. */
+/** A machine's membership in a lockspace, valid for the boot in which it joined. */
 export interface Holder {
   readonly boot: string;
-  /** Of its daemon, when it was a member of the cluster last. */
+  /** The daemon's incarnation when the machine was last a cluster member. */
   readonly incarnation: number;
-  /** Absent: it may write. `down`: it is proven to be off. `left`: its kernel has given the lockspace up. */
+  /**
+   * Absent while the machine may still write. `down`: it is confirmed to be off. `left`: its kernel has released the
+   * lockspace.
+   */
   readonly fate?: 'down' | 'left';
 }
 
-/** What a node knows of a lockspace; what it says to others, and what its next run begins with. */
+/** A node's knowledge of a lockspace. Sent to peers, and saved for the daemon's next run. */
 export interface LockspaceRecord {
-  /** The change after which locking began last. 0: it never has. */
+  /** Number of the last completed membership change. 0 if locking has never started. */
   readonly change: number;
-  /** The newest change that was begun. */
+  /** Number of the newest membership change that was started. */
   readonly begun: number;
   readonly holders: Readonly<Record<string, Holder>>;
 }
 
-/** A machine that takes part from now on. */
+/** A member of a lockspace after a change. */
 export interface Sharer {
   readonly node: string;
   readonly boot: string;
-  /** Where its kernel speaks with the others. */
+  /** The address on which its kernel communicates with the others. */
   readonly address: string;
 }
 
-/** What the kernel waits for: a mount, or the end of one. */
+/** What the kernel is waiting to do: join for a mount, or leave for an unmount. */
 export type Want = 'join' | 'leave';
 
-/** A program's request for a lock on a part of a file (`fcntl`, `lockf`). Numbers are text: they have 64 bits. */
+/** A program's request for a POSIX byte-range lock (`fcntl`, `lockf`). The 64-bit numbers are encoded as strings. */
 export interface FileRequest {
   /** `cancel`: a signal has interrupted the owner's wait for exactly this lock. */
   readonly what: 'lock' | 'unlock' | 'query' | 'cancel';
-  /** The file's number in its file system. */
+  /** The file's inode number. */
   readonly file: string;
   readonly owner: string;
   readonly pid: number;
-  /** First and last byte. */
+  /** First byte of the range. `end` is the last byte, inclusive. */
   readonly start: string;
   readonly end: string;
   readonly isExclusive: boolean;
-  /** It waits until it can have the lock. */
+  /** Whether the request blocks until the lock is available. */
   readonly isPatient: boolean;
-  /** The owner has closed the file: all its locks there go. */
+  /** Whether the owner has closed the file, which releases all its locks on that file. */
   readonly isClose: boolean;
 }
 
@@ -64,12 +68,15 @@ interface WrittenLock {
 export type FileAnswer =
   | { readonly type: 'done' }
   | { readonly type: 'refused' }
-  /** To a cancel request: the wait has ended without the lock. After any other answer, the lock request is still answered. */
+  /**
+   * Reply to a cancel request: the wait ended without the lock. After any other reply, the original lock request still
+   * gets its own.
+   */
   | { readonly type: 'cancelled' }
-  /** To a query: this lock is in the way. */
+  /** Reply to a query: the conflicting lock. */
   | { readonly type: 'held'; readonly by: WrittenLock };
 
-/** All locks on parts of files in a lockspace. */
+/** All byte-range locks in a lockspace. */
 export interface FileTable {
   readonly space: string;
   readonly count: number;
@@ -82,23 +89,23 @@ export interface FileTable {
 
 type FileLockMessage = Extract<LockMessage, { kind: 'fileLock' }>;
 
-/** For the next run of the daemon, in this order. */
+/** A log entry from which the daemon's next run rebuilds its lock tables. */
 export type FileLockNote =
   | { readonly type: 'asked'; readonly message: FileLockMessage }
   | { readonly type: 'decided'; readonly from: string; readonly message: FileLockMessage }
   | { readonly type: 'all'; readonly tables: readonly FileTable[]; readonly asked: readonly FileLockMessage[] };
 
 export type LockMessage =
-  /** From each member of a new view, once one of them has something to say. */
+  /** Every member of a new view sends one, provided that some member uses a lockspace. */
   | {
       readonly kind: 'report';
       readonly boot: string;
       readonly address: string;
       readonly wants: Readonly<Record<string, Want>>;
-      /** Lockspaces that its kernel has. */
+      /** The lockspaces that are active in the sender's kernel. */
       readonly has: readonly string[];
       readonly spaces: Readonly<Record<string, LockspaceRecord>>;
-      /** How many requests for parts of files its tables have seen, by lockspace. */
+      /** Number of byte-range requests applied to the sender's table, by lockspace. */
       readonly fileLocks: Readonly<Record<string, number>>;
       /** Absent: the sender is an earlier release that does not understand cancel requests. */
       readonly canCancel?: boolean;
@@ -106,12 +113,12 @@ export type LockMessage =
   | { readonly kind: 'fileLock'; readonly space: string; readonly id: string; readonly request: FileRequest }
   | ({ readonly kind: 'fileTable' } & FileTable)
   | { readonly kind: 'wants'; readonly space: string; readonly want: Want }
-  /** Its kernel grants no locks of that lockspace any more until it is started again. */
+  /** The sender's kernel has stopped granting locks in this lockspace until it is restarted. */
   | {
       readonly kind: 'stopped';
       readonly space: string;
       readonly change: number;
-      /** It has the tables of locks on parts of files. */
+      /** Whether the sender has the lockspace's table of byte-range locks. */
       readonly hasFileLocks: boolean;
     };
 
@@ -121,35 +128,38 @@ export type LocksInput =
       readonly type: 'view';
       readonly members: readonly { readonly name: string; readonly incarnation: number }[];
     }
-  /** In the agreed order. */
+  /** A message delivered in total order. */
   | { readonly type: 'delivered'; readonly from: string; readonly message: unknown }
-  /** In the agreed order: the node has been off since. `incarnation`: when that was ordered; 0: none was known. */
+  /**
+   * Delivered in total order: the node has been fenced. `incarnation` is the node's when fencing was requested, or 0 if
+   * unknown.
+   */
   | { readonly type: 'fenced'; readonly node: string; readonly incarnation: number }
-  /** `unproven`: nodes that are away and may still run something. */
+  /** `unproven` lists absent nodes that are not confirmed to be down and may still run resources. */
   | { readonly type: 'facts'; readonly hasQuorum: boolean; readonly unproven: readonly string[] }
   | { readonly type: 'wanted'; readonly space: string; readonly want: Want }
-  /** A program here asks for a lock on a part of a file. `id`: like no other, for the answer. */
+  /** A local program requests a byte-range lock. `id` is unique and identifies the reply. */
   | { readonly type: 'fileLock'; readonly space: string; readonly id: string; readonly request: FileRequest }
-  /** What the effect `stopLocks` asked for is done. */
+  /** The `stopLocks` effect has completed. */
   | { readonly type: 'locksStopped'; readonly space: string; readonly change: number };
 
-/** What the kernel is told. */
+/** Instructions for the kernel. */
 export type KernelLocksEffect =
   | { readonly type: 'stopLocks'; readonly space: string; readonly change: number }
   | {
       readonly type: 'startLocks';
       readonly space: string;
       readonly members: readonly Sharer[];
-      /** Who has died in it, with their boots: their journals are to be replayed. */
+      /** Members that died, with their boot ids. Their journals must be replayed. */
       readonly died: Readonly<Record<string, string>>;
-      /** Whoever mounts here waits for it. */
+      /** Whether this node is joining, in which case a local mount is waiting for this effect. */
       readonly isNew: boolean;
     }
-  /** This node does not take part any more: whoever unmounts here may go on. */
+  /** This node has left the lockspace, so a pending unmount can complete. */
   | { readonly type: 'releaseLocks'; readonly space: string }
   | { readonly type: 'answerFileLock'; readonly id: string; readonly answer: FileAnswer }
   | { readonly type: 'saveFileLocks'; readonly note: FileLockNote }
-  /** For the next run of this daemon, until the machine boots. */
+  /** Saves the lockspaces for the daemon's next run. The record does not survive a reboot. */
   | { readonly type: 'saveLocks'; readonly spaces: Readonly<Record<string, LockspaceRecord>> };
 
 export type LocksEffect =
@@ -164,19 +174,22 @@ export type LocksEffect =
       readonly fields: Readonly<Record<string, unknown>>;
     };
 
-/** A lockspace as operators see it. */
+/** A lockspace as shown in the status. */
 export interface LockspaceStatus {
   readonly name: string;
   readonly members: readonly string[];
-  /** Absent: nothing is waited for. */
+  /** Absent if the lockspace is not waiting for anything. */
   readonly waitsFor?: LockWait;
 }
 
 export interface LockWait {
-  /** `proof`: that these nodes are off, or their return. `quorum`: nobody else. `stop`: their kernels. `report`: what they have. */
+  /**
+   * `proof`: the nodes must be fenced or return. `quorum`: this partition needs quorum. `stop`: the nodes' kernels must
+   * stop locking. `report`: the nodes must report their state.
+   */
   readonly what: 'proof' | 'quorum' | 'stop' | 'report';
   readonly nodes: readonly string[];
 }
 
-/** More lockspaces than this no node takes part in. */
+/** Maximum number of lockspaces per node. */
 export const lockspacesMax = 64;

@@ -1,8 +1,8 @@
 /**
- * Locks on parts of files that several machines have mounted. Every machine that shares a lockspace keeps the same tables, since
- * all apply the same requests in the agreed order; so a lost machine takes no locks of others with it.
+ * POSIX byte-range locks on cluster file systems. Every member of a lockspace applies the same requests in total order
+ * and so has the same table. Losing a machine therefore never loses the locks of the others.
  *
- * While somebody who shares the lockspace is away, requests wait: he might give the same lock to another.
+ * Requests are deferred while any member of the lockspace is absent, because it could grant a conflicting lock.
  */
 import type { FileAnswer, FileLockNote, FileTable, LockMessage, LocksEffect } from './contract.ts';
 import {
@@ -19,22 +19,22 @@ import {
 
 type Asked = Extract<LockMessage, { kind: 'fileLock' }>;
 
-/** After so many notes all is written anew, in their place. */
+/** Number of log entries after which the log is replaced by a snapshot. */
 const notesMax = 10_000;
 
 interface Table {
-  /** How many requests it has seen; undefined: it is not what the others have. */
+  /** Number of requests applied. Undefined if this copy is out of date. */
   count: number | undefined;
   files: Map<string, FileRanges>;
   readonly deferred: { readonly from: string; readonly message: Asked }[];
-  /** Who sends the table to those that have none. Nothing is decided before it has come. */
+  /** The member that is sending its table to those without one. No request is applied until the table arrives. */
   source: string | undefined;
 }
 
 interface FileLocksParts {
   readonly self: string;
   readonly emit: (effect: LocksEffect) => void;
-  /** All who share the lockspace are here, and agree. */
+  /** Whether all members of the lockspace are present and have agreed on its state. */
   readonly isComplete: (space: string) => boolean;
 }
 
@@ -42,10 +42,10 @@ export class FileLocks {
   #parts: FileLocksParts;
   #noted = 0;
   readonly #tables = new Map<string, Table>();
-  /** Of this machine's programs, unanswered. */
+  /** Requests from local programs that have no reply yet. */
   readonly #asked = new Map<string, Asked>();
 
-  /** `saved`: what the previous run has noted, in that order. */
+  /** @param saved The log of the previous run, in order. */
   constructor(parts: FileLocksParts, saved: readonly FileLockNote[] = []) {
     this.#parts = { ...parts, emit: () => undefined };
     for (const note of saved) this.#recall(note);
@@ -66,7 +66,7 @@ export class FileLocks {
     }
   }
 
-  /** By lockspace: how many requests each table has seen. */
+  /** Number of requests applied, by lockspace. */
   get counts(): Readonly<Record<string, number>> {
     return Object.fromEntries(
       [...this.#tables].flatMap(([space, { count }]) => (count === undefined ? [] : [[space, count] as const])),
@@ -82,12 +82,12 @@ export class FileLocks {
     this.#note({ type: 'asked', message });
   }
 
-  /** What is unanswered is asked again in each view. Twice the same changes nothing. */
+  /** Unanswered requests. They are resent in every new view, which is safe because they are idempotent. */
   get unanswered(): readonly Asked[] {
     return [...this.#asked.values()];
   }
 
-  /** Requests of a view that has ended are asked again. */
+  /** Drops the deferred requests of the old view. Their senders resend them. */
   viewChanged(): void {
     for (const table of this.#tables.values()) {
       table.deferred.length = 0;
@@ -95,7 +95,10 @@ export class FileLocks {
     }
   }
 
-  /** `counts`: of those who share the lockspace. The tables that have seen most are the newest. */
+  /**
+   * Brings the tables in sync after a view change. `counts` has each member's request count; the highest count marks
+   * the newest table.
+   */
   agreed(space: string, counts: ReadonlyMap<string, number | undefined>): void {
     const most = Math.max(...[...counts.values()].map((count) => count ?? -1));
     const newest = [...counts].flatMap(([node, count]) => (count === most ? [node] : []));
@@ -104,7 +107,7 @@ export class FileLocks {
     this.#copy(space, most < 0 ? [] : newest, newest.length === counts.size);
   }
 
-  /** Others share the lockspace from now on. `holding`: those of them that have its tables. */
+  /** Applies a new lockspace membership. `holding` lists the members that have the table. */
   membersChanged(space: string, members: readonly string[], holding: readonly string[]): void {
     if (!members.includes(this.#parts.self)) {
       this.#tables.delete(space);
@@ -120,7 +123,7 @@ export class FileLocks {
     this.#copy(space, left, left.length === members.length);
   }
 
-  /** Tables go from the first of those that have them to all others. */
+  /** Has the first member that holds the table send it to the others. */
   #copy(space: string, holding: readonly string[], isEverywhere: boolean): void {
     const table = this.#tables.get(space) ?? { count: undefined, files: new Map(), deferred: [], source: undefined };
     this.#tables.set(space, table);
@@ -157,14 +160,14 @@ export class FileLocks {
     this.run(message.space);
   }
 
-  /** Decides what has waited for others, if it may. */
+  /** Applies the deferred requests, if the table is current and all members are present. */
   run(space: string): void {
     const table = this.#tables.get(space);
     if (table === undefined || table.count === undefined || table.source !== undefined) return;
     if (table.deferred.length === 0 || !this.#parts.isComplete(space)) return;
     for (const { from, message } of table.deferred.splice(0)) {
       this.#decide(table, from, message);
-      // After the answer: what is answered twice does no harm, and what is never answered hangs.
+      // Log after replying: a duplicate reply after a restart is harmless, but a missing one hangs the program.
       this.#note({ type: 'decided', from, message });
     }
   }
@@ -183,7 +186,7 @@ export class FileLocks {
         break;
       }
       case 'unlock':
-        // Who was ended while it waited is answered no more.
+        // A process that was killed while waiting gets no reply.
         if (isClose && node === this.#parts.self)
           for (const one of ranges.waiting) if (one.node === node && one.owner === owner) this.#asked.delete(one.id);
         this.#keep(table, file, isClose ? close(ranges, wanted) : unlock(ranges, wanted, range));

@@ -1,12 +1,11 @@
 /**
- * Tells this machine's kernel who shares its locks, in step with the other members of the cluster.
+ * Keeps the kernel's lockspace membership in step with the other members of the cluster.
  *
- * | in the agreed order | follows |
- * |---|---|
- * | a new view in which somebody has a lockspace | all report what they have; from the same reports all conclude the same |
- * | a node wants to join or leave, or is proven to be off | a change: all who take part stop, say so, and start with the new members |
+ * In a new view in which any member uses a lockspace, all members report their state and derive the same result from
+ * the same reports. When a node wants to join or leave, or is confirmed to be down, a membership change follows: all
+ * participants stop locking, confirm that they have stopped, and restart with the new members.
  *
- * A node that is merely lost changes nothing: it may be back in a moment, and its kernel still has its locks.
+ * A node that is lost but not yet fenced changes nothing. It may return, and its kernel still holds its locks.
  */
 import { type Instant, type Subsystem, unreachable } from '@systole/kernel';
 import { checkLockMessage } from './check-message.ts';
@@ -26,13 +25,13 @@ import { Lockspace } from './lockspace.ts';
 
 interface LocksOptions {
   readonly self: string;
-  /** Of this machine, like no other. */
+  /** The unique id of this machine's current boot. */
   readonly boot: string;
-  /** Where the kernels of the others reach this one's. */
+  /** The address at which other kernels reach this one. */
   readonly address: () => string;
-  /** What the previous run of this daemon knew, since the machine has booted. */
+  /** The state saved by the daemon's previous run during this boot. */
   readonly saved?: Readonly<Record<string, LockspaceRecord>>;
-  /** Lockspaces that the kernel has started by then. */
+  /** Lockspaces that were already active in the kernel when the daemon started. */
   readonly has?: readonly string[];
   readonly fileLocks?: readonly FileLockNote[];
 }
@@ -44,20 +43,20 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
   readonly #boot: string;
   readonly #address: () => string;
   #spaces = new Map<string, Lockspace>();
-  /** Lockspaces that this machine's kernel has started. */
+  /** Lockspaces that are active in this machine's kernel. */
   readonly #has: Set<string>;
   /** Lockspaces that the kernel of a member has started, as far as the reports and changes of this view show. */
   #startedByMembers = new Set<string>();
   readonly #wants = new Map<string, Want>();
-  /** Changes for which this node has yet to stop, until it may. */
+  /** Membership changes for which this node must stop locking as soon as that is allowed, by lockspace. */
   readonly #toStop = new Map<string, number>();
-  /** Members of the view, by their incarnations. */
+  /** The incarnation of each member of the view. */
   #members: ReadonlyMap<string, number> = new Map();
   #reports = new Map<string, Report>();
   #hasReported = false;
-  /** Everybody has said what he has: all know the same. */
+  /** Whether all members have reported, so that all have the same state. */
   #isAgreed = false;
-  /** Who was fenced while the reports were under way. */
+  /** Fencing confirmations that arrived before all reports were in. */
   #fenced: Extract<LocksInput, { type: 'fenced' }>[] = [];
   #hasQuorum = false;
   #unproven: readonly string[] = [];
@@ -123,17 +122,17 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
     return this.#effects;
   }
 
-  /** This machine's kernel has a lockspace. */
+  /** Whether any lockspace is active in this machine's kernel. */
   get isSharing(): boolean {
     return this.#has.size > 0;
   }
 
-  /** Somebody shares locks, or wants to. */
+  /** Whether any node uses a lockspace, or this node wants to. */
   get isInUse(): boolean {
     return this.#spaces.size > 0 || this.#wants.size > 0;
   }
 
-  /** What is waited for, and for whom. */
+  /** The members of each lockspace and what it is waiting for. */
   get status(): readonly LockspaceStatus[] {
     const names = new Set([...this.#spaces.keys(), ...this.#wants.keys()]);
     return [...names].toSorted().map((name) => {
@@ -157,7 +156,7 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
     return awaited.length === 0 ? undefined : { what: 'stop', nodes: awaited };
   }
 
-  // ---- what all agree on ------------------------------------------------------------------------------------------
+  // ---- agreement ----
 
   #report(): void {
     this.#hasReported = true;
@@ -176,7 +175,7 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
   #delivered(from: string, value: unknown): void {
     const checked = checkLockMessage(value);
     if (!checked.ok) {
-      const text = `${from} says something about locks that this release does not know: ${checked.error}`;
+      const text = `${from} sent a lock manager message that this release does not understand: ${checked.error}`;
       this.#effects.push({ type: 'report', level: 'error', event: 'locks.malformed', text, fields: { from } });
       return;
     }
@@ -188,7 +187,7 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
       if (!this.#isAgreed && [...this.#members.keys()].every((node) => this.#reports.has(node))) this.#agree();
       return;
     }
-    if (!this.#isAgreed) return; // its sender's view has ended, and its report says the same
+    if (!this.#isAgreed) return; // sent in an earlier view; the sender's report has the same information
     if (message.kind === 'fileLock') {
       this.#fileLocks.requested(from, message);
       return;
@@ -217,7 +216,7 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
     return { boot: this.#reports.get(node)?.boot ?? '', incarnation: this.#members.get(node) ?? 0 };
   }
 
-  /** All members have reported. From here on the tables are the same everywhere, whatever each of them knew before. */
+  /** Merges the reports of all members. Afterwards every member has the same state, whatever it knew before. */
   #agree(): void {
     this.#isAgreed = true;
     const reports = [...this.#reports].toSorted(([a], [b]) => (a < b ? -1 : 1));
@@ -256,17 +255,23 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
     return space;
   }
 
-  /** Others may have gone on without this node: then what its kernel has is void, and a mounted file system a danger. */
+  /**
+   * Resets this node if the others have continued without it. Its locks are then invalid, and a write to a mounted file
+   * system could corrupt it.
+   */
   #checkOwn(): void {
     for (const name of this.#has) {
       const own = this.#spaces.get(name)?.holder(this.#self);
       if (own?.boot === this.#boot && own.fate === undefined) continue;
-      const reason = `the others share the locks of ${name} without this node, which they took for dead: it must not write any more`;
+      const reason = `the other nodes consider this node dead and have removed it from lockspace ${name}: it must not write any more`;
       this.#effects.push({ type: 'resetSelf', reason });
     }
   }
 
-  /** A fencing that was ordered before the node came back says nothing of the run that it is, or was, in since. */
+  /**
+   * Marks a fenced node as down, unless the fencing was requested for an earlier incarnation than the one that is
+   * known.
+   */
   #nodeFenced({ node, incarnation }: Extract<LocksInput, { type: 'fenced' }>): void {
     if ((this.#members.get(node) ?? 0) > incarnation) return;
     for (const [name, space] of this.#spaces) {
@@ -277,7 +282,7 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
     if (node === this.#self && this.#isAgreed) this.#checkOwn();
   }
 
-  // ---- what this node does ------------------------------------------------------------------------------------------
+  // ---- local actions ----
 
   #advance(name: string): void {
     const space = this.#spaces.get(name);
@@ -315,7 +320,7 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
       died: Object.fromEntries([...died].map(([node, { boot }]) => [node, boot])),
       isNew,
     });
-    const lost = died.size === 0 ? '' : `, without ${[...died.keys()].join(', ')}, proven to be off`;
+    const lost = died.size === 0 ? '' : `, without ${[...died.keys()].join(', ')}, confirmed to be down`;
     const text = `${name}: locks are shared by ${[...members.keys()].toSorted().join(', ')}${lost}`;
     this.#effects.push({ type: 'report', level: 'info', event: 'locks.started', text, fields: { space: name } });
   }
@@ -327,8 +332,8 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
   }
 
   /**
-   * Without quorum nobody changes who shares locks. Where nobody here has the lockspace yet, others who are away may have it: all
-   * of them must be known to be off.
+   * Stops locking for the pending changes that may proceed. A change requires quorum. If no present member has the
+   * lockspace yet, absent nodes might, so all of them must first be confirmed to be down.
    */
   #stopWhereAllowed(): void {
     if (!this.#hasQuorum) return;
@@ -354,8 +359,8 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
   }
 
   /**
-   * The kernel expects answers in the order of its requests. So while a member cannot cancel, the request still takes its place in
-   * that order, as a query that changes nothing.
+   * Sends a byte-range request. The kernel expects replies in request order, so if some member cannot cancel, a cancel
+   * request keeps its place in that order as a query, which changes nothing.
    */
   #sendFileRequest(message: Extract<LockMessage, { kind: 'fileLock' }>): void {
     const isUnderstood =
@@ -369,8 +374,8 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
 }
 
 /**
- * Which runs of other nodes were seen last is forgotten with the run that saw them: when all daemons were restarted, the cluster
- * does not know them either, and fences who is missing without it.
+ * Clears the incarnations in a saved record. After all daemons have restarted, the cluster no longer knows them, and
+ * fences missing nodes without an incarnation.
  */
 const forgotten = (record: LockspaceRecord): LockspaceRecord => ({
   ...record,

@@ -1,26 +1,24 @@
 /**
- * One lockspace, as all members of the cluster have it: each of them makes the same steps in the same order.
+ * The replicated state of one lockspace. All cluster members apply the same steps in the same order.
  *
- *     all who may write ──► all have stopped ──► all start, with the new members
- *
- * The kernels keep the lock table among them. So they may not go on with others before each of them has stopped, and one that
- * does not answer may still write until it is proven to be off. Until then the lockspace is left as it is: whoever needs a
- * lock that the lost node may hold waits, and all others go on.
+ * The kernels share the lock table, so none may continue with a new membership until all have stopped. A node that does
+ * not respond may still write until it is confirmed to be down. Until then the lockspace is left unchanged: requests
+ * for locks that the lost node may hold block, and all others proceed.
  */
 import type { Holder, LockspaceRecord } from './contract.ts';
 
-/** A change of the members that is under way. */
+/** A membership change in progress. */
 interface Change {
   readonly members: ReadonlyMap<string, Holder>;
   readonly stopped: Set<string>;
-  /** Who of them has the tables of locks on parts of files. */
+  /** The members that have the table of byte-range locks. */
   readonly holding: Set<string>;
 }
 
 export type Step =
-  /** All who take part must stop. */
+  /** All participants must stop locking. */
   | { readonly type: 'begun'; readonly change: number }
-  /** All have stopped. */
+  /** All participants have stopped and can restart with the new members. */
   | {
       readonly type: 'done';
       readonly members: ReadonlyMap<string, Holder>;
@@ -33,11 +31,11 @@ export class Lockspace {
   #begun = 0;
   #holders = new Map<string, Holder>();
   readonly #joining = new Map<string, Holder>();
-  /** Its members were told different things: all start anew. */
+  /** Set if the members' kernels may have different memberships, which forces a new change. */
   #isUneven = false;
   #next: Change | undefined;
 
-  /** Brings together what members know. `isUneven`: their kernels have not all seen the same changes. */
+  /** Merges the members' records. `isUneven` is true if their kernels have not all seen the same changes. */
   static agreed(records: readonly LockspaceRecord[], isUneven = false): Lockspace {
     const space = new Lockspace();
     const newest = records.reduce<LockspaceRecord | undefined>(
@@ -49,7 +47,7 @@ export class Lockspace {
     space.#begun = Math.max(...records.map(({ begun }) => begun));
     space.#isUneven = isUneven || space.#begun > space.#change;
     for (const [node, holder] of Object.entries(newest.holders)) {
-      // Older records may tell of an earlier time in which it had left.
+      // Ignore older records: they may describe an earlier period in which the node had left.
       const known = records.flatMap(({ change, holders }) => (change === newest.change ? (holders[node] ?? []) : []));
       const incarnation = Math.max(...known.map((one) => one.incarnation));
       const fate = known.find((one) => one.fate !== undefined)?.fate;
@@ -59,25 +57,25 @@ export class Lockspace {
   }
 
   /**
-   * A node that joins with the change under way counts as a holder. It may have seen the change complete, and started its
-   * kernel, although the view ended before this node saw that.
+   * The state to report and save. A node that joins with the change in progress counts as a holder: it may have seen
+   * the change complete and started its kernel, even if the view ended before this node saw that.
    */
   get record(): LockspaceRecord {
     const joining = [...this.#joining].filter(([node]) => this.#next?.members.has(node) === true);
     return { change: this.#change, begun: this.#begun, holders: Object.fromEntries([...this.#holders, ...joining]) };
   }
 
-  /** Who may write. */
+  /** The nodes that may write. */
   get live(): readonly string[] {
     return [...this.#holders].filter(([, { fate }]) => fate === undefined).map(([node]) => node);
   }
 
-  /** Who must stop before its members can change. */
+  /** The nodes that must stop before the membership can change. */
   get participants(): readonly string[] {
     return [...new Set([...this.live, ...this.#joining.keys()])];
   }
 
-  /** Who has not stopped yet for the change that is under way. */
+  /** The participants that have not yet stopped for the change in progress. */
   get awaited(): readonly string[] {
     const { stopped } = this.#next ?? {};
     return stopped === undefined ? [] : this.participants.filter((node) => !stopped.has(node));
@@ -93,18 +91,18 @@ export class Lockspace {
 
   wantsToJoin(node: string, holder: Holder): void {
     const known = this.#holders.get(node);
-    // It may be counted already, when others had begun and it had not.
+    // The node may already count as a member if the others completed the change and it did not.
     if (known !== undefined && known.fate === undefined) this.#isUneven = true;
     else this.#joining.set(node, holder);
   }
 
-  /** The node is here: it is known by this incarnation now. */
+  /** Records the current incarnation of a node that is present. */
   seen(node: string, incarnation: number): void {
     const holder = this.#holders.get(node);
     if (holder !== undefined) this.#holders.set(node, { ...holder, incarnation });
   }
 
-  /** It does not write any more. */
+  /** Records that the node can no longer write. */
   ended(node: string, fate: 'down' | 'left'): void {
     const holder = this.#holders.get(node);
     if (holder !== undefined && holder.fate === undefined) this.#holders.set(node, { ...holder, fate });
@@ -117,7 +115,7 @@ export class Lockspace {
     if (hasFileLocks) this.#next?.holding.add(node);
   }
 
-  /** The next step that follows from what is known, if there is one. */
+  /** Takes the next step of a membership change, if one is possible. */
   advance(isHere: (node: string) => boolean): Step | undefined {
     const members = new Map<string, Holder>();
     for (const node of this.live) {

@@ -1,15 +1,15 @@
 /**
- * Locks on parts of one file, as `fcntl` and `lockf` take them (POSIX.1: a process replaces its own, and others wait or are
- * refused). Plain data in and out: every member of a lockspace keeps the same.
+ * POSIX byte-range locks on one file, as taken by `fcntl` and `lockf`. A process replaces its own locks; conflicting
+ * requests from others wait or fail. The functions are pure, so every member of a lockspace computes the same result.
  */
 
-/** First and last byte, both included. */
+/** First and last byte, inclusive. */
 export interface Range {
   readonly start: bigint;
   readonly end: bigint;
 }
 
-/** Who locks: a table of open files, on a node. */
+/** The owner of a lock: a file descriptor table on a node. */
 export interface Owner {
   readonly node: string;
   readonly owner: string;
@@ -20,14 +20,14 @@ export interface RangeLock extends Range, Owner {
   readonly isExclusive: boolean;
 }
 
-/** A request that waits for others to unlock. */
+/** A request that is blocked by a conflicting lock. */
 export interface Waiting extends RangeLock {
   readonly id: string;
 }
 
 export interface FileRanges {
   readonly held: readonly RangeLock[];
-  /** In the order in which they came. */
+  /** In order of arrival. */
   readonly waiting: readonly Waiting[];
 }
 
@@ -37,11 +37,11 @@ const isSame = (a: Owner, b: Owner): boolean => a.node === b.node && a.owner ===
 
 const overlap = (a: Range, b: Range): boolean => a.start <= b.end && b.start <= a.end;
 
-/** The first lock of somebody else that is in the way. */
+/** The first lock of another owner that conflicts with `wanted`. */
 export const conflict = ({ held }: FileRanges, wanted: RangeLock): RangeLock | undefined =>
   held.find((lock) => !isSame(lock, wanted) && overlap(lock, wanted) && (lock.isExclusive || wanted.isExclusive));
 
-/** What is left of a lock without a range: up to two pieces. */
+/** Subtracts a range from a lock, which leaves up to two pieces. */
 function without(lock: RangeLock, { start, end }: Range): readonly RangeLock[] {
   if (!overlap(lock, { start, end })) return [lock];
   return [
@@ -50,7 +50,7 @@ function without(lock: RangeLock, { start, end }: Range): readonly RangeLock[] {
   ];
 }
 
-/** With this lock in place of what its owner had there. Neighbours of the same kind become one. */
+/** Adds a lock, replacing the owner's locks in that range. Adjacent locks of the same type are merged. */
 function withLock(held: readonly RangeLock[], { start, end, isExclusive, ...owner }: RangeLock): readonly RangeLock[] {
   let whole: RangeLock = { start, end, isExclusive, node: owner.node, owner: owner.owner, pid: owner.pid };
   const rest: RangeLock[] = [];
@@ -69,11 +69,11 @@ function withLock(held: readonly RangeLock[], { start, end, isExclusive, ...owne
 
 export interface Outcome {
   readonly file: FileRanges;
-  /** Requests that have waited, and have their locks now. */
+  /** Waiting requests that have now been granted. */
   readonly granted: readonly Waiting[];
 }
 
-/** Whoever waited goes on where nothing is in the way any more, the first first. */
+/** Grants the waiting requests that no longer conflict, oldest first. */
 function settled(file: FileRanges): Outcome {
   let { held } = file;
   const granted: Waiting[] = [];
@@ -86,14 +86,14 @@ function settled(file: FileRanges): Outcome {
   return { file: { held, waiting }, granted };
 }
 
-/** `isPatient`: it waits where others are in the way; else it is refused. */
+/** Requests a lock. On a conflict, a blocking request waits and any other is refused. */
 export function lock(
   file: FileRanges,
   request: Waiting,
   isPatient: boolean,
 ): Outcome & { readonly answer: 'granted' | 'refused' | 'waits' } {
   if (conflict(file, request) === undefined) {
-    // What was exclusive before may be shared now.
+    // Downgrading an exclusive lock to a shared one may unblock waiters.
     const outcome = settled({ ...file, held: withLock(file.held, request) });
     return { ...outcome, answer: 'granted' };
   }
@@ -108,7 +108,7 @@ export const unlock = (file: FileRanges, owner: Owner, range: Range): Outcome =>
     held: file.held.flatMap((one) => (isSame(one, owner) ? without(one, range) : [one])),
   });
 
-/** The request of this owner that waits for exactly this lock. */
+/** Finds this owner's waiting request for exactly this lock. */
 export const waitingFor = ({ waiting }: FileRanges, wanted: RangeLock): Waiting | undefined =>
   waiting.find(
     (one) =>
@@ -119,14 +119,14 @@ export const waitingFor = ({ waiting }: FileRanges, wanted: RangeLock): Waiting 
       one.isExclusive === wanted.isExclusive,
   );
 
-/** The owner has closed the file, or was ended while it waited. */
+/** Removes the locks and requests of an owner that has closed the file or was killed while waiting. */
 export const close = (file: FileRanges, owner: Owner): Outcome =>
   settled({
     held: file.held.filter((one) => !isSame(one, owner)),
     waiting: file.waiting.filter((one) => !isSame(one, owner)),
   });
 
-/** Those who are not among these nodes have no locks any more. */
+/** Removes the locks and requests of all nodes that are not listed. */
 export const onlyOf = (file: FileRanges, nodes: readonly string[]): Outcome =>
   settled({
     held: file.held.filter(({ node }) => nodes.includes(node)),

@@ -1,4 +1,7 @@
-/** All parts of one cluster member put together, without sockets, disks, processes or clocks: what the simulator runs. */
+/**
+ * One cluster member, assembled from its parts, without sockets, disks, processes or clocks. Both the daemon and the
+ * simulator run it.
+ */
 export {
   ArbiterConnection,
   type ArbiterConnectionEffect,

@@ -1,13 +1,13 @@
 /**
- * One cluster member: messaging, the cluster resource manager, the local resource manager and the fencer put together.
- * What one of them wants from another is handed over here; what none of them can do is an effect of the node.
+ * One cluster member: messaging, the cluster resource manager, the local resource manager and the fencer, wired
+ * together. Effects that one part addresses to another are routed here; the rest become effects of the node.
  *
- * A step takes one input to the part it is for, and then goes round: each effect that is meant for another part becomes
- * that part's next input, in the order in which they came, until all that is left is for the world. So an order that
- * arrives in a datagram leads to the start of a process in the same step.
+ * A step passes one input to its part. Each effect meant for another part is queued as that part's input, in order,
+ * until only effects for the host remain. A command that arrives in a datagram therefore starts its process in the same
+ * step.
  *
- * Messaging comes first: after a pause of the whole node its view of quorum is brought up to date before anything else
- * is looked at, so that nothing old is acted on.
+ * Messaging runs first. After a pause of the whole node, quorum is updated before any other input is handled, so that
+ * nothing acts on stale state.
  */
 import { type Cib, clusterOption, emptyCib } from '@systole/cib';
 import { Controller, mayReceive, mayRun, remoteTerm } from '@systole/crm';
@@ -63,15 +63,15 @@ import { StartedConfigurations } from './routing/started-configurations.ts';
 
 const nothingSaved = { cib: emptyCib, records: [] } as const;
 
-/** A gap between two steps longer than this is a pause of this node: messaging hears of it before anything else. */
+/** A longer gap between two steps counts as a pause of this node, and messaging is ticked before anything else. */
 const pauseMs = 150;
 
 export class ClusterNode {
   readonly startedConfigurations = new StartedConfigurations();
   readonly #start: NodeStart;
-  /** Messaging runs in this thread, and learns of a pause from the first step after it. */
+  /** Whether messaging runs in this thread, in which case it learns of a pause from the next step. */
   readonly #isLocal: boolean;
-  // The parts that decide.
+  // The state machines.
   readonly #engine: MessagingPort;
   readonly #crm: Controller;
   readonly #lrm: LocalResourceManager;
@@ -80,7 +80,7 @@ export class ClusterNode {
   readonly #network: Network;
   readonly #alerts: Alerts;
   readonly #links: RemoteLinks;
-  // Their places in the node.
+  // The routers that connect them.
   readonly #messagingRouter: MessagingRouter;
   readonly #crmRouter: CrmRouter;
   readonly #fencerRouter: FencerRouter;
@@ -92,7 +92,7 @@ export class ClusterNode {
   readonly #quorumGrace: QuorumGracePeriod;
   readonly #cleanDepartures: CleanDepartures;
   readonly #timers = new TimerTable<() => void>();
-  /** Who is told of a process's end, by its id. */
+  /** The owner of each running process, by process id. */
   readonly #processes: Map<string, ProcessOwner>;
   #lastStep: Instant;
   #isStopping = false;
@@ -287,7 +287,7 @@ export class ClusterNode {
     this.#fencerRouter.configurationChanged(emptyCib, this.#crm.cib, { isWhole: true });
   }
 
-  // ---- what others may look at ------------------------------------------------------------------------------------
+  // ---- read-only state ----
 
   get self(): string {
     return this.#start.configuration.self;
@@ -305,27 +305,27 @@ export class ClusterNode {
     return this.#fencerRouter.history;
   }
 
-  /** How alerts from this node were received last. */
+  /** The result of this node's last delivery to each alert recipient. */
   get alertResults(): readonly AlertResult[] {
     return this.#alerts.results;
   }
 
-  /** Remote nodes that are connected through this one. */
+  /** The remote nodes whose connections this node holds. */
   get heldRemotes(): readonly string[] {
     return this.#links.held;
   }
 
-  /** Locks that kernels share, and for whom they wait. */
+  /** The DLM lockspaces and what each is waiting for. */
   lockspaces(now: Instant): readonly LockspaceReport[] {
     return this.#locks.report(now);
   }
 
-  /** The local resource manager has nothing queued or in flight. */
+  /** Whether the local resource manager has nothing queued or in flight. */
   get isLocallyIdle(): boolean {
     return this.#lrm.isIdle();
   }
 
-  /** As this node's file has them. */
+  /** The quorum settings from this node's configuration file. */
   get quorumSettings(): NodeConfiguration['quorum'] {
     return this.#start.configuration.quorum;
   }
@@ -339,12 +339,12 @@ export class ClusterNode {
     return this.#engine.status(now);
   }
 
-  /** Which cluster keys this node has, and how far a change of them has come. Without the keys. */
+  /** The ids of this node's cluster keys and the progress of any rotation. Contains no key material. */
   get keyStatus(): KeyStatus {
     return this.#keys.status();
   }
 
-  /** What is in force of the links and the timing. */
+  /** The link and timing settings in effect. */
   get network(): NetworkSettings {
     return this.#network.settings;
   }
@@ -353,7 +353,8 @@ export class ClusterNode {
   queueUsage(now: Instant): readonly QueueUsage[] {
     const { logEntries, logBytes, pendingEntries: entries, pendingBytes: bytes } = this.#engine.status(now).order;
     return [
-      // What is not stable: the sequencer waits at the window, and a whole message may be under way when it fills.
+      // Unstable entries: the sequencer stops at the window, but a whole message may be in flight when the window
+      // fills.
       { queue: 'messaging log entries', count: logEntries, max: 2 * windowEntries },
       { queue: 'messaging log bytes', count: logBytes, max: windowBytes + messageBytesCeiling },
       { queue: 'messaging submissions', count: entries, max: pendingEntries },
@@ -371,19 +372,22 @@ export class ClusterNode {
   }
 
   /**
-   * Whether the watchdog may be fed: this node may act, or what it must stop is stopped. A node that has lost quorum
-   * and cannot stop its services in time is reset with them.
+   * Whether the watchdog may be fed: the node may act, or it has stopped everything that it must stop. A node that
+   * loses quorum and cannot stop its services in time is reset.
    */
   get mayFeedWatchdog(): boolean {
     return this.#quorumGrace.mayAct(this.#crm.state.quorum === 'lost') || !this.isWatchdogReliedOn;
   }
 
-  /** Something runs here, or may begin to, that others might start once they take this machine's silence for its reset. */
+  /**
+   * Whether services are running here, or about to, that peers might start elsewhere once they assume that the watchdog
+   * has reset this machine.
+   */
   get isWatchdogReliedOn(): boolean {
     return !this.isEmpty && this.#cleanDepartures.isWatchdogReliedOn(this.#crm.cib);
   }
 
-  /** Nothing runs here, and nothing is on the way. */
+  /** Whether no resource is running or starting here. */
   get isEmpty(): boolean {
     return (
       !this.#lrm.hasUnseen &&
@@ -394,35 +398,41 @@ export class ClusterNode {
     );
   }
 
-  /** A virtual machine may arrive here. What was sent before this machine started does not. */
+  /**
+   * Whether a live migration to this node may be in progress. One that started before this machine booted cannot
+   * arrive.
+   */
   get #mayReceive(): boolean {
     const { configuration, saved } = this.#start;
     return (this.#quorumGrace.hasEverHeld || !saved.hasRebooted) && mayReceive(this.#crm.cib, configuration.self);
   }
 
-  /** Whether this partition has quorum and no other can have it: with `two_node` one that is alone is not the only one. */
+  /**
+   * Whether this partition has quorum and no other partition can have it too. That is not the case for a lone node with
+   * `two_node`.
+   */
   get isQuorumExclusive(): boolean {
     const isAlone = (this.#messagingRouter.view?.members.length ?? 0) < 2;
     const { quorum, outdatedQuorumMs = 0 } = this.#start.configuration;
     return this.#crm.state.quorum === 'held' && outdatedQuorumMs === 0 && !(quorum.twoNode === true && isAlone);
   }
 
-  /** Members have ordered the fencing of this node lately, and may soon take it for reset. */
+  /** Whether members have recently requested this node's fencing and may soon assume that it has reset. */
   get isBeingFenced(): boolean {
     return this.#fencer.isTarget;
   }
 
-  // ---- stepping ---------------------------------------------------------------------------------------------------
+  // ---- stepping ----
 
-  /** When `step({ type: 'tick' })` is due at the latest. */
+  /** The latest time at which `step({ type: 'tick' })` must be called. */
   wakeAt(): Instant {
-    if (this.#hasStopped) return Number.MAX_SAFE_INTEGER as Instant; // nothing is due any more (simulator, seed 6027)
+    if (this.#hasStopped) return Number.MAX_SAFE_INTEGER as Instant; // a stopped node must not ask for another tick
     const timer = this.#timers.next();
     const engine = this.#engine.wakeAt();
     return timer === undefined || engine < timer ? engine : timer;
   }
 
-  /** A tick at this time needs none of the datagrams that can wait. */
+  /** Whether a tick at this time can run without first reading the non-urgent datagrams. */
   isHeartbeatPrepared(now: Instant): boolean {
     return this.#engine.isHeartbeatPrepared(now);
   }
@@ -571,19 +581,19 @@ export class ClusterNode {
     else if (owner !== undefined) this.#work.push({ for: owner, input });
   }
 
-  // ---- the end ----------------------------------------------------------------------------------------------------
+  // ---- shutdown ----
 
   /**
-   * The operator does not want to wait. With services running here, leaving in order would let the others start second copies:
-   * then this node stops without leaving, and is fenced like any that is lost.
+   * Handles a second stop signal. If services are still running, leaving cleanly would let the others start second
+   * copies. The node then stops without leaving and is fenced like any lost node.
    */
   #leaveAtOnce(): void {
     if (this.isEmpty)
-      this.#work.push({ for: 'messaging', input: { type: 'leave', reason: 'second stop signal: leaving at once' } });
+      this.#work.push({ for: 'messaging', input: { type: 'leave', reason: 'second stop signal: leaving immediately' } });
     else
       this.#context.stop(
         1,
-        'second stop signal while resources run here: stopping now; the other nodes will fence this one',
+        'second stop signal while resources are running here: stopping now; the other nodes will fence this one',
       );
   }
 

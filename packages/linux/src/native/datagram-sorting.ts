@@ -1,8 +1,8 @@
 /**
- * Has the kernel sort a socket's datagrams: those whose header says that they can wait go to a second socket, which nobody
- * waits for. So they wake no thread; whoever wakes for something else reads them then.
+ * Has the kernel route non-urgent datagrams to a second socket that no thread polls. They cause no wake-up, and are
+ * read when the thread next wakes for another reason.
  *
- * The kernel looks at the first four bytes, with a program of its packet filter's old kind, which needs no rights.
+ * The kernel classifies datagrams by their first four bytes with a classic BPF program, which needs no privileges.
  */
 import { patientBeginning } from '@systole/messaging';
 import type { Call, Koffi, Library } from './library.ts';
@@ -12,10 +12,13 @@ const socketLevel = 1;
 const sharedPort = 15;
 const filterDatagrams = 26;
 const chooseSocket = 51;
-/** Of a group each socket gets a copy of each datagram, and drops what its filter says; that one sees UDP's header too. */
+/**
+ * With multicast, both sockets get a copy of every datagram and each filters its own. Socket filters see the UDP header
+ * too.
+ */
 const udpHeaderBytes = 8;
 
-/** From <linux/filter.h>: what an instruction does, how many it skips if so and if not, and its number. */
+/** `struct sock_filter` from <linux/filter.h>: opcode, jump offsets if true and if false, and operand. */
 type Instruction = readonly [operation: number, ifSo: number, ifNot: number, value: number];
 const loadWord = 0x20;
 const skipUnlessEqual = 0x15;
@@ -30,11 +33,14 @@ const byPatience = (at: number, patient: number, others: number): readonly Instr
 ];
 
 export interface DatagramSorting {
-  /** `second` gets what can wait of what comes to the group, `first` the rest. False: the kernel does not do that. */
+  /**
+   * Routes non-urgent multicast datagrams to `second` and the rest to `first`. Returns false if the kernel does not
+   * support it.
+   */
   readonly sortGroup: (first: number, second: number) => boolean;
-  /** Lets `first` share its address with a second socket, to be bound to it after this. */
+  /** Sets SO_REUSEPORT on `first`, so that a second socket can then bind to the same address. */
   readonly share: (first: number) => boolean;
-  /** The same as `sortGroup`, where the second shares an address of this machine with the first. */
+  /** Like `sortGroup`, for two sockets that share a unicast address. */
   readonly sortShared: (second: number) => boolean;
 }
 

@@ -1,8 +1,10 @@
 /**
- * Waits in the kernel until this thread's event loop has something to read, through the optional package koffi. To be woken by a
- * timer of Node costs three times as much: the loop's round and Node's lists of timers are code that no cache holds any more.
+ * Blocks in `poll` until this thread's event loop has something to read. Requires the optional package koffi. A wake-up
+ * by a Node timer costs three times as much, because the code of the event loop and the timer lists is no longer in the
+ * CPU cache.
  *
- * The event loop stands meanwhile. Sockets, files and messages of other threads end the wait; timers and promises do not.
+ * The event loop does not run during the wait. Sockets, files and messages from other threads end it; timers and
+ * promises do not.
  */
 import process from 'node:process';
 import { type Call, callC, type Native } from './library.ts';
@@ -11,16 +13,16 @@ import { type Call, callC, type Native } from './library.ts';
 const readable = 1;
 
 export interface EventLoop {
-  /** Asked in a timer's callback: whether no other timer waits, but for those that would not keep the thread alive. */
+  /** Whether no other timer is pending, ignoring unreferenced ones. Must be called from a timer callback. */
   readonly hasNoOtherTimer: () => boolean;
-  /** Answers with whether nothing has come in so many milliseconds. */
+  /** Blocks for up to `ms`. Returns true if no event arrived. */
   readonly staysIdle: (ms: number) => boolean;
 }
 
 const hasNoOtherTimer = (): boolean =>
   process.getActiveResourcesInfo().filter((kind) => kind === 'Timeout' || kind === 'Immediate').length <= 1;
 
-/** That of the calling thread, or why it cannot be waited for here. */
+/** Returns the calling thread's event loop, or the reason why it cannot be polled. */
 export const eventLoop = (): Promise<Native<EventLoop>> =>
   callC((node, koffi) => {
     const loopOf: Call = node.func('int napi_get_uv_event_loop(void *, _Out_ void **)');
@@ -28,7 +30,7 @@ export const eventLoop = (): Promise<Native<EventLoop>> =>
     const poll: Call = node.func('int poll(void *, unsigned long, int)');
     const loop: unknown[] = [null];
     const file = loopOf(koffi.node.env, loop) === 0 ? fileOf(loop[0]) : -1;
-    if (file < 0) throw new Error('the event loop cannot be waited for');
+    if (file < 0) throw new Error('the event loop cannot be polled');
     const watched = new Uint8Array(8); // struct pollfd
     new Int32Array(watched.buffer)[0] = file;
     new Int16Array(watched.buffer)[2] = readable;

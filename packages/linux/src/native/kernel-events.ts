@@ -1,6 +1,6 @@
 /**
- * The kernel's word that a process has ended, or that addresses or mounts are others now, through the optional package koffi.
- * Node can wait for none of these. One thread of its pool waits for all of them at once, and costs nothing while it does.
+ * Kernel notifications of process exits and of changes to addresses and mounts, none of which Node exposes. Requires
+ * the optional package koffi. One thread of Node's pool waits for all of them in `epoll_wait`, at no CPU cost.
  */
 import { close as closeAside, closeSync, openSync } from 'node:fs';
 import process from 'node:process';
@@ -15,28 +15,34 @@ const readable = 1;
 const priority = 2;
 const openProcess = 434;
 
-/** One call brings so many; the next brings the rest. */
+/** Maximum number of events per `epoll_wait` call. */
 const eventsMax = 64;
-/** The structure is packed on this processor only. */
+/** `struct epoll_event` is packed only on x86-64. */
 const [eventBytes, dataAt] = process.arch === 'x64' ? [12, 4] : [16, 8];
-/** A signal may end a wait early; should it fail for good, the daemon is not kept busy by it. */
+/**
+ * Delay before retrying a failed wait. A signal can interrupt the wait, and a permanent failure must not cause a busy
+ * loop.
+ */
 const waitAgainMs = 100;
 
 export interface KernelEvents {
-  /** Tells once that a process has ended. False: there is no such process. */
+  /** Calls `ended` once when the process exits. Returns false if the process does not exist. */
   readonly onEnd: (pid: number, ended: () => void) => boolean;
-  /** Tells of every change of links and addresses. @throws Error where there is no such socket. */
+  /** Calls `changed` on every change of interfaces or addresses. @throws Error if netlink is unavailable. */
   readonly onNetworkChange: (changed: () => void) => void;
   readonly onMountChange: (changed: () => void) => void;
-  /** Tells that an open file can be read, again and again until it was. It stays open until the program ends. */
+  /**
+   * Calls back whenever the file descriptor is readable (level-triggered). The descriptor must stay open until the
+   * process exits.
+   */
   readonly onReadable: (file: number, tell: () => void) => void;
   readonly close: () => void;
 }
 
-/** These events, or why they are not to be had here. */
+/** Returns the kernel event source, or the reason why it is unavailable. */
 export const kernelEvents = (): Promise<Native<KernelEvents>> => callC(listenThrough);
 
-/** @throws Error where the system does not know these events. */
+/** @throws Error if the kernel lacks a required system call. */
 function listenThrough(c: Library, koffi: Koffi): KernelEvents {
   mustBeUsualLayout(koffi);
   const system: Call = c.func('long syscall(long, int, uint32_t)');
@@ -45,19 +51,19 @@ function listenThrough(c: Library, koffi: Koffi): KernelEvents {
   const control: Call = c.func('int epoll_ctl(int, int, int, void *)');
   const wait = c.func('int epoll_wait(int, void *, int, int)');
   const must = (result: number, what: string): number => {
-    if (result < 0) throw new Error(`the system gives no ${what}`);
+    if (result < 0) throw new Error(`the system does not provide ${what}`);
     return result;
   };
 
-  const self = must(system(openProcess, process.pid, 0), 'events of processes');
+  const self = must(system(openProcess, process.pid, 0), 'process file descriptors');
   closeSync(self);
-  const epoll = must((c.func('int epoll_create1(int)') as Call)(closeOnExec), 'file for events');
+  const epoll = must((c.func('int epoll_create1(int)') as Call)(closeOnExec), 'an epoll instance');
   const heard = new Map<number, () => void>();
   const listen = (file: number, events: number, tell: () => void): void => {
     const event = new DataView(new ArrayBuffer(eventBytes));
     event.setUint32(0, events, true);
     event.setUint32(dataAt, file, true);
-    must(control(epoll, add, file, new Uint8Array(event.buffer)), 'event of this kind');
+    must(control(epoll, add, file, new Uint8Array(event.buffer)), 'events for this file descriptor');
     heard.set(file, tell);
   };
 
@@ -76,8 +82,8 @@ function listenThrough(c: Library, koffi: Koffi): KernelEvents {
     });
   };
 
-  // Node waits for its pool when it exits: this ends the wait.
-  const end = must(createEventFile(0, closeOnExec), 'file for its own events');
+  // Node waits for its thread pool on exit, so an eventfd is used to interrupt the wait.
+  const end = must(createEventFile(0, closeOnExec), 'an eventfd');
   listen(end, readable, () => undefined);
   const close = (): void => {
     if (isClosed) return;

@@ -1,10 +1,9 @@
 /**
- * Starts programs by the C library's posix_spawn, through the optional package koffi. The new program borrows the daemon's
- * memory until it has replaced itself, so its start costs the same however large the daemon is; why that matters is in
- * `launch.ts`.
+ * Starts programs with `posix_spawn`. Requires the optional package koffi. The child shares the daemon's memory until
+ * it calls exec, so the cost does not depend on the daemon's size. `processes/launch.ts` explains why that matters.
  *
- * The kernel's signal that a child has ended (SIGCHLD) reaches Node's own watcher too; each asks for the processes that it has
- * started, and for no others. One signal may stand for several ends.
+ * Node's own handler also receives SIGCHLD. Each handler reaps only the processes that it started. One signal may cover
+ * several exits.
  */
 import { constants } from 'node:os';
 import { Socket } from 'node:net';
@@ -16,18 +15,18 @@ import { type Call, callC, type Native } from './library.ts';
 /** From <fcntl.h>, <spawn.h> and <sys/wait.h> of Linux and glibc. */
 const readWrite = 2;
 const closeOnExec = 0o2000000;
-const spawnFlags = 0x04 | 0x08 | 0x80; // default signal handling, no signal blocked, a session of its own
+const spawnFlags = 0x04 | 0x08 | 0x80; // default signal handling, no blocked signals, new session
 const doNotWait = 1;
 const setFlags = 4;
 const neverWaits = 0o4000;
 /** From <sys/resource.h>. */
 const openFiles = 7;
 /**
- * So many files may be open in a program unless it asks for more. Node takes all that the system allows for itself, and what
- * it starts would inherit that: programs that close every possible file would be busy for minutes.
+ * The limit of open files for child processes. Node raises its own limit to the maximum, and a child that inherited it
+ * and closed every possible descriptor would take minutes.
  */
 const openFilesUsual = 1024n;
-/** More than the C library's structures and sets of signals take: 80, 336 and 128 bytes. */
+/** Large enough for the C library's attribute, file action and signal set structures (336, 80 and 128 bytes). */
 const structureBytes = 512;
 
 interface SpawnCalls {
@@ -48,9 +47,9 @@ interface SpawnCalls {
   readonly limit: Call;
 }
 
-/** The fast way, or why it is not to be had here. */
+/** Returns the `posix_spawn` launcher, or the reason why it is unavailable. */
 export async function nativeLaunch(): Promise<Native<Launch>> {
-  if (!isMainThread) return { problem: 'only the main thread hears of ended processes' };
+  if (!isMainThread) return { problem: 'only the main thread receives SIGCHLD' };
   return callC((c) => launchBy(declareSpawn((declaration) => c.func(declaration))));
 }
 
@@ -88,18 +87,18 @@ function launchBy(c: SpawnCalls): Launch {
       if (answer === 0) continue;
       running.delete(pid);
       ended(
-        answer === pid ? endOf(status[0] ?? 0) : { type: 'notStarted', code: 'ECHILD', message: 'its end is lost' },
+        answer === pid ? endOf(status[0] ?? 0) : { type: 'notStarted', code: 'ECHILD', message: 'its exit status was lost' },
       );
     }
   });
 
   return (program, ended) => {
-    if (!program.path.includes('/')) return launchByFork(program, ended); // to be looked for
+    if (!program.path.includes('/')) return launchByFork(program, ended); // needs a PATH search
     const argv = [program.path, ...program.arguments];
     const environment = Object.entries(program.environment).map(([name, value]) => `${name}=${value}`);
     const impossible = [...argv, ...environment].find((word) => word.includes('\0'));
     if (impossible !== undefined) {
-      return notStarted(ended, 'ERR_INVALID_ARG_VALUE', `a NUL in ${JSON.stringify(impossible)}`);
+      return notStarted(ended, 'ERR_INVALID_ARG_VALUE', `NUL character in ${JSON.stringify(impossible)}`);
     }
     const opened: number[] = [];
     const actions = Buffer.alloc(structureBytes);
@@ -108,7 +107,7 @@ function launchBy(c: SpawnCalls): Launch {
     try {
       const pipe = (): readonly [number, number] => {
         const ends = [-1, -1];
-        if (c.pipe2(ends, closeOnExec) !== 0) throw new Error('no pipe is to be had: too many files are open');
+        if (c.pipe2(ends, closeOnExec) !== 0) throw new Error('cannot create a pipe: too many open files');
         opened.push(...ends);
         return ends as [number, number];
       };
@@ -125,9 +124,9 @@ function launchBy(c: SpawnCalls): Launch {
       c.attributesMask(attributes, Buffer.alloc(structureBytes));
       c.attributesFlags(attributes, spawnFlags);
       const pid = [0];
-      // null: C's lists end so.
+      // C arrays of strings end with a null pointer.
       const failure = c.spawn(pid, program.path, actions, attributes, [...argv, null], [...environment, null]);
-      // A script that does not name its interpreter: the shell is meant, and Node tries it.
+      // A script without a shebang line is meant for the shell. Node's launcher handles that case.
       if (failure === constants.errno.ENOEXEC) return launchByFork(program, ended);
       if (failure !== 0) {
         const code = getSystemErrorName(-failure);
@@ -152,11 +151,14 @@ function launchBy(c: SpawnCalls): Launch {
   };
 }
 
-/** A pipe holds so much; who writes more at once than can be read is listened to. */
+/** Maximum number of reads when draining a pipe. If there is more output, the caller switches to a stream. */
 const readingsMax = 16;
 const room = Buffer.allocUnsafeSlow(65_536);
 
-/** Most agents are over before anybody would have listened. A socket of Node for each pipe costs more than reading it once. */
+/**
+ * Wraps an output pipe. Most agents exit quickly, and reading the pipe once afterwards is cheaper than creating a Node
+ * socket for it.
+ */
 function outputOf(c: SpawnCalls, pipe: number): Output {
   return {
     listen: () => new Socket({ fd: pipe, readable: true, writable: false }),
@@ -176,7 +178,7 @@ function outputOf(c: SpawnCalls, pipe: number): Output {
   };
 }
 
-/** What waitpid says of a process that is no more. */
+/** Decodes a `waitpid` status. */
 function endOf(status: number): ProgramEnd {
   const signal = status & 0x7f;
   if (signal === 0) return { type: 'exited', code: (status >> 8) & 0xff };

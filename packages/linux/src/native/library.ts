@@ -1,6 +1,6 @@
 /**
- * C functions, through the optional package koffi. All calls of C are declared by way of this file, so that a missing koffi, or a
- * library without one of the functions, looks the same everywhere: `problem` says why, and the caller does without.
+ * Loads C libraries through the optional package koffi. Every C call is declared through this file, so a missing koffi
+ * or a missing function is handled the same way everywhere: `problem` gives the reason, and the caller falls back.
  */
 import { endianness } from 'node:os';
 import process from 'node:process';
@@ -12,12 +12,15 @@ export type Call = (...values: readonly unknown[]) => number;
 export type Koffi = typeof koffi;
 export type Library = ReturnType<Koffi['load']>;
 
-/** What was made of C's functions, or why they are not to be had here. */
+/** Either an interface built on C functions, or the reason why it is unavailable. */
 export type Native<T> =
   | { readonly calls: T; readonly problem?: undefined }
   | { readonly calls?: undefined; readonly problem: string };
 
-/** `declare` declares functions of a library, makes something of them, and may throw. `null`: what Node itself contains. */
+/**
+ * Loads a library and calls `declare`, which declares its functions and may throw. A `library` of null means the Node
+ * executable itself.
+ */
 export async function callC<T>(
   declare: (c: Library, koffi: Koffi) => T,
   library: string | null = 'libc.so.6',
@@ -30,7 +33,7 @@ export async function callC<T>(
   }
 }
 
-/** For structures that are laid out by hand. @throws Error on a machine where they would be others. */
+/** Guards code that lays out C structures manually. @throws Error unless the machine is 64-bit and little-endian. */
 export function mustBeUsualLayout(koffi: Koffi): void {
-  if (koffi.sizeof('void *') !== 8 || endianness() !== 'LE') throw new Error(`not made for ${process.arch}`);
+  if (koffi.sizeof('void *') !== 8 || endianness() !== 'LE') throw new Error(`unsupported architecture: ${process.arch}`);
 }

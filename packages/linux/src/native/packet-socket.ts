@@ -1,9 +1,9 @@
 /**
- * Sockets that send and hear what is below IP (AF_PACKET), through the optional package koffi: Node has none. The kernel
- * writes the link's own header, so that Ethernet, VLANs, bonds, bridges and InfiniBand are served alike.
+ * Link-layer sockets (AF_PACKET), which Node lacks. Requires the optional package koffi. The kernel writes the
+ * link-layer header, so the same code works on Ethernet, VLANs, bonds, bridges and InfiniBand.
  *
- * Closing one waits for the kernel's readers, which takes milliseconds: the one for sending stays open, and the others are
- * closed by Node's helper threads.
+ * Closing a packet socket blocks for milliseconds. The sending socket therefore stays open, and listening sockets are
+ * closed in Node's thread pool.
  */
 import { close as closeAside } from 'node:fs';
 import { getSystemErrorName } from 'node:util';
@@ -11,27 +11,30 @@ import { type Call, callC, type Koffi, type Library, mustBeUsualLayout, type Nat
 
 /** From <sys/socket.h> and <linux/if_packet.h>. */
 const packetFamily = 17;
-const datagramSocket = 2 | 0o4000 | 0o2000000; // does not wait, and is closed in children
+const datagramSocket = 2 | 0o4000 | 0o2000000; // SOCK_NONBLOCK, SOCK_CLOEXEC
 const socketLevel = 1;
 const attachFilter = 26;
 const doNotWait = 0x40;
 
 const packetBytesMax = 2048;
-/** So many are read at once; a flood is not followed for longer. */
+/** Maximum number of packets read per call, so that a flood cannot block the thread. */
 const packetsMax = 256;
 
-/** One instruction of the kernel's packet filter: operation, jump if true, jump if false, operand. */
+/** One classic BPF instruction: opcode, jump offsets if true and if false, and operand. */
 export type FilterStep = readonly [code: number, ifTrue: number, ifFalse: number, operand: number];
 
 export interface PacketSockets {
-  /** @throws Error with the system's reason. */
+  /** @throws Error with the system's error code. */
   readonly send: (packet: Uint8Array, to: { interface: number; protocol: number; hardware: Uint8Array }) => void;
-  /** Hears a protocol on an interface, what the filter lets through. @throws Error with the system's reason. */
+  /**
+   * Receives the packets of one protocol on one interface that pass the filter. @throws Error with the system's error
+   * code.
+   */
   readonly listen: (on: { interface: number; protocol: number }, filter: readonly FilterStep[]) => PacketListener;
 }
 
 interface PacketListener {
-  /** What has arrived since the last time. */
+  /** Returns the packets that have arrived since the last call. */
   readonly receive: () => readonly Uint8Array[];
   readonly close: () => void;
 }
@@ -48,10 +51,10 @@ function linkAddress(interfaceIndex: number, protocol: number, hardware: Uint8Ar
   return bytes;
 }
 
-/** These sockets, or why they are not to be had here. */
+/** Returns the packet socket interface, or the reason why it is unavailable. */
 export const packetSockets = (): Promise<Native<PacketSockets>> => callC(declareSockets);
 
-/** @throws Error where the system gives no such sockets. */
+/** @throws Error if packet sockets cannot be opened. */
 function declareSockets(c: Library, koffi: Koffi): PacketSockets {
   mustBeUsualLayout(koffi);
   const socket: Call = c.func('int socket(int, int, int)');
@@ -65,13 +68,13 @@ function declareSockets(c: Library, koffi: Koffi): PacketSockets {
     const code = getSystemErrorName(-koffi.errno());
     throw Object.assign(new Error(`${what}: ${code}`), { code });
   };
-  const open = (): number => must(socket(packetFamily, datagramSocket, 0), 'no socket for packets');
+  const open = (): number => must(socket(packetFamily, datagramSocket, 0), 'cannot open a packet socket');
 
   const sender = open();
   return {
     send: (packet, to) => {
       const address = linkAddress(to.interface, to.protocol, to.hardware);
-      must(sendTo(sender, packet, packet.length, 0, address, address.length), 'a packet was not sent');
+      must(sendTo(sender, packet, packet.length, 0, address, address.length), 'cannot send a packet');
     },
     listen: (on, filter) => {
       const fd = open();
@@ -87,9 +90,9 @@ function declareSockets(c: Library, koffi: Koffi): PacketSockets {
         const program = new DataView(new ArrayBuffer(16));
         program.setUint16(0, filter.length, true);
         program.setBigUint64(8, koffi.address(new Uint8Array(steps.buffer)), true);
-        must(setOption(fd, socketLevel, attachFilter, new Uint8Array(program.buffer), 16), 'no filter for packets');
+        must(setOption(fd, socketLevel, attachFilter, new Uint8Array(program.buffer), 16), 'cannot attach a packet filter');
         const address = linkAddress(on.interface, on.protocol, new Uint8Array());
-        must(bind(fd, address, address.length), 'packets cannot be heard');
+        must(bind(fd, address, address.length), 'cannot bind the packet socket');
       } catch (error) {
         close();
         throw error;

@@ -1,21 +1,25 @@
-/** Whether a password is right, by the rules of this machine (PAM). It may take seconds, and holds up the process that asks. */
+/** Verifies passwords with PAM. A check can take seconds and blocks the calling process. */
 import { callC, type Call, type Native } from './library.ts';
 
 /** From <security/pam_appl.h>. */
 const silent = 0x8000;
 const noEmptyPassword = 0x0001;
 const success = 0;
-/** PAM_AUTH_ERR and PAM_USER_UNKNOWN: which of them is nobody's business. */
+/** PAM_AUTH_ERR and PAM_USER_UNKNOWN. They get the same message, so that it does not reveal which users exist. */
 const wrong: readonly number[] = [7, 10];
 const conversationFailed = 19;
 const remoteHostItem = 4;
 const promptHidden = 1;
 const promptShown = 2;
-/** `struct pam_response` has a text and a number that nobody uses; `struct pam_message` begins with its style. */
+/**
+ * Size of `struct pam_response`: a string pointer and an unused integer. `struct pam_message` starts with its style.
+ */
 const responseBytes = 16;
 const pointerBytes = 8;
 
-/** Answers with what PAM says where it refuses. `from`: the client's address, for rules such as those of pam_access. */
+/**
+ * Returns PAM's error message, or undefined on success. `from` is the client's address, for modules such as pam_access.
+ */
 export type CheckPassword = (service: string, user: string, password: string, from: string) => string | undefined;
 
 export const pamLibrary = 'libpam.so.0';
@@ -23,7 +27,7 @@ export const pamLibrary = 'libpam.so.0';
 export const passwordCheck = (): Promise<Native<CheckPassword>> =>
   callC((pam, koffi) => {
     const c = koffi.load('libc.so.6');
-    // PAM frees what it is answered.
+    // PAM frees the responses, so they must come from the C allocator.
     const allocate = c.func('void *calloc(size_t, size_t)');
     const copy = c.func('void *strdup(const char *)');
     const conversation = koffi.proto('int systole_conversation(int, void *, void *, void *)');
@@ -51,7 +55,7 @@ export const passwordCheck = (): Promise<Native<CheckPassword>> =>
       const handles: unknown[] = [null];
       try {
         let code = start(service, user, { conv, data: null }, handles) as number;
-        if (code !== success) return `PAM does not begin (${code})`;
+        if (code !== success) return `pam_start failed (${code})`;
         const [handle] = handles;
         code = setItem(handle, remoteHostItem, from) as number;
         if (code === success) code = authenticate(handle, silent | noEmptyPassword);

@@ -1,8 +1,9 @@
 /**
- * Corosync's libraries, through the optional package koffi: `libcpg` for process groups, `libcmap` for what is configured.
+ * Bindings for Corosync's libraries: `libcpg` for process groups and `libcmap` for its configuration. Requires the
+ * optional package koffi.
  *
- * These calls may wait for as long as Corosync stands still, so only a process that has nothing else to do makes them
- * (`host/corosync`).
+ * These calls block for as long as Corosync is stalled, so they are made only in a dedicated process
+ * (`daemon/src/host/corosync`).
  */
 import type { GroupMember, GroupNews } from '@systole/messaging';
 import { errorText } from '../system/error-text.ts';
@@ -17,50 +18,52 @@ const addressBytes = 12;
 const groupNameMax = 128;
 const readable = 1;
 
-/** Corosync's library lays a message of a megabyte on the stack; koffi gives one as large only when told to. */
+/** Corosync's library puts a 1 MB message on the stack, which exceeds koffi's default stack size. */
 const stackBytes = 8 * 1024 * 1024;
 const machinesMax = 64;
 
-/** A machine in Corosync's configuration. */
+/** A node in Corosync's configuration. */
 interface ConfiguredMachine {
   readonly machine: number;
-  /** Absent: it has none there. */
+  /** Absent if the configuration does not name the node. */
   readonly name?: string;
   readonly address?: string;
 }
 
 export interface CorosyncFacts {
   readonly machines: readonly ConfiguredMachine[];
-  /** After so long without its token a ring is another one, at the latest. */
+  /** The longest time for which a ring can survive without its token: the token timeout plus the consensus timeout. */
   readonly ringStandsMs: number;
 }
 
-/** What is heard while `read` is under way. */
+/** An event delivered during `read`. */
 type GroupEvent = Extract<GroupNews, { type: 'members' | 'message' }>;
 
 export interface GroupConnection {
   readonly self: GroupMember;
   readonly file: number;
-  /** False: Corosync has no room, and the message has to be given again. @throws Error when it has ended. */
+  /**
+   * Returns false if Corosync's queue is full and the message must be retried. @throws Error if Corosync has exited.
+   */
   readonly send: (message: Uint8Array) => boolean;
-  /** Hands over all that is there. @throws Error when Corosync has ended. */
+  /** Dispatches all pending events. @throws Error if Corosync has exited. */
   readonly read: () => void;
 }
 
 export interface ProcessGroupLibrary {
-  /** Undefined: Corosync does not run. @throws Error where it refuses. */
+  /** Returns undefined if Corosync is not running. @throws Error if Corosync rejects the request. */
   readonly join: (group: string, heard: (news: GroupEvent) => void) => GroupConnection | undefined;
   readonly facts: () => CorosyncFacts;
-  /** Waits until one of the files can be read, or so long; answers which. */
+  /** Blocks for up to `ms` until a file descriptor is readable, and returns those that are. */
   readonly wait: (files: readonly number[], ms: number) => readonly number[];
-  /** This process is killed when the thread that started it ends. */
+  /** Has the kernel kill this process when the thread that started it exits. */
   readonly dieWithParent: () => void;
 }
 
 export async function processGroupLibrary(): Promise<Native<ProcessGroupLibrary>> {
   try {
     const { default: koffi } = await import('koffi');
-    koffi.config({ sync_stack_size: stackBytes }); // before anything is loaded
+    koffi.config({ sync_stack_size: stackBytes }); // must be set before any library is loaded
   } catch (error) {
     return { problem: errorText(error) };
   }
@@ -146,14 +149,14 @@ function declareGroups(c: Library, koffi: Koffi): ProcessGroupLibrary['join'] {
     const must = (result: number, what: string): void => {
       if (result === done) return;
       finalize(handle);
-      throw new Error(`it refuses ${what} (${result})`);
+      throw new Error(`it rejected the request for ${what} (${result})`);
     };
     const number = new Uint32Array(1);
     const name = new Uint8Array(4 + groupNameMax);
     const text = Buffer.from(group).subarray(0, groupNameMax - 1);
     new DataView(name.buffer).setUint32(0, text.length, true);
     name.set(text, 4);
-    must(localGet(handle, number), 'the number of this machine');
+    must(localGet(handle, number), 'the local node id');
     const self = { machine: number[0] as number, process: process.pid };
     hear = heard;
     let joined = tryAgain;
@@ -162,7 +165,7 @@ function declareGroups(c: Library, koffi: Koffi): ProcessGroupLibrary['join'] {
       joined = joinGroup(handle, name);
     }
     must(joined, `the group ${group}`);
-    must(fileGet(handle, number), 'the file for its messages');
+    must(fileGet(handle, number), 'its file descriptor');
     const piece = new BigUint64Array(2);
     return {
       self,
@@ -171,14 +174,14 @@ function declareGroups(c: Library, koffi: Koffi): ProcessGroupLibrary['join'] {
         piece[0] = koffi.address(message);
         piece[1] = BigInt(message.length);
         const result = multicast(handle, agreed, piece, 1);
-        if (result !== done && result !== tryAgain) throw new Error(`it takes no messages any more (${result})`);
+        if (result !== done && result !== tryAgain) throw new Error(`it no longer accepts messages (${result})`);
         return result === done;
       },
       read: () => {
         const result = dispatch(handle, dispatchAll);
         if (result === done || result === tryAgain) return;
         finalize(handle);
-        throw new Error(`it has ended, or closed the connection (${result})`);
+        throw new Error(`it has exited or closed the connection (${result})`);
       },
     };
   };
@@ -191,7 +194,7 @@ function declareMap(c: Library, koffi: Koffi): () => CorosyncFacts {
   const textOf: Call = c.func('int cmap_get_string(uint64_t, const char *, void *)');
   return () => {
     const handles = new BigUint64Array(1);
-    if (initialize(handles) !== done) throw new Error('Corosync does not tell its configuration');
+    if (initialize(handles) !== done) throw new Error("cannot read Corosync's configuration");
     const handle = handles[0] as bigint;
     const number = (key: string): number | undefined => {
       const value = new Uint32Array(1);

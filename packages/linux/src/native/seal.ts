@@ -1,9 +1,9 @@
 /**
- * The production seal once more, for the thread that seals and opens every datagram: the same bytes, but made by calling
- * the cryptography library that Node contains, through the optional package koffi.
+ * A faster implementation of `cryptoSeal` for the thread that encrypts and decrypts every datagram. It produces the
+ * same bytes by calling Node's built-in OpenSSL directly. Requires the optional package koffi.
  *
- * Node's own interface makes an object and three or four buffers for each datagram: 5 µs of it and what the collector does
- * after it, where the work itself takes half a microsecond. This one makes none: 1 µs.
+ * Node's crypto API allocates an object and three or four buffers per datagram, which costs 5 µs plus garbage
+ * collection for 0.5 µs of actual work. This version avoids those allocations and takes 1 µs.
  */
 import { invariant } from '@systole/kernel';
 import { byteSource, cryptoSeal, headerBytes, type Seal, sessionKey, tagBytes } from '@systole/messaging';
@@ -15,7 +15,7 @@ const setTag = 0x11;
 const encrypting = 1;
 const decrypting = 0;
 
-/** The quick seal; or `cryptoSeal` and why the quick one is not to be had here. */
+/** Returns the native implementation, or else `cryptoSeal` with the reason for the fallback. */
 export async function quickestSeal(): Promise<{ readonly seal: Seal; readonly problem?: string }> {
   const { calls, problem } = await nativeSeal();
   return calls === undefined ? { seal: cryptoSeal, problem } : { seal: calls };
@@ -25,10 +25,10 @@ export const nativeSeal = (): Promise<Native<Seal>> =>
   callC((node) => {
     const seal = sealBy(node);
     if (agree(seal, cryptoSeal)) return seal;
-    throw new Error('the cryptography library does not do what Node does with it');
+    throw new Error("the native cipher does not match Node's");
   }, null);
 
-/** Whether each opens what the other has sealed, and neither what was touched since. */
+/** Self-test: each implementation must decrypt what the other encrypted, and must reject a modified datagram. */
 function agree(one: Seal, other: Seal): boolean {
   const session = [{ id: 0, key: new Uint8Array(32).fill(1), primary: true }, 'trial', 1, [1, 2]] as const;
   return [
@@ -52,14 +52,16 @@ function sealBy(node: Library): Seal {
   const newContext = node.func('void *EVP_CIPHER_CTX_new()');
   const algorithm: unknown = node.func('void *EVP_aes_256_gcm()')();
 
-  const openedBytes = byteSource(); // messages are kept until all have them
+  const openedBytes = byteSource(); // messages are retained until all members have them
   const nonce = Buffer.alloc(12);
   const tag = new Uint8Array(tagBytes);
   const written = new Int32Array(1);
   const must = (result: number): void => {
-    if (result !== 1) throw new Error('the cryptography library refuses a datagram');
+    if (result !== 1) throw new Error('OpenSSL failed to process a datagram');
   };
-  /** One context a direction for all sessions: so there is nothing to free when a session ends. */
+  /**
+   * Creates one cipher context per direction. All sessions share it, so nothing has to be freed when a session ends.
+   */
   const contextFor = (direction: number): ((key: Uint8Array, counter: number, header: Uint8Array) => unknown) => {
     const context: unknown = newContext();
     must(begin(context, algorithm, null, null, null, direction));
@@ -82,7 +84,7 @@ function sealBy(node: Library): Seal {
       const key = sessionKey(...session);
       return {
         seal: (datagram, length, counter) => {
-          invariant(headerBytes + length + tagBytes <= datagram.length, 'what is sealed has room for its tag');
+          invariant(headerBytes + length + tagBytes <= datagram.length, 'the datagram has room for the authentication tag');
           const context = startSeal(key, counter, datagram);
           const text = datagram.subarray(headerBytes);
           must(update(context, text, written, text, length));

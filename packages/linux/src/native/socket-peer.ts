@@ -1,13 +1,13 @@
-/** Which user is at the other end of a Unix socket, by the kernel's word (SO_PEERCRED). Node does not tell. */
+/** Reads the user id of a Unix socket's peer with SO_PEERCRED, which Node does not expose. */
 import type { Socket } from 'node:net';
 import { callC, type Native } from './library.ts';
 
-/** From <asm-generic/socket.h>: `struct ucred` has the pid, the uid and the gid, four bytes each. */
+/** From <asm-generic/socket.h>. `struct ucred` holds the pid, uid and gid, four bytes each. */
 const solSocket = 1;
 const soPeerCred = 17;
 const ucredBytes = 12;
 
-/** Undefined: the socket is closed, or the kernel does not know. */
+/** Returns undefined if the socket is closed or has no peer credentials. */
 export type ReadUid = (socket: Socket) => number | undefined;
 
 export const peerUid = (): Promise<Native<ReadUid>> =>

@@ -1,12 +1,14 @@
 /**
- * Many datagrams with one call of the kernel, through the optional package koffi. Node sends and reads them one by one, at 6
- * to 7 µs each; together they take 1 to 2. IPv4 only: other links use Node's own way, and so does a system without koffi.
+ * Sends and receives many datagrams per system call. Requires the optional package koffi. Node handles them one at a
+ * time, at 6 to 7 µs each; batching reduces that to 1 or 2 µs. IPv6 links, and systems without koffi, use Node's
+ * sockets.
  *
- * Datagrams of one size to one address leave as one large one that the kernel, or the card, cuts (UDP_SEGMENT): what is on
- * the wire is the same. The option is set for that call only, so that whatever else is sent on the socket stays whole.
+ * Datagrams of equal size to one address are sent as one buffer that the kernel or the network card splits
+ * (UDP_SEGMENT), with the same result on the wire. The option is set only for that call, so that other sends on the
+ * socket are not split.
  *
- * Beside each socket may stand a second one for datagrams that can wait (`datagram-sorting.ts`). The kernel notes when each
- * of those came.
+ * Each socket can have a companion socket for non-urgent datagrams (`datagram-sorting.ts`), whose arrival times the
+ * kernel records.
  */
 import { isIPv4 } from 'node:net';
 import { getSystemErrorName } from 'node:util';
@@ -16,7 +18,7 @@ import { type Call, callC, type Koffi, type Library, mustBeUsualLayout, type Nat
 
 /** From <sys/socket.h>, <netinet/in.h> and <netinet/udp.h> of Linux. */
 const inet = 2;
-const datagramSocket = 2 | 0o4000 | 0o2000000; // does not wait, and is closed in children
+const datagramSocket = 2 | 0o4000 | 0o2000000; // SOCK_NONBLOCK, SOCK_CLOEXEC
 const socketLevel = 1;
 const reuseAddress = 2;
 const udpLevel = 17;
@@ -25,47 +27,49 @@ const receiveBuffer = 8;
 const noteArrival = 35;
 const doNotWait = 0x40;
 
-/** One call reads so many. */
+/** Maximum number of datagrams per `recvmmsg` call. */
 export const batchDatagrams = 32;
 const datagramBytesMax = 65_536;
-/** The kernel cuts one into at most so many, and takes no more bytes at once. */
+/** The kernel's limits on the number of segments and on the total size of one send. */
 const segmentsMax = 64;
 const segmentedBytesMax = 65_507;
-/** What the kernel keeps of datagrams that can wait: a second's of 32 nodes on a thread that stands still. */
+/**
+ * Receive buffer for non-urgent datagrams: enough for one second of traffic from 32 nodes while the thread is stalled.
+ */
 const asideBytes = 1024 * 1024;
 const noteBytes = 32;
-/** Addresses that are remembered both as text and as the kernel has them; only a flood has more. */
+/** Size of the caches that convert between text and binary addresses. Only a flood exceeds it. */
 const addressesMax = 256;
 
 interface ReceivedDatagram {
   readonly from: Address;
   readonly bytes: Uint8Array;
-  /** By the wall clock; only of datagrams that could wait. */
+  /** Wall-clock arrival time. Present only for non-urgent datagrams. */
   readonly arrivedAt?: number;
 }
 
 export interface NativeUdp {
   /**
-   * Makes a socket on an IPv4 address and has Node take it over, which closes it from then on; answers with its number.
-   * @throws Error with the system's code, as Node does.
+   * Binds an IPv4 socket, hands its ownership to Node through `takeOver`, and returns its file descriptor. @throws
+   * Error with the system's error code, as Node does.
    */
   readonly open: (address: string, port: number, isShared: boolean, takeOver: (socket: number) => unknown) => number;
   /**
-   * Makes a socket that nobody waits for, beside one of `open` or of Node on the same address: what can wait comes there from
-   * now on. Undefined: this kernel does not do that, and the first socket gets everything.
+   * Opens the companion socket that receives the non-urgent datagrams for the same address as `first`. Returns
+   * undefined if the kernel does not support that, in which case `first` receives everything.
    */
   readonly openAside: (first: number, address: string, port: number, isGroup: boolean) => number | undefined;
-  /** Only for those of `openAside`. */
+  /** Closes a socket returned by `openAside`. */
   readonly closeAside: (socket: number) => void;
-  /** Sends datagrams; answers how many have gone before one that would not: none, unless it is an IPv4 address. */
+  /** Sends datagrams until one fails, and returns how many were sent. Returns 0 if the address is not IPv4. */
   readonly send: (socket: number, datagrams: readonly Uint8Array[], to: Address) => number;
-  /** Some of those that wait. */
+  /** Returns up to `batchDatagrams` pending datagrams. */
   readonly receive: (socket: number) => readonly ReceivedDatagram[];
 }
 
 let loading: Promise<Native<NativeUdp>> | undefined;
 
-/** These calls, declared once for all links, or why they are not to be had here. */
+/** Returns the batched calls, which all links share, or the reason why they are unavailable. */
 export const nativeUdp = (): Promise<Native<NativeUdp>> => (loading ??= callC(declareUdp));
 
 function socketAddress(host: string, port: number): Uint8Array {
@@ -93,9 +97,9 @@ function declareUdp(c: Library, koffi: Koffi): NativeUdp {
     return setOption(fd, level, name, option, 4) === 0;
   };
 
-  // What recvmmsg fills, in one piece of memory, since the collector does not see that its parts point to each other: room
-  // for each datagram, then for each sender, then for each datagram a piece (struct iovec), the kernel's note of when it came
-  // (struct cmsghdr, struct timespec) and a header (struct mmsghdr).
+  // All buffers for recvmmsg are in one allocation, because the garbage collector cannot see the pointers between them.
+  // The layout is: payloads, sender addresses, struct iovec entries, arrival timestamps (struct cmsghdr, struct
+  // timespec), and struct mmsghdr entries.
   const sendersAt = batchDatagrams * datagramBytesMax;
   const piecesAt = sendersAt + batchDatagrams * 16;
   const notesAt = piecesAt + batchDatagrams * 16;
@@ -121,9 +125,9 @@ function declareUdp(c: Library, koffi: Koffi): NativeUdp {
     const at = (index * noteBytes) / 8 + 2;
     return Number(notes[at]) * 1000 + Number(notes[at + 1]) / 1e6;
   };
-  /** So many headers have the lengths that the kernel wrote, and not those of their room. */
+  /** Number of headers whose length fields the kernel has overwritten and that must be reset before the next call. */
   let filled = batchDatagrams;
-  const arrivedBytes = byteSource(); // forgotten as soon as they are opened
+  const arrivedBytes = byteSource(); // short-lived: discarded after decryption
   const known = new Map<number, Address>();
   const senderAt = (index: number): Address => {
     const at = 16 * index;
@@ -151,14 +155,16 @@ function declareUdp(c: Library, koffi: Koffi): NativeUdp {
   };
 
   const together = new Uint8Array(segmentedBytesMax);
-  /** Sends datagrams from `start` on that may leave as one, or else one by one; answers how many have gone. */
+  /**
+   * Sends the longest run from `start` that can be segmented, falling back to single sends. Returns how many were sent.
+   */
   const sendRun = (fd: number, datagrams: readonly Uint8Array[], start: number, to: Uint8Array): number => {
     const size = (datagrams[start] as Uint8Array).length;
     let end = start;
     let length = 0;
     while (end < datagrams.length && end - start < segmentsMax) {
       const next = datagrams[end] as Uint8Array;
-      // An empty one would leave no trace.
+      // An empty datagram would vanish in a segmented send.
       if (next.length > size || next.length === 0 || length + next.length > segmentedBytesMax) break;
       together.set(next, length);
       length += next.length;
@@ -196,7 +202,7 @@ function declareUdp(c: Library, koffi: Koffi): NativeUdp {
         close(fd);
         throw error;
       }
-      // Node lets other programs share whatever it takes over.
+      // Node sets SO_REUSEADDR on any socket that it takes over.
       if (!isShared) set(fd, socketLevel, reuseAddress, 0);
       return fd;
     },
@@ -227,7 +233,7 @@ function declareUdp(c: Library, koffi: Koffi): NativeUdp {
       return sent;
     },
     receive: (fd) => {
-      // Nothing is lost with an error here: a socket without a peer of its own has none but that it is empty.
+      // Errors can be ignored here: on an unconnected socket, the only one is that no datagram is pending.
       for (let index = 0; index < filled; index++) {
         headerWords[16 * index + 2] = 16;
         headerWords[16 * index + 10] = noteBytes;

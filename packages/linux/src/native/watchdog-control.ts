@@ -1,19 +1,21 @@
-/** What a watchdog's driver is asked and told by ioctl, for which Node has no call. Files are open `/dev/watchdog…`. */
+/**
+ * The ioctl calls of the watchdog driver, which Node lacks. Each takes the file descriptor of an open watchdog device.
+ */
 import { callC, type Native } from './library.ts';
 
 /** From <linux/watchdog.h>. */
 const setTimeoutRequest = 0xc0045706;
 const getTimeoutRequest = 0x80045707;
 const getSupportRequest = 0x80285700;
-/** Set in the first word of the answer: the countdown goes on when the device is closed without a word, as by a crash. */
+/** WDIOF_MAGICCLOSE: the watchdog keeps running if the device is closed without the magic character, as in a crash. */
 const goesOnWhenClosed = 0x0100;
 
 interface WatchdogControl {
-  /** Drivers round, and some refuse. */
+  /** Sets the timeout. Drivers may round the value or ignore the request. */
   readonly setCountdown: (file: number, seconds: number) => void;
-  /** Undefined: the driver does not say. */
+  /** Returns undefined if the driver does not report its timeout. */
   readonly countdownS: (file: number) => number | undefined;
-  /** The driver says that the countdown ends when the device is closed, as by a crash. */
+  /** Whether the driver reports that closing the device, even by a crash, stops the watchdog. */
   readonly stopsWhenClosed: (file: number) => boolean;
 }
 

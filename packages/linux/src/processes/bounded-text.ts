@@ -1,11 +1,11 @@
-/** Keeps the beginning and the end of a stream that may be endless, and says how much is missing between them. */
+/** Keeps the beginning and the end of a stream of any length, and notes how many bytes were omitted in between. */
 export class BoundedText {
   readonly #half: number;
   #head = Buffer.alloc(0);
   #tail = Buffer.alloc(0);
   #dropped = 0;
 
-  /** Keeps about `limitBytes` in all, half of them from each end. */
+  /** Keeps about `limitBytes` in total, half from each end. */
   constructor(limitBytes: number) {
     this.#half = Math.max(1, Math.floor(limitBytes / 2));
   }
@@ -21,7 +21,7 @@ export class BoundedText {
     this.#tail = tail.subarray(excess);
   }
 
-  /** Bytes that are no UTF-8 become replacement characters. */
+  /** Invalid UTF-8 becomes replacement characters. */
   toString(): string {
     const gap = this.#dropped === 0 ? '' : `\n[… ${this.#dropped} bytes left out …]\n`;
     return `${this.#head.toString('utf8')}${gap}${this.#tail.toString('utf8')}`;

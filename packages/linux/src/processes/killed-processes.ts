@@ -1,26 +1,29 @@
 /**
- * The processes of an agent that is being killed, and whether they are gone. SIGKILL does not end a process in uninterruptible
- * sleep (state D, as on hung storage), and the system call that it is in can still take effect much later.
+ * Tracks the processes of a killed agent until they have exited. SIGKILL does not end a process in uninterruptible
+ * sleep (state D, as on hung storage), and its system call can still take effect much later.
  *
- * Waited for are the members of the agent's process group, which all get the signal, and its other children (behind `su` or
- * `timeout`, say) for as long as they are in uninterruptible sleep.
+ * The members of the agent's process group all get the signal and are always awaited. Other descendants, such as those
+ * behind `su` or `timeout`, are awaited only while they are in uninterruptible sleep.
  */
 import { readdirSync } from 'node:fs';
 import { type ProcessStat, statOf } from './process-stat.ts';
 
 export interface KilledProcess {
   readonly pid: number;
-  /** Together with the pid it identifies one process until the machine reboots. */
+  /** Start time. Together with the pid, it identifies a process until the machine reboots. */
   readonly startTicks: string;
   readonly isSignalled: boolean;
 }
 
-/** A process that is still there so long after SIGKILL is reported as stuck. */
+/** A process that still exists this long after SIGKILL is reported as stuck. */
 const stuckAfterMs = 500;
 const pollMs = 5;
 const stuckPollMs = 200;
 
-/** To be called before the first signal as well: afterwards, children no longer have the agent as their parent. */
+/**
+ * Lists the agent and its descendants. Call it before the first signal too, because children are reparented once the
+ * agent exits.
+ */
 export function processesOf(agent: number, { sparesChildren = false } = {}): readonly KilledProcess[] {
   const pids = sparesChildren ? [agent] : readdirSync('/proc').map(Number).filter(Number.isInteger);
   const all = pids.flatMap((pid) => {
@@ -70,11 +73,11 @@ export function watchExit(processes: readonly KilledProcess[], { stuck, gone }: 
   poll();
 }
 
-/** To a process, or with a negative id to its whole group. */
+/** Signals a process or, with a negative pid, a process group. */
 export function sendSignal(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error; // it has just ended
+    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error; // it has already exited
   }
 }

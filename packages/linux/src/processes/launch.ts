@@ -1,10 +1,10 @@
 /**
- * Starts one program as the leader of a session of its own, with pipes to it, and says how it ended.
+ * Starts a program in a new session, with pipes for its standard streams, and reports its exit.
  *
- * Two ways. Node's own (`launchByFork`) copies the page tables of the whole daemon before the new program replaces the
- * copy: 18 ms at 200 MB on a quiet machine, and all that time nothing else of the daemon can run that touches new memory,
- * the thread of the heartbeats included. `native/launch.ts` borrows the daemon's memory instead (posix_spawn): 1 ms whatever
- * its size. Each failover starts two programs one after the other, and each monitor one.
+ * There are two implementations. Node's (`launchByFork`) copies the daemon's page tables before exec. That takes 18 ms
+ * at 200 MB on an idle machine, during which no thread of the daemon can touch new memory, including the one that sends
+ * heartbeats. `native/launch.ts` uses `posix_spawn`, which takes 1 ms at any size. Every failover starts two programs
+ * in sequence, and every monitor starts one.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
@@ -13,35 +13,37 @@ import type { ProcessEnded } from '@systole/kernel';
 interface Program {
   readonly path: string;
   readonly arguments: readonly string[];
-  /** All of it: nothing is inherited. */
+  /** The complete environment. Nothing is inherited. */
   readonly environment: Readonly<Record<string, string>>;
-  /** Otherwise it reads from /dev/null. */
+  /** Whether standard input is a pipe. Otherwise it is /dev/null. */
   readonly isTold: boolean;
 }
 
-/** How it ended by itself, or that it never began. */
+/** How the program exited, or why it did not start. */
 export type ProgramEnd = Exclude<ProcessEnded['outcome'], { readonly type: 'timedOut' }>;
 
-/** What a program writes to one of its streams. */
+/** One of a program's output streams. */
 export interface Output {
-  /** Reads it as it comes, from now on. Until then the pipe holds some 64 KB, and a program that writes more waits. */
+  /** Starts streaming the output. Until then the pipe buffers about 64 KB, and a program that writes more blocks. */
   readonly listen: () => Readable;
   /**
-   * Without `listen`: hands over what is there now. False: another process may write more. Undefined: there is always
-   * somebody who listens.
+   * Alternative to `listen`: reads what is in the pipe now. Returns false if another process may write more. Undefined
+   * if the launcher always streams.
    */
   readonly take?: (chunk: (bytes: Buffer) => void) => boolean;
 }
 
 interface Launched {
-  /** Undefined: it did not start, which is told as its end. */
+  /** Undefined if the program did not start. The reason is reported through `ended`. */
   readonly pid: number | undefined;
   readonly stdin: Writable | undefined;
   readonly stdout: Output | undefined;
   readonly stderr: Output | undefined;
 }
 
-/** Its end is told once, and never before the call returns; output may still be in the pipes then. */
+/**
+ * `ended` is called exactly once, and never before the call returns. Output may still be in the pipes at that point.
+ */
 export type Launch = (program: Program, ended: (end: ProgramEnd) => void) => Launched;
 
 export const launchByFork: Launch = (program, ended) => {
@@ -53,12 +55,12 @@ export const launchByFork: Launch = (program, ended) => {
       stdio: [program.isTold ? 'pipe' : 'ignore', 'pipe', 'pipe'],
     });
   } catch (error) {
-    // Arguments that no system call could take, such as a NUL in a parameter.
+    // The arguments are invalid for any system call, for example because of a NUL character.
     const { code, message } = error as NodeJS.ErrnoException;
     return notStarted(ended, code ?? 'EINVAL', message);
   }
   child.once('error', (error: NodeJS.ErrnoException) => {
-    if (child.pid !== undefined) return; // a signal or a write failed, the program itself runs on
+    if (child.pid !== undefined) return; // a signal or a write failed; the program is still running
     ended({ type: 'notStarted', code: error.code ?? 'UNKNOWN', message: error.message });
   });
   child.once('exit', (code, signal) =>

@@ -1,7 +1,8 @@
 /**
- * A folder in shared memory, for a second copy of what must survive the daemon but not the machine. Whoever empties the daemon's
- * own folders while services run would make it forget with what they were started. As the run folder it is gone with the
- * power; where the memory stays (a container), the start of process 1 tells one boot from the next.
+ * A directory in shared memory for a second copy of the state that must survive a daemon restart but not a reboot.
+ * Without it, emptying the daemon's directories while services are running would lose the parameters that they were
+ * started with. In a container, where shared memory can outlive a restart, the start time of process 1 distinguishes
+ * boots.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -17,7 +18,7 @@ const thisBoot = (): string => `${bootId()} ${statOf(1)?.startTicks ?? ''}`;
 
 export class MemoryFolder {
   readonly path: string;
-  /** A daemon of this node has run since the machine has booted. */
+  /** Whether this node's daemon has already run since the machine booted. */
   readonly isOfThisBoot: boolean;
 
   private constructor(path: string, isOfThisBoot: boolean) {
@@ -25,13 +26,16 @@ export class MemoryFolder {
     this.isOfThisBoot = isOfThisBoot;
   }
 
-  /** `configuration`: the path of the daemon's file, which no other daemon has. Undefined where there is no such memory. */
+  /**
+   * Opens the directory, which is named after the path of the daemon's configuration file. Returns undefined if shared
+   * memory is unavailable.
+   */
   static open(configuration: string, within = sharedMemory): MemoryFolder | undefined {
     const name = createHash('sha256').update(configuration).digest('hex').slice(0, 16);
     const path = join(within, `systole-${name}`);
     try {
       mkdirSync(path, { recursive: true, mode: 0o700 });
-      // Everybody may write to that memory: a folder, or a link, of another user's is not used.
+      // /dev/shm is world-writable, so never use a directory or symbolic link that belongs to another user.
       const found = lstatSync(path);
       if (!found.isDirectory() || found.uid !== process.getuid?.() || (found.mode & 0o077) !== 0) return undefined;
       const isOfThisBoot =
@@ -39,7 +43,7 @@ export class MemoryFolder {
       if (!isOfThisBoot) for (const file of readdirSync(path)) rmSync(join(path, file), { recursive: true });
       return new MemoryFolder(path, isOfThisBoot);
     } catch {
-      return undefined; // the run folder has it all
+      return undefined; // the run directory has the primary copy
     }
   }
 
@@ -47,13 +51,13 @@ export class MemoryFolder {
     try {
       writeFileSync(join(this.path, bootFile), thisBoot(), { mode: 0o600 });
     } catch {
-      // That memory is full: the next run takes the copies for those of another boot, and has the run folder.
+      // Shared memory is full. The next run will discard these copies as stale and use the run directory.
     }
   }
 
-  /** The daemon ends in order. Nothing is left behind where nothing runs. */
+  /** Called on a graceful exit. Removes the directory unless it still has records of running resources. */
   close(): void {
-    // Somebody may have emptied that memory meanwhile.
+    // The directory may have been deleted in the meantime.
     if (existsSync(this.path) && readdirSync(this.path).some((name) => name !== bootFile)) return;
     rmSync(this.path, { recursive: true, force: true });
   }

@@ -1,6 +1,6 @@
 /**
- * The unit file keeps the daemon from being killed when the machine is out of memory, and what a process starts inherits
- * that. Agents and the services that they start do not get it: the kernel would have to kill others for their sake.
+ * The unit file protects the daemon from the OOM killer, and child processes inherit that. Agents and their services
+ * must not keep the protection, or the kernel would kill other processes in their place.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 
@@ -8,7 +8,7 @@ const scoreOf = (pid: number | 'self'): string => `/proc/${pid}/oom_score_adj`;
 
 let isProtected: boolean | undefined;
 
-/** Makes a program that has just started as likely to be killed as any other. */
+/** Resets the OOM score adjustment of a newly started process. */
 export function endProtection(pid: number): void {
   isProtected ??= Number(readFileSync(scoreOf('self'), 'utf8')) < 0;
   if (!isProtected) return;
@@ -16,6 +16,6 @@ export function endProtection(pid: number): void {
     writeFileSync(scoreOf(pid), '0');
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    if (code !== 'ENOENT' && code !== 'ESRCH') throw error; // it has ended already
+    if (code !== 'ENOENT' && code !== 'ESRCH') throw error; // it has already exited
   }
 }

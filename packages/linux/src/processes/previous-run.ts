@@ -1,9 +1,10 @@
 /**
- * What one run of this daemon leaves for the next, until the machine boots: records of resources, and which agents are at work.
- * Kept in the run folder, which the system empties at boot. Nothing is flushed: it need survive the daemon, not the machine.
- * Records of resources have a copy in shared memory: without them the daemon would not know how to stop what it has started.
+ * The state that one run of the daemon leaves for the next: resource records and the agents that are still running. It
+ * is stored in the run directory, which is emptied at boot, and is never flushed, because it only has to survive a
+ * daemon restart. Resource records have a second copy in shared memory, since the daemon cannot stop a resource without
+ * them.
  *
- * An agent is recognised by its process id together with its start time, which no later process with the same id has.
+ * An agent is identified by its pid and start time, which protects against pid reuse.
  */
 import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -18,7 +19,7 @@ interface Process {
   readonly pid: number;
   /** Field 22 of /proc/PID/stat: clock ticks since boot. */
   readonly startTicks: string;
-  /** What was left of it after SIGKILL; the agent itself may be gone. */
+  /** The processes that survived SIGKILL. The agent itself may have exited. */
   readonly stuck?: readonly KilledProcess[];
 }
 
@@ -29,18 +30,18 @@ export class PreviousRun {
   readonly #survivors = new Map<string, Process>();
   readonly #known = new Map<string, string>();
 
-  /** `copies`: a folder for the second copy of each record. @throws if the folder cannot be made. */
+  /** `copies` is the directory for the second copy of each record. @throws if the directories cannot be created. */
   constructor(run: string, copies?: string) {
     this.#copies = copies;
     this.#resources = join(run, 'resources');
     this.#processes = join(run, 'processes');
-    // Others may pass through it: the socket is in there, for the cluster's user and api.group.
+    // Other users need to traverse it: it contains the socket, which the cluster user and api.group use.
     mkdirSync(run, { recursive: true, mode: 0o755 });
     mkdirSync(this.#resources, { recursive: true, mode: 0o700 });
     mkdirSync(this.#processes, { recursive: true, mode: 0o700 });
   }
 
-  /** What the previous run left. Records that cannot be read are reported, and forgotten: their resources will be probed. */
+  /** Reads the previous run's state. Unreadable records are reported and deleted; their resources will be probed. */
   read(): {
     readonly resources: readonly SavedResource[];
     readonly survivors: readonly string[];
@@ -51,7 +52,7 @@ export class PreviousRun {
     const copies = this.#copies === undefined ? [] : readAll<SavedResource>(this.#copies, problems);
     const missing = copies.filter((copy) => !records.some((record) => basename(record.path) === basename(copy.path)));
     for (const { path, content } of missing) {
-      problems.push(`${join(this.#resources, basename(path))} is lost; its copy is used`);
+      problems.push(`${join(this.#resources, basename(path))} is missing; using its copy`);
       this.saveResource(content.resource, content);
     }
     const resources = [...records, ...missing].map(({ content }) => content);
@@ -60,13 +61,13 @@ export class PreviousRun {
         statOf(content.pid)?.startTicks === content.startTicks || remaining(content.stuck ?? []).length > 0;
       if (isAlive) {
         this.#survivors.set(content.id, content);
-        this.#known.set(content.id, path); // the run after this one has to know of it as well
+        this.#known.set(content.id, path); // keep the record for the run after this one
       } else rmSync(path, { force: true });
     }
     return { resources, survivors: [...this.#survivors.keys()], problems };
   }
 
-  /** @throws where the run folder is full. */
+  /** @throws if the run directory is full. */
   saveResource(resource: string, saved: SavedResource | undefined): void {
     const name = `${encodeURIComponent(resource)}.json`;
     const paths = [this.#resources, this.#copies].flatMap((folder) =>
@@ -78,16 +79,19 @@ export class PreviousRun {
     }
   }
 
-  /** An agent is at work. */
+  /** Records a running agent. */
   processStarted(id: string, pid: number): void {
     const startTicks = statOf(pid)?.startTicks;
-    if (startTicks === undefined) return; // it is over already
+    if (startTicks === undefined) return; // it has already exited
     const path = join(this.#processes, `${pid}-${startTicks}.json`);
     this.#known.set(id, path);
     replaceUnflushed(path, JSON.stringify({ id, pid, startTicks } satisfies Process));
   }
 
-  /** An agent was killed, but these processes remain: the next run must not start anything beside them either. */
+  /**
+   * Records the processes of a killed agent that have not exited, so that the next run also starts nothing alongside
+   * them.
+   */
   processStuck(id: string, stuck: readonly KilledProcess[]): void {
     const [first] = stuck;
     if (first === undefined) return;
@@ -108,8 +112,8 @@ export class PreviousRun {
   }
 
   /**
-   * Signals a survivor's group and reports its end, also where processes are stuck. `noteStuck` is called before that: it must
-   * not throw.
+   * Signals the process group of an agent from the previous run and reports its exit, even if some processes are stuck.
+   * In that case `noteStuck` is called first; it must not throw.
    */
   killSurvivor(
     id: string,
@@ -120,7 +124,7 @@ export class PreviousRun {
     const survivor = this.#survivors.get(id);
     if (survivor === undefined) return;
     this.#survivors.delete(id);
-    // Some go on for long: another process may have the id by now. What is stuck has had its signal.
+    // Some agents run for a long time, so the pid may have been reused. Stuck processes have already been signalled.
     const isThere = survivor.stuck === undefined && statOf(survivor.pid)?.startTicks === survivor.startTicks;
     const processes = survivor.stuck ?? (isThere ? processesOf(survivor.pid) : []);
     if (isThere) sendSignal(-survivor.pid, signal);

@@ -1,36 +1,36 @@
 /**
- * Marks what an agent starts, so that a service's processes are found whatever they have become: in a session of their own,
- * under another user, with another name, adopted by init, after a restart of this daemon.
+ * Marks the processes that an agent starts, so that a service can be found even after it changes its session, user or
+ * name, is reparented to init, or outlives this daemon.
  *
- * The mark is the timer slack: by how many nanoseconds the kernel may be late with a thread's timers. Every process inherits
- * it, hardly any changes it, and some nanoseconds more than the usual 50 000 do nothing. This thread has the mark itself while
- * it starts the program, so that no child can be born without.
+ * The mark is the timer slack: the number of nanoseconds by which the kernel may delay a thread's timers. Children
+ * inherit it, programs rarely change it, and a few nanoseconds more than the default 50,000 have no effect. The
+ * daemon's thread sets the mark on itself while it starts the agent, so every descendant has it.
  *
- * A container may keep the marks of others from us (CAP_SYS_NICE). There an agent has left behind what is orphaned and younger
- * than itself. What else was considered stands in DESIGN.md.
+ * Without CAP_SYS_NICE, as in some containers, the marks of other processes are unreadable. An agent's service is then
+ * assumed to be any orphan that is younger than the agent. The daemon's DESIGN.md lists the alternatives.
  */
 import { closeSync, openSync, readdirSync, readFileSync, readSync, writeSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type ProcessStat, statOf } from './process-stat.ts';
 
-/** So many processes are looked at before others get their turn: a millisecond's work. */
+/** Number of processes scanned before yielding to the event loop; about 1 ms of work. */
 const processesATurn = 100;
 
 export interface MarkedProcess extends ProcessStat {
   readonly pid: number;
-  /** Its command line. */
+  /** The command line. */
   readonly words: readonly string[];
 }
 
 interface Own {
   readonly file: number;
-  /** What this daemon has itself; marks count from here. */
+  /** The daemon's own timer slack. Marks are offsets from it. */
   readonly usual: number;
 }
 
 let own: Own | undefined | 'missing';
 
-/** Where the kernel does not let it be set, processes go unmarked. */
+/** Opens this thread's timer slack. Returns undefined if it cannot be set, in which case processes are not marked. */
 function ownSlack(): Own | undefined {
   if (own === undefined) {
     try {
@@ -54,7 +54,7 @@ function seesMarks(): boolean {
   return seesOthers;
 }
 
-/** When the last agent with a mark began, in clock ticks since boot; only where marks cannot be seen. */
+/** Start time of the last agent with each mark, in clock ticks since boot. Used only if marks are unreadable. */
 const begins = new Map<number, number>();
 
 export function noteBegin(mark: number | undefined, pid: number): void {
@@ -63,10 +63,10 @@ export function noteBegin(mark: number | undefined, pid: number): void {
   if (stat !== undefined) begins.set(mark, Number(stat.startTicks));
 }
 
-/** To be asked when the agent has ended: another may begin before its processes are looked for. */
+/** Call this as soon as the agent exits: another agent with the same mark may start before the scan. */
 export const beginOf = (mark: number): number | undefined => begins.get(mark);
 
-/** Whatever `start` starts has the mark. For the main thread: the file is about that one. */
+/** Marks every process that `start` creates. Works only on the main thread, to which /proc/self refers. */
 export function withMark<T>(mark: number | undefined, start: () => T): T {
   const slack = mark === undefined ? undefined : ownSlack();
   if (slack === undefined || mark === undefined) return start();
@@ -78,7 +78,7 @@ export function withMark<T>(mark: number | undefined, start: () => T): T {
   }
 }
 
-/** An agent is started whether the kernel agrees or not. */
+/** Ignores errors: the agent must start even if it cannot be marked. */
 function setSlack(file: number, nanoseconds: number): void {
   try {
     writeSync(file, `${nanoseconds}`);
@@ -87,10 +87,10 @@ function setSlack(file: number, nanoseconds: number): void {
   }
 }
 
-/** The processes of this machine that have one of these marks, by mark; given with each is its `beginOf`. */
+/** Finds the processes with the given marks, grouped by mark. `marks` maps each mark to its `beginOf`. */
 export async function markedProcesses(marks: ReadonlyMap<number, number | undefined>): Promise<{
   readonly marked: ReadonlyMap<number, readonly MarkedProcess[]>;
-  /** So many processes there were to look at. */
+  /** Number of processes scanned. */
   readonly lookedAt: number;
 }> {
   const marked = new Map<number, MarkedProcess[]>();
@@ -112,7 +112,7 @@ export async function markedProcesses(marks: ReadonlyMap<number, number | undefi
   return { marked, lookedAt: pids.length };
 }
 
-/** Of several agents that began before it, each may have left it behind. */
+/** Fallback for unreadable marks: an orphan may belong to any agent that started before it. */
 const marksByBirth = (
   marks: ReadonlyMap<number, number | undefined>,
   { parent, startTicks }: ProcessStat,
@@ -121,18 +121,24 @@ const marksByBirth = (
     ? [...marks].filter(([, begin]) => begin !== undefined && begin <= Number(startTicks)).map(([mark]) => mark)
     : [];
 
-/** Needs a lock on the process's memory, which a process in uninterruptible sleep (state D) may hold indefinitely. */
+/**
+ * Reading `cmdline` takes a lock on the process's memory, which a process in uninterruptible sleep (state D) may hold
+ * indefinitely.
+ */
 function commandOf(pid: number): readonly string[] {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
   } catch {
-    return []; // it has just ended
+    return []; // it has exited
   }
 }
 
 const digits = Buffer.alloc(24);
 
-/** Read by hand, since it is done for every process of the machine: 10 µs, and 20 by `readFileSync`. */
+/**
+ * Reads a process's mark. This runs for every process on the machine, so it avoids `readFileSync` (10 µs instead of
+ * 20).
+ */
 function markOf(pid: number, usual: number): number | undefined {
   let file: number | undefined;
   try {
@@ -145,15 +151,15 @@ function markOf(pid: number, usual: number): number | undefined {
   }
 }
 
-/** More of one resource are not watched. */
+/** Maximum number of processes watched per resource. */
 const watchedMax = 16;
 
 /**
- * Those whose end means something: they have no parent among the others, as nginx's master and a database's first process.
- * Workers come and go, and `mysqld_safe` looks after its child itself.
+ * Selects the processes whose exit indicates a failure: those without a marked parent, such as nginx's master or a
+ * database's first process. Workers come and go, and `mysqld_safe` restarts its own child.
  *
- * Left out are agents at work, which are the daemon's children, and what an agent still does in the background, as IPaddr2
- * announces its address: copies of its own process, which run its program.
+ * Running agents (the daemon's children) are excluded, and so are their background subshells, such as the one in which
+ * IPaddr2 announces its address.
  */
 export function mainProcesses(
   processes: readonly MarkedProcess[],

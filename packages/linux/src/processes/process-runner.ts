@@ -1,16 +1,15 @@
 /**
- * Runs agents. Each is the leader of a process group of its own, so that it can be ended with all its children; it gets
- * only the environment it was given; its output is read to the end but only a bounded part is kept.
+ * Runs agents. Each leads its own process group, so that it can be killed together with its children, and inherits no
+ * environment. Its output is read completely, but only a bounded part is kept.
  *
- * A run is over when the agent has exited, not when its pipes are closed: services that an agent starts often keep
- * them open for as long as they run. What is readable then is taken. Survivors of the group are left alone after a normal
- * exit, since they are the service; and what they go on writing is read and dropped, since a closed pipe would end them
- * (SIGPIPE) at their next line.
+ * A run ends when the agent exits, not when its pipes close, because services that it starts often keep them open.
+ * After a normal exit the rest of the group is left running, since it is the service. Its further output is read and
+ * discarded; closing the pipe would kill it with SIGPIPE.
  *
- * A deadline does not need the agent's cooperation. If it or its children survive SIGKILL, the run is reported as over all the
- * same, with their pids, and `gone` is called when they have exited.
+ * Timeouts do not depend on the agent's cooperation. If the agent or its children survive SIGKILL, the run is still
+ * reported as ended, with their pids, and `gone` is called once they have exited.
  *
- * Most agents end within milliseconds. What only the others need is made when one has run for a while.
+ * Most agents exit within milliseconds, so streams and crash records are created only for those that run longer.
  */
 import { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
@@ -22,19 +21,19 @@ import { endProtection } from './memory-killer.ts';
 import { noteBegin, withMark } from './process-mark.ts';
 import { Supervised } from './supervised.ts';
 
-/** After an exit, so long the last output may take to arrive from pipes that a background process holds open. */
+/** How long to wait after an exit for the last output on pipes that a background process holds open. */
 const drainMs = 20;
 
-/** An agent that still runs after this is one that takes its time; until then nobody reads what it says. */
+/** An agent that runs longer than this counts as long-running. Its output is not streamed before then. */
 const whileMs = 50;
 
-/** Agents expect the administrator's programs, and a locale that does not change what tools print. */
+/** Agents expect the sbin directories on PATH, and a locale that does not change the output of tools. */
 const basicEnvironment = { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', LC_ALL: 'C' } as const;
 
 /** Maximum number of stuck runs of one program. Without a limit, they would pile up on hung storage. */
 export const stuckRunsMax = 16;
 
-/** A stream that is listened to. */
+/** An output stream that is being read. */
 interface Heard {
   readonly stream: Readable;
   readonly isClosed: Promise<void>;
@@ -45,16 +44,16 @@ export class ProcessRunner {
   readonly #pathBefore: string;
   readonly #launch: Launch;
   readonly #running = new Map<string, Supervised>();
-  /** Called once for each agent that has run for a while. */
+  /** Called once for each long-running agent. */
   lasts: ((id: string) => void) | undefined;
-  /** Called before a run is reported as over although these processes remain. */
+  /** Called before a run is reported as ended although these processes remain. */
   stuck: ((id: string, processes: readonly KilledProcess[]) => void) | undefined;
   /** Called when the processes of such a run have exited. */
   gone: ((id: string) => void) | undefined;
   /** The program of each stuck run, by the run's id. */
   readonly #stuckRuns = new Map<string, string>();
 
-  /** `helpersFolder`, if given, comes first on the agents' PATH: the helper programs that they call. */
+  /** `helpersFolder` has the Pacemaker-compatible programs that agents call. If given, it comes first on their PATH. */
   constructor(ended: (result: ProcessEnded) => void, helpersFolder?: string, launch: Launch = launchByFork) {
     this.#launch = launch;
     this.#ended = ended;
@@ -130,10 +129,10 @@ export class ProcessRunner {
       heard ??= listen();
       this.lasts?.(effect.id);
     }, whileMs);
-    child.stdin?.on('error', () => undefined); // an agent need not read what it is told
+    child.stdin?.on('error', () => undefined); // an agent is not required to read its input
     child.stdin?.end(effect.stdin);
 
-    /** Reports the run as over, with the output that is left. */
+    /** Collects the remaining output and reports the run as ended. */
     const conclude = (outcome: ProcessEnded['outcome']): void => {
       clearTimeout(later);
       if (heard === undefined) {
@@ -142,7 +141,7 @@ export class ProcessRunner {
           finish(outcome);
           return;
         }
-        // A filter that the agent has put behind its output may still have its last words.
+        // The agent may have piped its output through a filter that has not finished writing.
         heard = listen(open);
       }
       const last = heard;
@@ -154,7 +153,7 @@ export class ProcessRunner {
         finish(outcome);
         for (const { stream } of last) dropRest(stream);
       };
-      // A daemon that was kept busy finds the timer over before it has looked at the pipes: they come first.
+      // In a busy daemon the timer can fire before the pipes are polled, so let pending I/O run first.
       const patience = setTimeout(() => setImmediate(tell), drainMs);
       void Promise.all(last.map(({ isClosed }) => isClosed)).then(tell);
     };
@@ -188,11 +187,11 @@ export class ProcessRunner {
 function closed(stream: Readable): Promise<void> {
   return new Promise((resolve) => {
     stream.once('close', () => resolve());
-    stream.on('error', () => undefined); // what was read until then is what there is
+    stream.on('error', () => undefined); // keep what was read before the error
   });
 }
 
-/** For as long as a service holds the other end, or this daemon runs, which is not kept running by it. */
+/** Discards further output for as long as a service holds the pipe open, without keeping the daemon alive. */
 function dropRest(stream: Readable): void {
   stream.removeAllListeners('data').resume();
   if (stream instanceof Socket) stream.unref();

@@ -1,23 +1,23 @@
-/** What the kernel shows of a process in `/proc/PID/stat`. */
+/** Parses `/proc/PID/stat`. */
 import { readFileSync } from 'node:fs';
 
 export interface ProcessStat {
-  /** Of its program, at most 15 characters. */
+  /** The program's name, truncated to 15 characters. */
   readonly name: string;
   readonly state: string;
   readonly parent: number;
   readonly group: number;
   readonly session: number;
   readonly threads: number;
-  /** Clock ticks from boot to its start: with its id it names one process for as long as the machine is up. */
+  /** Start time in clock ticks since boot. Together with the pid, it identifies a process until the machine reboots. */
   readonly startTicks: string;
 }
 
-/** Undefined: there is no such process. */
+/** Returns undefined if the process does not exist. */
 export function statOf(pid: number): ProcessStat | undefined {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
-    // The name in parentheses may hold anything; what follows the last one does not.
+    // The name may itself contain parentheses and spaces, so split at the last closing parenthesis.
     const nameEnd = stat.lastIndexOf(')');
     const fields = stat.slice(nameEnd + 2).split(' ');
     return {
@@ -34,7 +34,7 @@ export function statOf(pid: number): ProcessStat | undefined {
   }
 }
 
-/** It has ended, even if whoever adopted it has not reaped it yet. */
+/** Whether the process has exited, even if it has not been reaped yet. */
 export function isOver(pid: number, startTicks: string): boolean {
   const stat = statOf(pid);
   return stat?.startTicks !== startTicks || stat.state === 'Z' || stat.state === 'X';

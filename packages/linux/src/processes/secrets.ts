@@ -1,6 +1,6 @@
 /**
- * Secrets of fence devices: the configuration says `lrm://` where a value is meant that is kept on each node. The fencer hands
- * that on as it is, and the value takes its place when the agent is started, so that it stands in no message, log or answer.
+ * Secret parameters. In the configuration, `lrm://` stands for a value that is stored in a file on each node. The
+ * placeholder is replaced only when the agent is started, so the value never appears in a message, log or API response.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +12,10 @@ const secretsFolder = '/var/lib/pacemaker/lrm/secrets';
 
 export type ReadSecrets = (resource: string, names: readonly string[]) => SecretsRead['outcome'];
 
-/** The program with its secrets; or how it ended, where they cannot be read. */
+/**
+ * Substitutes the secrets in a program's input and environment. If they cannot be read, returns a failed result
+ * instead.
+ */
 export function withSecrets(effect: StartProcess, read: ReadSecrets): StartProcess | ProcessEnded {
   const { secretsOf, stdin, environment } = effect;
   if (secretsOf === undefined) return effect;
@@ -26,7 +29,7 @@ export function withSecrets(effect: StartProcess, read: ReadSecrets): StartProce
   if (names.length === 0) return effect;
   const secrets = read(secretsOf, names);
   if (secrets.type === 'failed') {
-    const message = `the secrets of ${secretsOf} cannot be read on this node: ${secrets.message}`;
+    const message = `cannot read the secrets of ${secretsOf} on this node: ${secrets.message}`;
     const outcome = { type: 'notStarted', code: 'ENOENT', message } as const;
     const startedAt = epoch(Date.now());
     return { type: 'processEnded', id: effect.id, outcome, stdout: '', stderr: '', startedAt, durationMs: 0 };
@@ -40,7 +43,7 @@ export function withSecrets(effect: StartProcess, read: ReadSecrets): StartProce
   return { ...effect, stdin: told.join('\n'), environment: Object.fromEntries(entries) as typeof environment };
 }
 
-/** Secrets of a resource: a file for each parameter, as Pacemaker keeps them. */
+/** Reads a resource's secrets from Pacemaker's layout, which has one file per parameter. */
 export function readSecrets(resource: string, names: readonly string[]): ReturnType<ReadSecrets> {
   try {
     const values = names.map(

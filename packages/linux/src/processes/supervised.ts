@@ -1,4 +1,4 @@
-/** Enforces the deadline of one running agent, and decides when its run is over. */
+/** Enforces the timeout of one running agent, and decides when its run has ended. */
 import type { KillProcess, ProcessEnded, StartProcess } from '@systole/kernel';
 import { Alarm } from '../system/clock.ts';
 import { RunningTimeout } from '../system/running-timeout.ts';
@@ -7,7 +7,7 @@ import type { ProgramEnd } from './launch.ts';
 
 type Outcome = ProcessEnded['outcome'];
 
-/** Either `over` is called, or `stuck` and perhaps later `gone`. */
+/** Either `over` is called, or `stuck` and possibly `gone` later. */
 interface Reports {
   readonly over: (outcome: Outcome) => void;
   readonly stuck: (outcome: Outcome, processes: readonly KilledProcess[]) => void;
@@ -23,7 +23,7 @@ export class Supervised {
   #state: 'running' | 'killed' | 'over' = 'running';
   #hasTimedOut = false;
   #end: ProgramEnd | undefined;
-  /** As they were before SIGTERM. */
+  /** The agent's processes as listed just before SIGTERM. */
   #processes: readonly KilledProcess[] = [];
 
   constructor(pid: number, { timeoutMs, killAfterMs, sparesChildren = false }: StartProcess, reports: Reports) {
@@ -47,7 +47,7 @@ export class Supervised {
 
   exited(end: ProgramEnd): void {
     this.#end = end;
-    // Members of the group may have ignored SIGTERM. They must not run on once the operation counts as over.
+    // Other members of the group may have ignored SIGTERM. They must not outlive the operation.
     if (this.#hasTimedOut) this.#kill(this.#sparesChildren);
     else if (this.#state === 'running') {
       this.#state = 'over';
@@ -69,7 +69,7 @@ export class Supervised {
         isStuck = true;
         this.#reports.stuck(this.#outcome, left);
       },
-      // Never within the caller's own step.
+      // Report asynchronously, never from within the caller's step.
       gone: () => queueMicrotask(() => (isStuck ? this.#reports.gone() : this.#reports.over(this.#outcome))),
     });
   }

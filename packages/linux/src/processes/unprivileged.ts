@@ -1,17 +1,17 @@
 /**
- * Programs that need none of the daemon's rights run as the cluster's own user, as Pacemaker has it, or as `nobody` where the
- * machine does not know that one. util-linux's `setpriv` changes the user: neither of the ways to start a program can.
+ * Drops root privileges for programs that do not need them. As in Pacemaker, they run as the cluster user, or as
+ * `nobody` if that user does not exist. Neither launcher can change the user, so `setpriv` from util-linux does it.
  */
 import type { StartProcess } from '@systole/kernel';
 import { clusterUserIds, type UserIds } from '../system/cluster-user.ts';
 
-/** Of `nobody` on every Linux. */
+/** The ids of `nobody` on all Linux distributions. */
 const nobody: UserIds = { uid: 65_534, gid: 65_534 };
 const setpriv = '/usr/bin/setpriv';
-/** The daemon has priority over what else runs on the machine, and these have none. */
+/** These programs run at a lower priority than the daemon and the services. */
 const nice = ['/usr/bin/nice', '-n', '10'];
 
-/** A daemon that is not root starts its programs as itself. */
+/** Wraps the command so that it runs unprivileged. Does nothing if the daemon is not root. */
 export function unprivileged(
   effect: StartProcess,
   isRoot = process.getuid?.() === 0,

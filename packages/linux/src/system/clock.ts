@@ -1,7 +1,10 @@
-/** The node's clocks: a monotonic one in whole milliseconds for all decisions, the wall clock for history and logs. */
+/**
+ * The node's clocks: a monotonic clock in whole milliseconds for all decisions, and the wall clock for history and
+ * logs.
+ */
 import { epoch, instant, type Epoch, type Instant } from '@systole/kernel';
 
-/** Beyond it `setTimeout` fires at once: 2^31 - 1 ms, 24.8 days. */
+/** The longest delay that `setTimeout` supports (24.8 days). Longer ones fire immediately. */
 const timeoutMaxMs = 2_147_483_647;
 
 export interface HostClock {
@@ -14,16 +17,16 @@ export const systemClock: HostClock = {
   wall: () => epoch(Date.now()),
 };
 
-/** Clocks that are only adjusted drift apart by less from one look to the next. */
+/** NTP slewing moves the two clocks apart by less than this between checks. */
 const driftMaxMs = 50;
 
 /**
- * Notices that the machine slept. The monotonic clock stands meanwhile and the wall clock does not; where an operator set that
- * one forward it looks the same, and has to be taken for the same.
+ * Detects that the machine was suspended: the monotonic clock stops during a suspend, but the wall clock does not.
+ * Setting the wall clock forward looks the same and must be treated the same.
  */
 export class SleepWatch {
   readonly #clock: HostClock;
-  /** How far the wall clock was ahead at the last look. */
+  /** The offset of the wall clock from the monotonic clock at the last check. */
   #wallAhead: number | undefined;
 
   constructor(clock: HostClock) {
@@ -31,12 +34,12 @@ export class SleepWatch {
     this.look();
   }
 
-  /** For how long the monotonic clock has stood since the last look; 0 if it has not. */
+  /** Returns how long the monotonic clock was stopped since the last check, or 0. */
   look(): number {
     const { now, wall } = this.#clock;
     const before = now();
     const wallAhead = wall() - before;
-    // This thread lost its processor between the two readings: they cannot be compared, and the next look will do.
+    // The thread was preempted between the two readings, so they are not comparable. The next check will catch up.
     if (now() - before > 1) return 0;
     const slept = wallAhead - (this.#wallAhead ?? wallAhead);
     this.#wallAhead = wallAhead;
@@ -45,13 +48,13 @@ export class SleepWatch {
 }
 
 /**
- * One alarm that can be set again and again; the earlier setting is forgotten. Set to later it keeps its timer, which then
- * finds that it is not yet time: the event loop would wake for a timer that was taken back all the same.
+ * A resettable timer. Postponing it keeps the existing timeout, which re-arms itself when it fires early; the event
+ * loop would wake up for a cancelled timeout anyway.
  */
 export class Alarm {
   readonly #ring: () => void;
   #timer: NodeJS.Timeout | undefined;
-  /** When the timer goes off, and when the alarm is meant to ring. */
+  /** When the underlying timeout fires. `#ringsAt` is when the callback is due. */
   #goesOffAt = 0;
   #ringsAt = 0;
 
@@ -59,7 +62,10 @@ export class Alarm {
     this.#ring = ring;
   }
 
-  /** Rings after `delayMs`, however long that is; a delay that is over rings as soon as the event loop is free. */
+  /**
+   * Schedules the callback after `delayMs`, which has no upper limit. With a delay of 0 or less, it runs as soon as the
+   * event loop is free.
+   */
   set(delayMs: number): void {
     const now = performance.now();
     this.#ringsAt = now + Math.max(0, delayMs);
@@ -82,7 +88,7 @@ export class Alarm {
   readonly #goOff = (): void => {
     this.#timer = undefined;
     const now = performance.now();
-    // Timers have whole milliseconds and may be a fraction of one early.
+    // Timers have millisecond resolution and can fire a fraction early.
     if (now < this.#ringsAt - 1) this.#arm(now);
     else this.#ring();
   };

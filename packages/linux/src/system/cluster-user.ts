@@ -1,4 +1,4 @@
-/** The cluster's own user, as Pacemaker's packages make it: it may do everything with the cluster, and little else. */
+/** The user that Pacemaker's packages create. It has full access to the cluster and few other privileges. */
 import { readFileSync } from 'node:fs';
 
 export const clusterUser = 'hacluster';
@@ -8,10 +8,10 @@ export interface UserIds {
   readonly gid: number;
 }
 
-/** Undefined where this machine does not know the user. `users`: the text of /etc/passwd. */
+/** Returns undefined if the user does not exist. `users` is the content of /etc/passwd. */
 export const clusterUserIds = (users?: string): UserIds | undefined => userIds(clusterUser, users);
 
-/** The same for a user of any name. */
+/** Looks up any user in /etc/passwd. */
 export function userIds(user: string, users = readFileSync('/etc/passwd', 'utf8')): UserIds | undefined {
   const entry = users
     .split('\n')

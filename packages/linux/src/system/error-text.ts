@@ -1,3 +1,3 @@
-/** Why something outside cannot be used, such as an optional package: one line for the log. */
+/** The first line of an error's message, for the log. */
 export const errorText = (error: unknown): string =>
   error instanceof Error ? (error.message.split('\n')[0] ?? '') : String(error);

@@ -1,15 +1,14 @@
 /**
- * Gives memory back that a thread holds and does not need. V8 keeps the pages of what it has collected for as long as it
- * could use them again, and a daemon that rests never does. After a start that is half of its heap.
+ * Returns a thread's unused heap memory to the system. V8 keeps freed pages for reuse, but an idle daemon never reuses
+ * them. After startup they make up half of the heap.
  *
- * A collection of this kind costs 4 ms for each megabyte that is in use, in which the thread does nothing else. It is for
- * moments when nobody waits for it.
+ * This kind of collection blocks the thread for 4 ms per megabyte in use, so run it only when the thread is idle.
  */
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 
-/** In a larger heap it would take too long, and the rest would matter little. */
+/** With a larger live heap, the collection would take too long and gain relatively little. */
 const usedMaxBytes = 48 * 2 ** 20;
-/** Less is not worth the time. */
+/** The minimum growth that justifies a collection. */
 const growthMinBytes = 8 * 2 ** 20;
 
 /** Size of this thread's old generation after the last collection. */
@@ -21,7 +20,9 @@ const oldGenerationBytes = (): number =>
     .filter(({ space_name: name }) => !name.startsWith('new_'))
     .reduce((sum, space) => sum + space.physical_space_size, 0);
 
-/** Answers with whether it was worth it. Never is where Node was started without `--expose-gc`. */
+/**
+ * Collects if that is worthwhile, and returns whether it did. Does nothing unless Node was started with `--expose-gc`.
+ */
 export function freeMemory(): boolean {
   // The cost grows with the heap, so the gain must too. Otherwise a few small changes would each pay for a large collection.
   const hasGrown = oldGenerationBytes() >= heldBytes + Math.max(growthMinBytes, heldBytes / 2);
@@ -31,10 +32,13 @@ export function freeMemory(): boolean {
   return true;
 }
 
-/** An ordinary collection of so much takes some 20 ms. */
+/** An ordinary collection of a heap of this size takes about 20 ms. */
 const quickMaxBytes = 16 * 2 ** 20;
 
-/** For a thread whose garbage is old when it becomes that: left to itself, V8 lets the heap double first. */
+/**
+ * Runs an ordinary collection if the heap is small. Meant for threads whose garbage is in the old generation, which V8
+ * would let double first.
+ */
 export function collectIfQuick(): void {
   if (getHeapStatistics().used_heap_size <= quickMaxBytes) globalThis.gc?.();
 }

@@ -5,7 +5,7 @@
 import { fstatSync, writeFile, writeFileSync } from 'node:fs';
 import process from 'node:process';
 
-/** Some thousands of lines: several failovers of a large cluster. */
+/** Enough for several thousand lines, or several failovers of a large cluster. */
 const waitingBytesMax = 4 * 1024 * 1024;
 
 /** Writes all of `lines`, and calls `done` now or later. */

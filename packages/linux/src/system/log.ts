@@ -1,9 +1,12 @@
-/** One JSON line an event to standard output: pino, a stable event name, then the sentence. */
+/**
+ * Creates the pino logger, which writes one JSON line per event to standard output, with a stable event name and a
+ * message.
+ */
 import { printable, printableJson } from '@systole/kernel';
 import { type DestinationStream, type Logger, type LoggerOptions, pino } from 'pino';
 import { standardOutput } from './log-output.ts';
 
-/** Values under these names never reach the log, at whatever depth agents' parameters put them. */
+/** Fields with these names are redacted, including in nested agent parameters. */
 const secrets = ['passwd', 'password', 'secret', 'key', 'token', 'login_passwd', 'snmp_community'];
 
 export type { Logger };
@@ -17,7 +20,8 @@ export function createLogger(level: string, node: string, cluster: string, desti
     redact: { paths, censor: '***' },
     formatters: { level: (label) => ({ level: label }) },
     hooks: {
-      // Sentences have words of agents and people in them; a reader of the log on a terminal sees them decoded.
+      // Messages contain text from agents and users. Escape control characters, because log viewers decode the JSON
+      // before printing to a terminal.
       logMethod(args, method) {
         method.apply(this, args.map((one: unknown) => (typeof one === 'string' ? printable(one) : one)) as typeof args);
       },

@@ -1,16 +1,19 @@
 /**
- * Resets this machine through sysrq, without syncing disks or stopping anything. Peers start its services elsewhere after a fixed
- * time, so it must not be late.
+ * Resets this machine through sysrq, without syncing disks or stopping services. Peers start its services elsewhere
+ * after a fixed time, so the reset must not be delayed.
  */
 import { writeFileSync } from 'node:fs';
 
 export type ResetMode = 'reset' | 'off' | 'crashdump';
 
-/** What the kernel is told. Root is always heard here, whatever `kernel.sysrq` says. */
+/** Root can always write to this file, regardless of `kernel.sysrq`. */
 export const sysrqTrigger = '/proc/sysrq-trigger';
 const sysrqKeys: Readonly<Record<ResetMode, string>> = { reset: 'b', off: 'o', crashdump: 'c' };
 
-/** @returns why it did not work, if it comes back at all; switching off takes a moment. */
+/**
+ * @returns The error message if the request failed. The call may also return on success, because powering off takes a
+ * moment.
+ */
 export function resetMachine(how: ResetMode, trigger = sysrqTrigger): string | undefined {
   try {
     writeFileSync(trigger, sysrqKeys[how]);

@@ -1,4 +1,4 @@
-/** Whether Pacemaker manages this machine: two managers would each start the same services. */
+/** Detects a running Pacemaker. Two cluster managers on one machine would each start the same services. */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { SystoleError } from '@systole/kernel';
 
@@ -6,7 +6,10 @@ const master = 'pacemakerd';
 
 const networkOf = (pid: string): string => readlinkSync(`/proc/${pid}/ns/net`);
 
-/** Empty for what has ended, and for what runs in a container with a network of its own: that is another machine's. */
+/**
+ * Returns a process's name. Returns an empty string if it has exited, or if it is a Pacemaker in another network
+ * namespace, which counts as another machine.
+ */
 function commandOf(pid: string): string {
   try {
     const command = readFileSync(`/proc/${pid}/comm`, 'utf8').trim();
@@ -16,11 +19,11 @@ function commandOf(pid: string): string {
   }
 }
 
-/** @throws SystoleError where Pacemaker runs. */
+/** @throws SystoleError if Pacemaker is running. */
 export function refuseBesidePacemaker(commands = (): readonly string[] => readdirSync('/proc').map(commandOf)): void {
   if (!commands().includes(master)) return;
   throw new SystoleError(
     'refused',
-    'Pacemaker runs on this machine, and two managers would each start the same services: systemctl disable --now pacemaker corosync, then start this daemon again; to take over what it runs: systole takeover begin',
+    'Pacemaker is running on this machine, and two cluster managers would each start the same services: run systemctl disable --now pacemaker corosync, then start this daemon again; to take over its resources instead, run systole takeover begin',
   );
 }

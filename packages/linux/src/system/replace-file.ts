@@ -1,29 +1,32 @@
-/** Replaces a file as a whole: written aside, flushed and renamed, so that after a power cut there is the old one or the new one. */
+/**
+ * Replaces a file atomically by writing a temporary file, flushing it and renaming it. After a power failure, either
+ * the old or the new content is present.
+ */
 import { renameSync, writeFileSync } from 'node:fs';
 import { open, rename, unlink, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
-/** Fulfilled when it is on disk. @throws if it is not: then the one before still is. */
+/** Resolves once the new content is on disk. @throws on failure, in which case the old content is still on disk. */
 export async function replaceFile(path: string, content: string, mode: number): Promise<void> {
   const aside = `${path}.new`;
   try {
-    await unlink(aside).catch(() => undefined); // what a crash left; and never through a link that another user put there
+    await unlink(aside).catch(() => undefined); // remove leftovers of a crash, and never write through another user's symbolic link
     await writeFile(aside, content, { mode, flag: 'wx', flush: true });
     await rename(aside, path);
   } catch (error) {
-    await unlink(aside).catch(() => undefined); // half a file is of no use, least of all one with keys in it
+    await unlink(aside).catch(() => undefined); // do not leave a partial file, which may contain keys
     throw error;
   }
   await flushFolder(dirname(path));
 }
 
-/** For what need survive the daemon, not the machine: nothing is flushed. @throws where there is no room. */
+/** Replaces a file without flushing, for state that need not survive a reboot. @throws if the file system is full. */
 export function replaceUnflushed(path: string, content: string, mode = 0o600): void {
   writeFileSync(`${path}.new`, content, { mode });
   renameSync(`${path}.new`, path);
 }
 
-/** Which files there are in a folder is on disk, too. */
+/** Flushes a directory's entries to disk. */
 export async function flushFolder(path: string): Promise<void> {
   const folder = await open(path, 'r');
   try {

@@ -5,7 +5,7 @@
 
 /** How often the clock is sampled. */
 const sliceMs = 1000;
-/** A timer that is later than this was held up by a pause. */
+/** A timer that fires later than this is assumed to have been delayed by a pause. */
 const latenessMaxMs = 250;
 
 export class RunningTimeout {
@@ -22,7 +22,8 @@ export class RunningTimeout {
     const setAt = performance.now();
     this.#timer = setTimeout(() => {
       const elapsedMs = performance.now() - setAt;
-      // The pause may have begun at any time within the slice. A fixed part counts, so that constant lateness ends too.
+      // The pause may have started at any point in the slice. A fixed amount is still counted, so that the timeout
+      // expires even if every timer is late.
       const leftMs = timeoutMs - (elapsedMs > delayMs + latenessMaxMs ? latenessMaxMs : Math.max(elapsedMs, delayMs));
       if (leftMs > 0) this.set(leftMs);
       else this.#expire();

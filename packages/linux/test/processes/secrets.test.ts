@@ -30,7 +30,7 @@ test('where the secret is not there the agent is not run, and the reason names t
   expect(withSecrets(fencing, () => ({ type: 'failed', message: 'no such file' }))).toMatchObject({
     type: 'processEnded',
     id: 'stonith/1',
-    outcome: { type: 'notStarted', message: 'the secrets of power1 cannot be read on this node: no such file' },
+    outcome: { type: 'notStarted', message: 'cannot read the secrets of power1 on this node: no such file' },
   });
 });
 

@@ -1,10 +1,10 @@
 /**
- * What goes into a node (`NodeInput`) and what comes out (`NodeEffect`). A node is all the parts of one cluster member put together:
- * it decides, and its host carries out. The daemon runs it on real sockets, disks and processes, the simulator on virtual ones.
+ * The inputs (`NodeInput`) and effects (`NodeEffect`) of a node. A node combines all parts of one cluster member: it
+ * makes the decisions, and its host executes them. The daemon hosts it on real sockets, disks and processes, and the
+ * simulator on virtual ones.
  *
- * Effects are carried out in the order in which they come, those of one step before those of the next, and none before a
- * preceding `saveMembership` is on disk: what this node promises its peers must survive a crash. Other saves hold nothing back;
- * their `saved` does.
+ * The host executes effects in order. No effect may run until a preceding `saveMembership` is on disk, because promises
+ * to peers must survive a crash. Other saves do not block later effects; the parts that need them wait for `saved`.
  */
 import type { ConsoleNotice, NetworkChange, Override, TakeoverOrder } from '@systole/api';
 import type { Cib } from '@systole/cib';
@@ -17,7 +17,7 @@ import type { RemoteLinkEffect, RemoteLinkInput } from '@systole/remote/remote-l
 import type { KernelLocksEffect, LocksInput } from '@systole/dlm/contract';
 
 export type NodeInput =
-  /** From the network and about it; `tick` is asked for with `wakeAt`. */
+  /** Network and clock events for messaging. `wakeAt` says when the next `tick` is due. */
   | Extract<
       EngineInput,
       {
@@ -34,35 +34,35 @@ export type NodeInput =
           | 'deviceVerdict';
       }
     >
-  /** What messaging wants, where it runs in a thread of its own. */
+  /** Effects from messaging, when it runs in its own thread. */
   | { readonly type: 'messaging'; readonly effects: readonly EngineEffect[] }
-  /** What the `saveMembership`, `saveCib` or `saveKeys` with this token asked for is on disk, or could not be written. */
+  /** The `saveMembership`, `saveCib` or `saveKeys` effect with this token has completed or failed. */
   | { readonly type: 'saved'; readonly token: number; readonly isOk: boolean; readonly problem?: string }
   | ProcessEnded
   | ProcessGone
   | { readonly type: 'scheduled'; readonly scheduleId: number; readonly outcome: ScheduleOutcome }
   | SecretsRead
   | { readonly type: 'request'; readonly requestId: string; readonly request: NodeRequest }
-  /** What a `collect` asked for, packed. */
+  /** The packed reply to a `collect` effect. */
   | { readonly type: 'collected'; readonly id: string; readonly askedBy: string; readonly body: string }
   | { readonly type: 'agentsChanged' }
   | Hint
   | RemoteLinkInput
-  /** The kernel waits for a lockspace, has stopped one, or asks for a lock on a part of a file. */
+  /** Requests and confirmations from the kernel's lock manager. */
   | Extract<LocksInput, { type: 'wanted' | 'locksStopped' | 'fileLock' }>
-  /** Whether an arbiter knows only an older cluster key. */
+  /** Whether any arbiter still uses an older cluster key. */
   | { readonly type: 'arbiters'; readonly areBehind: boolean }
-  /** What `changeFile` asked for was done, or could not be; `messaging`: what is in force now. */
+  /** The result of a `changeFile` effect. `messaging` has the settings now in effect. */
   | {
       readonly type: 'fileChanged';
       readonly id: string;
       readonly step: FileStep;
       readonly problem?: string;
       readonly messaging?: Pick<Configuration, 'links' | 'linkMode' | 'timing'>;
-      /** Whom the file expects, if that has changed. */
+      /** The nodes that the configuration file now lists, if they have changed. */
       readonly nodes?: readonly string[];
     }
-  /** Leave in order. A second one leaves at once. */
+  /** Shuts down gracefully. A second request stops the node immediately. */
   | { readonly type: 'shutDown'; readonly reason: string };
 
 export type ChangeRequest = Extract<ClientRequest, { type: 'change' }> & {
@@ -71,11 +71,11 @@ export type ChangeRequest = Extract<ClientRequest, { type: 'change' }> & {
   readonly isUnchecked?: true;
 };
 
-/** What a client may ask beside reading. */
+/** A client request that does more than read local state. */
 export type NodeRequest =
   | Exclude<ClientRequest, { type: 'change' }>
   | ChangeRequest
-  /** A fence device: does it work, what can it fence, has the target power? */
+  /** Asks a fence device for its health, its list of targets, or a target's power state. */
   | {
       readonly type: 'askDevice';
       readonly device: string;
@@ -83,26 +83,26 @@ export type NodeRequest =
       readonly target?: string;
       readonly timeoutMs: number;
     }
-  /** Which devices can fence a node from here. */
+  /** Lists the devices that can fence a node from here. */
   | { readonly type: 'findDevices'; readonly target: string }
-  /** A query to all members. Answers with `{ parts, missing }`. */
+  /** Queries all members. The reply is `{ parts, missing }`. */
   | { readonly type: 'gather'; readonly question: ClusterQuery }
-  /** Tell the recipients of alerts, or of one, that this is a test. Answers with what came of it. */
+  /** Sends a test notification to the recipients of all alerts, or of one, and replies with the results. */
   | { readonly type: 'testAlerts'; readonly alert?: string }
   | { readonly type: 'cleanFencingHistory'; readonly target?: string }
-  /** End the wait for nodes never seen since the start (`wait_for_all`). */
+  /** Stops waiting for nodes that have not been seen since startup (`wait_for_all`). */
   | { readonly type: 'quorumProceed' }
-  /** The present members are the cluster: an operator vouches that all others are off. */
+  /** Makes the present members quorate. The operator guarantees that all other nodes are off. */
   | { readonly type: 'quorumForce' }
-  /** A new cluster key for all; nodes that are away and in `without` get it from the operator. */
+  /** Rotates the cluster key. Offline nodes listed in `without` must get the new key from the operator. */
   | { readonly type: 'rotateKey'; readonly without: readonly string[] }
-  /** What the files of all nodes say about the network. */
+  /** Changes the network settings in every node's configuration file. */
   | { readonly type: 'changeNetwork'; readonly change: NetworkChange };
 
 /**
- * What members are asked: events since a time (milliseconds since 1970), files for a report, which inputs of the policy
- * engine they keep, the one that a transition was decided from, what should be the same on all nodes, whether they reach a remote
- * node, or to do their part of a takeover and to tell how they are.
+ * A query to all members: events since a time (in milliseconds since the Unix epoch), files for a support report,
+ * stored policy engine inputs, properties that should be identical on all nodes, console state, the reachability of a
+ * remote node, or takeover steps.
  */
 export type ClusterQuery =
   | { readonly what: 'likeness' }
@@ -115,49 +115,49 @@ export type ClusterQuery =
 export type FileStep = 'check' | 'apply' | 'undo';
 
 /**
- * Which part of the node has started a process: agents are the local resource manager's, fence agents the fencer's, and alert
- * agents those of the alerts. Admission control runs agents only to read their metadata.
+ * The part of the node that started a process: `lrm` for resource agents, `stonith` for fence agents, and `alerts` for
+ * alert agents. Admission control runs agents only to read their metadata.
  */
 export type ProcessOwner = 'lrm' | 'stonith' | 'alerts' | 'admission';
 
 export type NodeEffect =
   | Extract<EngineEffect, { type: 'transmit' | 'rejoinGroup' }>
-  /** Replaces what is kept of the membership; everything after it waits. Answer with `saved`. */
+  /** Replaces the membership record on disk. All later effects wait for it. Reply with `saved`. */
   | { readonly type: 'saveMembership'; readonly token: number; readonly record: StateRecord }
-  /** Replaces what is kept of the CIB. Answer with `saved`; nothing waits for it meanwhile. */
+  /** Replaces the CIB on disk without blocking later effects. Reply with `saved`. */
   | { readonly type: 'saveCib'; readonly token: number; readonly record: CibRecord }
-  /** Replaces what is kept of the history of fencing. Nothing waits for it. */
+  /** Replaces the fencing history on disk. Needs no reply. */
   | { readonly type: 'saveFencing'; readonly history: readonly FencingEvent[] }
-  /** What the next run of this daemon needs to know of a resource, until the machine boots; absent: forget it. */
+  /** Saves a resource's record for the daemon's next run in this boot. Without `saved`, deletes the record. */
   | { readonly type: 'saveResource'; readonly resource: string; readonly saved?: SavedResource }
-  /** The cluster's keys, for the key file. Never to be logged. Answer with `saved`. */
+  /** Writes the cluster keys to the key file. Must never be logged. Reply with `saved`. */
   | { readonly type: 'saveKeys'; readonly token: number; readonly ring: KeyRing }
-  /** Look whether the node's file can be changed like that, change it, or take that back. Answer with `fileChanged`. */
+  /** Checks, applies or undoes a change to the configuration file. Reply with `fileChanged`. */
   | { readonly type: 'changeFile'; readonly id: string; readonly step: FileStep; readonly change: NetworkChange }
   | (StartProcess & { readonly owner: ProcessOwner })
   | KillProcess
   | { readonly type: 'readSecrets'; readonly id: string; readonly resource: string; readonly names: readonly string[] }
   | WatchResource
   | KernelLocksEffect
-  /** A member asks what this machine remembers. Answer with `collected`; nothing waits for it but a report. */
+  /** A member's query about this machine. Reply with `collected`. */
   | Collect
   | RemoteLinkEffect
-  /** Ask the policy engine, away from this thread. Answer with `scheduled`; only the newest answer counts. */
+  /** Runs the policy engine in another thread. Reply with `scheduled`; only the newest reply is used. */
   | { readonly type: 'schedule'; readonly scheduleId: number; readonly cib: Cib; readonly at: Epoch }
   | KeepInput
   | { readonly type: 'answer'; readonly requestId: string; readonly answer: Answer }
   | (Report & { readonly subsystem: 'messaging' | 'crm' | 'lrm' | 'stonith' | 'node' })
-  /** The CIB has changed: what is shown of it is read again. */
+  /** The CIB has changed, so anything derived from it must be refreshed. */
   | { readonly type: 'cibChanged'; readonly cib: Cib; readonly isConfiguration: boolean }
-  /** Reset the machine now, without saving or stopping anything: this node is being fenced by its watchdog. */
+  /** Resets the machine immediately, without saving or stopping anything (self-fencing). */
   | { readonly type: 'resetSelf'; readonly reason: string }
   /**
-   * This node is done. 0: it has left in order. `needsWatchdog`: services may run on here, and others may take this machine's
-   * silence for its reset, so that the watchdog must see to it.
+   * The node has stopped; exit code 0 means gracefully. If `needsWatchdog` is set, services may still be running and
+   * peers may assume that this machine has reset, so the watchdog must stay armed.
    */
   | { readonly type: 'stop'; readonly exitCode: number; readonly reason: string; readonly needsWatchdog: boolean };
 
-/** Its host looks, and gives `collected` with the same `id` and `askedBy`. */
+/** Asks the host to answer a query with a `collected` input that has the same `id` and `askedBy`. */
 export interface Collect {
   readonly type: 'collect';
   readonly id: string;
@@ -167,22 +167,22 @@ export interface Collect {
 
 export const cibFormat = 'systole-cib/1';
 /**
- * Of a cluster with remote nodes: a release that does not know them must not start on it, since it would start a second time what
- * runs there.
+ * The CIB format of a cluster with remote nodes. A release without remote node support must refuse it, or it would
+ * start their services a second time.
  */
 export const remoteNodesCibFormat = 'systole-cib/2';
-/** The same of a cluster with primitives inside bundles. */
+/** The CIB format of a cluster with primitives inside bundles, for the same reason. */
 export const bundlesCibFormat = 'systole-cib/3';
 
-/** It says what members of the cluster must know. */
+/** The format determines which features members must support. */
 export type CibFormat = typeof cibFormat | typeof remoteNodesCibFormat | typeof bundlesCibFormat;
 
-/** What is kept of the CIB: a state, and the durable entries stored on top of it whose delivery was not seen yet. */
+/** The CIB as stored on disk: a state, plus durable entries that were stored but not yet delivered. */
 export interface CibRecord {
   readonly format: CibFormat;
-  /** Number of the last quorate view in which this state was the view's. */
+  /** The number of the last quorate view that had this state. */
   readonly lineage: number;
-  /** A `ReplicaState` without what is void after a restart. */
+  /** A `ReplicaState` without the parts that are invalid after a restart. */
   readonly replica: unknown;
   readonly entries: readonly { readonly view: number; readonly sequence: number; readonly message: unknown }[];
   /** Absent in records of earlier releases. */

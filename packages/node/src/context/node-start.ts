@@ -1,4 +1,7 @@
-/** What a node is made from: its configuration, the ports that it reaches the world by, and what its previous run left. */
+/**
+ * The arguments from which a node is created: its configuration, its ports to the outside world, and the state saved by
+ * its previous run.
+ */
 import type { CrmEffect } from '@systole/crm';
 import type { Epoch, Instant, NodeId, Random } from '@systole/kernel';
 import type { LrmEffect, SavedResource } from '@systole/lrm';
@@ -20,23 +23,23 @@ import type { CibRecord } from './contract.ts';
 
 export interface NodeConfiguration {
   readonly self: string;
-  /** Names of the nodes that this node's own file expects, this one included. */
+  /** The nodes listed in this node's configuration file, including itself. */
   readonly nodes: readonly string[];
   /** `fencing-grace` for a cluster that forms for the first time. */
   readonly initialGraceMs?: number;
   readonly messaging: Omit<Configuration, 'self' | 'nodes' | 'revision'>;
-  /** A change of the key that was under way when this node stopped, from its key file. */
+  /** The key rotation that was in progress when this node stopped, as recorded in the key file. */
   readonly rotation?: Rotation;
-  /** Options of quorum; voters are given by name. */
+  /** Quorum settings, with votes by node name. */
   readonly quorum: Omit<QuorumSettings, 'voters'> & { readonly votes?: Readonly<Record<string, number>> };
   readonly places: AgentPlaces;
-  /** More probes than this do not run here at the same time. */
+  /** Maximum number of concurrent probes on this node. */
   readonly probesAtOnce: number;
-  /** After so long this node's watchdog resets it. 0: it has none; absent: that is not known. */
+  /** The timeout of this node's watchdog. 0 if it has none; absent if unknown. */
   readonly watchdogMs?: number;
   /**
-   * Corosync carries the datagrams: where it stands still, a node that the others have lost may take itself for quorate for so
-   * long. Absent: for less than a second, or what `timing` makes of it.
+   * Set when Corosync is the transport: how long a lost node may still consider itself quorate while Corosync is
+   * stalled. If absent, that time is under a second, or follows from `timing`.
    */
   readonly outdatedQuorumMs?: number;
 }
@@ -44,29 +47,32 @@ export interface NodeConfiguration {
 export interface NodePorts {
   readonly random: Random;
   readonly seal: Seal;
-  /** The wall clock, for history, rules and incarnations; no decision of the membership depends on it. */
+  /** The wall clock, used for history, rules and incarnation numbers. Membership decisions never depend on it. */
   readonly wallClock: () => Epoch;
-  /** For dates in rules about fence devices; UTC unless said otherwise. */
+  /** The time zone for dates in rules. Default: UTC. */
   readonly timeZone?: string;
-  /** Which of several files exists first, for finding agents. */
+  /** Returns the first of several paths that exists. Used to locate agents. */
   readonly firstExisting: FirstExisting;
-  /** Messaging that runs elsewhere; then the node gets none of its datagrams, ticks and records. */
+  /** Set if messaging runs in another thread. The node then sees none of its datagrams, ticks or records. */
   readonly messaging?: MessagingPort;
-  /** This machine's address on the first link that it has one on; empty: none. */
+  /** This machine's address on the first link that has one, or an empty string. */
   readonly ownAddress?: () => string;
   /** For the simulator: how long a submission takes to reach local messaging, as if that ran in its own thread. */
   readonly submitDelayMs?: () => number;
   /** A takeover is in progress, and Pacemaker still manages the services of this machine. Absent: never. */
   readonly isBesidePacemaker?: () => boolean;
-  /** The names of the installed agents, to suggest one for a misspelt name. */
+  /** The names of the installed agents, used to suggest corrections for a misspelt name. */
   readonly agentNames?: () => readonly string[];
-  /** In place of the configured rules of quorum; for tests. */
+  /** Replaces the configured quorum rules. For tests. */
   readonly quorumPolicy?: QuorumPolicy;
-  /** Sees every effect of every part before it is routed; for the simulator's laws. Must not act. */
+  /**
+   * Observes every effect of every part before it is routed, for the simulator's laws. Must have no side effects on the
+   * node.
+   */
   readonly observe?: (seen: NodeObservation) => void;
 }
 
-/** What one part of the node wants done. */
+/** An effect of one part of the node. */
 export type NodeObservation =
   | { readonly part: 'messaging'; readonly effect: EngineEffect }
   | { readonly part: 'crm'; readonly effect: CrmEffect }
@@ -74,31 +80,31 @@ export type NodeObservation =
   | { readonly part: 'stonith'; readonly effect: StonithEffect }
   | { readonly part: 'locks'; readonly effect: LocksEffect };
 
-/** What the previous run of this node left. */
+/** The state saved by this node's previous run. */
 export interface SavedNode {
   readonly membership?: SavedRecord;
   readonly cib?: CibRecord;
-  /** The newest record of the CIB is lost; `cib`, if it is there, is an older one. */
+  /** Whether the newest CIB record is lost. `cib`, if present, is an older one. */
   readonly hasLostCib?: boolean;
-  /** The disk was last used by another machine. */
+  /** Whether the disk was last used by another machine. */
   readonly isFromElsewhere?: boolean;
-  /** The history of fencing; absent: none is known. */
+  /** The saved fencing history, if any. */
   readonly fencing?: readonly FencingEvent[];
   readonly resources: readonly SavedResource[];
-  /** Processes of the previous run that are still at work, by the ids it gave them. */
+  /** The ids of the previous run's processes that are still running. */
   readonly survivors: readonly string[];
   readonly hasRebooted: boolean;
   readonly locks?: SavedLocks;
 }
 
-/** Locks that this machine's kernel shares with others. */
+/** The DLM state of this machine's kernel. */
 export interface SavedLocks {
-  /** Of the machine, like no other boot. */
+  /** The unique id of the machine's current boot. */
   readonly boot: string;
-  /** Lockspaces that the kernel has started. */
+  /** The lockspaces that are active in the kernel. */
   readonly has: readonly string[];
   readonly spaces: Readonly<Record<string, LockspaceRecord>>;
-  /** Locks on parts of files. */
+  /** The log of byte-range locks. */
   readonly fileLocks?: readonly FileLockNote[];
 }
 
@@ -109,36 +115,36 @@ export interface NodeStart {
   readonly now: Instant;
 }
 
-/** All that messaging must know of the cluster; plain data. */
+/** The cluster configuration that messaging needs, as plain data. */
 export interface MessagingSetup {
   readonly configuration: Configuration;
-  /** Checked: these settings go together. */
+  /** Already validated. */
   readonly quorum: QuorumSettings;
-  /** For what quorum says to operators. */
+  /** Node names by id, for messages to operators. */
   readonly names: readonly (readonly [NodeId, string])[];
 }
 
 /**
- * Messaging as the node sees it: the engine itself where all runs in one thread (the simulator, tests), or one that runs
- * in a thread of its own and answers later with the input `messaging` (the daemon).
+ * The node's interface to messaging. In the simulator and in tests it is the engine itself. In the daemon the engine
+ * runs in its own thread, and its effects arrive later as the input `messaging`.
  */
 export interface MessagingPort {
   /**
-   * What is to be done at once; nothing, where the engine runs elsewhere. `view`: the number of the view that a
-   * submission is meant for; in any other it is rejected.
+   * Returns the immediate effects, or none if the engine runs in another thread. `view` is the view for which a
+   * submission is intended; it is rejected in any other.
    */
   step(input: EngineInput, now: Instant, view?: number): readonly EngineEffect[];
-  /** When a `tick` is due; far away, where the engine keeps its own time. */
+  /** When the next `tick` is due. Far in the future if the engine runs its own timers. */
   wakeAt(): Instant;
-  /** See `Engine`; never, where that keeps its own time. */
+  /** See `Engine`. Always false if the engine runs its own timers. */
   isHeartbeatPrepared(now: Instant): boolean;
-  /** As of now, or where the engine runs elsewhere as it was told last. */
+  /** The current status, or the last one reported if the engine runs in another thread. */
   status(now: Instant): EngineStatus;
-  /** The set of nodes has changed. */
+  /** Applies a changed set of nodes or changed settings. */
   reconfigure(setup: MessagingSetup, now: Instant): readonly EngineEffect[];
   /**
-   * Whether quorum is held at this very moment, whatever has been told so far. Where messaging runs elsewhere, what it
-   * said may wait unread after a pause of this thread; nothing may be started or fenced by what it said before.
+   * Whether quorum is held right now. After a pause of this thread, a loss of quorum may still be unread in the queue
+   * from the messaging thread, so this must be checked before starting or fencing anything.
    */
   isQuorumHeldNow(): boolean;
 }

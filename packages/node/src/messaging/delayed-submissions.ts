@@ -1,6 +1,6 @@
 /**
- * Gives local messaging the one property of the messaging thread that matters to the order of events: a submission takes time
- * to get there, so it can be rejected for a view whose successor the node is already using.
+ * Simulates the one property of the messaging thread that affects event order: submissions take time to arrive, so one
+ * can be rejected for an old view while the node is already using the next.
  */
 import { type Instant, later } from '@systole/kernel';
 import type { EngineEffect, EngineInput } from '@systole/messaging';
@@ -34,7 +34,7 @@ export function withDelayedSubmissions(port: MessagingPort, delayMs: () => numbe
         return [];
       }
       if (delayed.length === 0) return step(input, now);
-      // Inputs from the node keep their order: it leaves only after what it has submitted.
+      // Preserve the order of the node's inputs: `leave` must follow all earlier submissions.
       const waiting = input.type === 'leave' ? -1 : delayed.findIndex(({ due }) => due > now);
       const arrived = delayed.splice(0, waiting < 0 ? delayed.length : waiting);
       return [...arrived.flatMap((each) => submit(each, now)), ...step(input, now)];

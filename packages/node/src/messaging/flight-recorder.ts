@@ -1,7 +1,6 @@
 /**
- * Messaging's flight recorder: a port that hands everything on to the engine and keeps what went in, and what of what came
- * out an operator would ask about. Everything since the engine's start while that is little; the last minute at least,
- * while that fits.
+ * The flight recorder of messaging. Wraps the engine and records all inputs and the notable effects. It keeps
+ * everything since the engine started while that is small, and otherwise the last minute, up to a size limit.
  */
 import type { Epoch, Instant } from '@systole/kernel';
 import {
@@ -21,7 +20,7 @@ import { type Entry, RecorderTape } from './recorder-tape.ts';
 
 const statusEveryMs = 30_000;
 
-/** What is told of the effects: what changed for the layers above, and what was reported. */
+/** The effects that are recorded: changes visible to higher layers, and reports. */
 const toldTypes: ReadonlySet<EngineEffect['type']> = new Set([
   'view',
   'viewActive',
@@ -72,7 +71,7 @@ export class FlightRecorder implements MessagingPort {
     try {
       effects = this.#port.step(input, now);
     } finally {
-      // Also of a step that threw: it is the one that will be asked about.
+      // Also record a step that threw, since that is the one to be investigated.
       const { plain, drawn } = this.#recording.take();
       this.#tape.keepStep(now, input, plain, drawn, effects.filter(isTold));
       this.#keepStatus(now);
@@ -104,7 +103,7 @@ export class FlightRecorder implements MessagingPort {
     return this.#port.isQuorumHeldNow();
   }
 
-  /** The recording so far, a line at a time; what happens while it is read is not in it. */
+  /** Yields the recording line by line. Steps that occur during iteration are not included. */
   *lines(reason: string): Generator<string> {
     const entries = this.#tape.entries();
     yield JSON.stringify({ ...this.#start, isWhole: this.#tape.isWhole, reason });
@@ -143,7 +142,7 @@ function lineOf(entry: Entry): object {
   }
 }
 
-/** Key bytes are an empty array in text, and again in what is read from it. */
+/** Replaces each key's bytes with an empty array, so that recordings contain no secrets. */
 const withoutSecrets = (setup: MessagingSetup): object => ({
   ...setup,
   configuration: {

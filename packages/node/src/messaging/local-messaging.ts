@@ -1,4 +1,7 @@
-/** Messaging in the node's own thread, for the simulator and tests. The daemon gives it a thread (`host/messaging`). */
+/**
+ * Runs messaging in the node's own thread, for the simulator and tests. The daemon uses a separate thread
+ * (`daemon/src/host/messaging`).
+ */
 import { type Instant, invariant } from '@systole/kernel';
 import { createEngine, type QuorumPolicy, type SavedRecord } from '@systole/messaging';
 import { quorumOptions, quorumPolicy } from '@systole/quorum';
@@ -30,7 +33,7 @@ export function localMessaging(
       if (ports.quorumPolicy === undefined) policy = policyOf(changed);
       return engine.step({ type: 'reconfigure', configuration: changed.configuration }, at);
     },
-    isQuorumHeldNow: () => true, // what it said last was said in this very step
+    isQuorumHeldNow: () => true, // in a single thread, the last reported state is always current
   };
   return ports.submitDelayMs === undefined ? port : withDelayedSubmissions(port, ports.submitDelayMs);
 }
@@ -38,11 +41,14 @@ export function localMessaging(
 function policyOf({ quorum, names }: MessagingSetup): QuorumPolicy {
   const byId = new Map(names);
   const checked = quorumOptions({ ...quorum, nameOf: (node) => byId.get(node) ?? String(node) });
-  invariant(checked.ok, 'options of quorum were checked when the setup was made');
+  invariant(checked.ok, 'the quorum options were validated when the setup was created');
   return quorumPolicy(checked.value.options);
 }
 
-/** A policy that is replaced when the set of nodes changes; the engine keeps one reference. */
+/**
+ * Forwards to the current policy. The engine holds one reference, but the policy is replaced when the set of nodes
+ * changes.
+ */
 const delegate = (policy: () => QuorumPolicy): QuorumPolicy => ({
   start: (saved) => policy().start(saved),
   decide: (input) => policy().decide(input),

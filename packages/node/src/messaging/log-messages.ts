@@ -1,4 +1,4 @@
-/** What messaging reports, in words and with a level: an event's name and its facts become a line that an operator can use. */
+/** Turns messaging's events into log messages for operators, each with a level. */
 import type { Report } from '@systole/crm';
 import { laggardHoldMs } from '@systole/messaging';
 
@@ -9,7 +9,7 @@ interface LogMessage {
   readonly text: string;
 }
 
-/** `nameOf` gives the node's name for a number. Events that matter only to developers stay at `debug`. */
+/** `nameOf` maps node ids to names. Events that matter only to developers are logged at `debug`. */
 export function describeMessagingEvent(event: string, fields: Fields, nameOf: (id: number) => string): LogMessage {
   const node = (field = 'node'): string => nameOf(Number(fields[field]));
   const peer = node('peer');
@@ -17,14 +17,14 @@ export function describeMessagingEvent(event: string, fields: Fields, nameOf: (i
   switch (event) {
     case 'clockSkew':
       return warn(
-        `the clock of ${node()} is ${seconds(fields['skewMs'])} ${Number(fields['skewMs']) < 0 ? 'behind' : 'ahead'}: rules with dates and logs of several nodes need common time; set up NTP`,
+        `the clock of ${node()} is ${seconds(fields['skewMs'])} ${Number(fields['skewMs']) < 0 ? 'behind' : 'ahead'}: date rules and merged logs require synchronized clocks; set up NTP`,
       );
     case 'clockSkewGone':
-      return info(`the clock of ${node()} agrees again`);
+      return info(`the clock of ${node()} is synchronized again`);
     case 'unknownKey':
       return warn(
-        `datagrams in the name of ${node()} are sealed with key ${String(fields['keyId'])}, and this node has ${list(fields['known'])}: ` +
-          'one of the two has missed a change of the cluster key; copy the key file from a node that is a member, and start systoled again',
+        `datagrams from ${node()} are encrypted with key ${String(fields['keyId'])}, but this node has ${list(fields['known'])}: ` +
+          'one of the two nodes missed a key rotation; copy the key file from a current member and restart systoled',
       );
     case 'peerLinkDown':
       return warn(`link ${link} to ${peer} is down`);
@@ -38,21 +38,21 @@ export function describeMessagingEvent(event: string, fields: Fields, nameOf: (i
       return warn(`sending on link ${link} fails: ${String(fields['code'])}`);
     case 'multicastLost':
       return warn(
-        `multicast on link ${link} does not reach ${peer} any more; unicast is used. A switch that snoops IGMP without a querier does that`,
+        `multicast on link ${link} no longer reaches ${peer}; falling back to unicast. A common cause is a switch with IGMP snooping but no querier`,
       );
     case 'multicastBack':
       return info(`multicast on link ${link} reaches ${peer} again`);
     case 'pathSwallowsLargePackets':
       return warn(
-        `link ${link} to ${peer} drops packets of ${String(fields['size'])} bytes; using ${String(fields['reducedTo'])}. Is the MTU the same everywhere?`,
+        `link ${link} to ${peer} drops packets of ${String(fields['size'])} bytes; using ${String(fields['reducedTo'])}. Check that the MTU is the same along the whole path`,
       );
     case 'pathTakesLargePackets':
-      return info(`link ${link} to ${peer} takes large packets again`);
+      return info(`link ${link} to ${peer} carries large packets again`);
     case 'paused':
       return warn(`this node was paused for ${String(fields['gapMs'])} ms`);
     case 'clockStepped':
       return warn(
-        `the clock went ${seconds(fields['aheadMs'])} ahead at once: this machine slept, or the clock was set; quorum is confirmed anew`,
+        `the clock jumped forward by ${seconds(fields['aheadMs'])}: this machine was suspended, or its clock was set; confirming quorum again`,
       );
     case 'laggard':
       return warn(
@@ -60,42 +60,42 @@ export function describeMessagingEvent(event: string, fields: Fields, nameOf: (i
       );
     case 'readmissionDelayed':
       return warn(
-        `${node()} was lost ${String(fields['departures'])} times lately: it may come back in ${seconds(fields['delayMs'])}; systole node readmit ${node()} lets it in now`,
+        `${node()} was lost ${String(fields['departures'])} times recently and is quarantined for ${seconds(fields['delayMs'])}; to admit it now, run systole node readmit ${node()}`,
       );
     case 'noCommonProtocol':
       return warn(
         fields['release'] === 'earlier'
-          ? `${node()} runs an earlier release, which does not know the remote nodes or bundles of this cluster: it is not let in. Install this release there`
-          : `${node()} runs a later release, which this one does not understand: install that release here`,
+          ? `${node()} cannot join: it runs an earlier release that does not support this cluster's remote nodes or bundles. Upgrade it to this release`
+          : `${node()} runs a later release that is incompatible with this one: upgrade this node`,
       );
     case 'duplicateNode':
       return {
         level: 'error',
-        text: `another machine, ${String(fields['from'])}, runs as this same node: give it a name of its own, or switch it off`,
+        text: `another machine, ${String(fields['from'])}, uses this node's name: give it a different name, or switch it off`,
       };
     case 'nameClaimed':
       return warn(
-        `another machine, ${String(fields['from'])}, calls itself ${node()}; that is ${String(fields['holder'])}. It has to wait: give it a name of its own or switch it off. ` +
-          `If it is to take the place of the other, which is certainly off: systole node readmit ${node()}`,
+        `another machine, ${String(fields['from'])}, claims the name ${node()}, which belongs to ${String(fields['holder'])}. It is refused: give it a different name or switch it off. ` +
+          `If it replaces the original machine and that one is certainly off, run systole node readmit ${node()}`,
       );
     case 'nameTaken':
       return {
         level: 'error',
-        text: `another machine is this node in the cluster, says ${node('by')}: this one waits and does nothing. Give it a name of its own (node in its file), or switch one of the two off`,
+        text: `${node('by')} reports that another machine is in the cluster under this node's name: this machine stays idle. Give it a different name (the node setting in its configuration file), or switch one of the two off`,
       };
     case 'nameAsked':
       return info(
-        'this node was at another address before: it asks the others first whether another machine has its name',
+        "this node's address has changed: checking whether another machine uses its name",
       );
     case 'nameFree':
-      return info('the name of this node is free: it joins the others');
+      return info("no other machine uses this node's name: joining the cluster");
     case 'diskIsOld':
       return warn(
-        'what is on this disk is older than what this node has promised the others: it is a copy, or was restored. What is missing comes from the others',
+        'the state on this disk is older than what this node has promised its peers: the disk is a copy or was restored from a backup. The missing state is fetched from the other nodes',
       );
     case 'viewNumberTooLow':
       return info(
-        `the quorum device has voted for a view ${String(fields['mustExceed'])} before: the same members form one with a higher number`,
+        `the quorum device has already voted for view ${String(fields['mustExceed'])}: forming a view with the same members and a higher number`,
       );
     case 'membershipTimedOut':
       return {
@@ -103,7 +103,7 @@ export function describeMessagingEvent(event: string, fields: Fields, nameOf: (i
         text: `the membership change did not finish within ${seconds(fields['afterMs'])}: this node applies no-quorum-policy on its own and tries again in ${seconds(fields['isolationMs'])}; check the network with "systole net status"`,
       };
     case 'diskFailed':
-      return { level: 'error', text: 'this node cannot store changes: its disk fails or is full' };
+      return { level: 'error', text: 'this node cannot store changes: its disk is failing or full' };
     case 'unreliableTooLarge':
       return { level: 'error', text: `a message of ${String(fields['bytes'])} bytes cannot be sent unordered` };
     case 'attempt':
@@ -123,7 +123,7 @@ const list = (value: unknown): string => {
   return all.length === 1 ? `key ${all[0] ?? ''}` : `keys ${all.join(', ')}`;
 };
 
-/** `view 41 without c: silent 351 ms, limit 350`. */
+/** Formats why nodes are left out of a proposed view: the cause, the time since each was heard, and the limit. */
 function evidence(value: unknown, nameOf: (id: number) => string): string {
   const rows = (Array.isArray(value) ? value : []) as readonly Fields[];
   return rows

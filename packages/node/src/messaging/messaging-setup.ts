@@ -1,4 +1,4 @@
-/** What messaging must know of the cluster, made from the node's file and the configuration of the cluster. */
+/** Builds messaging's setup from the configuration file and the CIB. */
 import type { Cib } from '@systole/cib';
 import { fail, NodeIds, ok, type Result } from '@systole/kernel';
 import { bundlesProtocol, remoteNodesProtocol } from '@systole/messaging';
@@ -6,7 +6,7 @@ import { quorumOptions } from '@systole/quorum';
 import { bundlesCibFormat, type CibFormat, cibFormat, remoteNodesCibFormat } from '../context/contract.ts';
 import type { MessagingSetup, NodeConfiguration } from '../context/node-start.ts';
 
-/** Expected nodes and those of the configuration, each once, in order of their names. */
+/** The sorted union of the nodes in the configuration file and the members in the CIB. */
 export function allNames({ nodes, self }: Pick<NodeConfiguration, 'nodes' | 'self'>, cib: Cib): readonly string[] {
   const configured = cib.configuration.nodes
     .filter(({ type }) => (type ?? 'member') === 'member')
@@ -14,7 +14,7 @@ export function allNames({ nodes, self }: Pick<NodeConfiguration, 'nodes' | 'sel
   return [...new Set([self, ...nodes, ...configured])].toSorted((a, b) => (a < b ? -1 : 1));
 }
 
-/** The protocol from which on a release reads each format. */
+/** The lowest protocol version that supports each CIB format. */
 const protocolOf: Readonly<Record<CibFormat, number>> = {
   [cibFormat]: 1,
   [remoteNodesCibFormat]: remoteNodesProtocol,
@@ -22,8 +22,8 @@ const protocolOf: Readonly<Record<CibFormat, number>> = {
 };
 
 /**
- * Fails where two names cannot live in one cluster, or options of quorum do not go together. `format`: of the stored CIB; a
- * release that does not know it is not let in.
+ * Fails if two names collide or the quorum options are inconsistent. `format` is that of the stored CIB; releases that
+ * do not support it cannot join.
  */
 export function messagingSetup(
   configuration: NodeConfiguration,

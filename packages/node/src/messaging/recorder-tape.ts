@@ -1,8 +1,8 @@
 /**
- * What the flight recorder keeps, in pages, of which the oldest is let go as a whole.
+ * The flight recorder's storage: a list of pages, of which the oldest is dropped as a whole.
  *
- * Nearly all steps are a tick or a datagram of which nothing is to be told. Those are written as bytes: as objects they would
- * take four times the memory, and the collector would copy each of them twice before it found that it has to stay.
+ * Almost all steps are ticks or datagrams without notable effects. These are serialized to bytes. As objects they would
+ * take four times the memory, and the garbage collector would copy each twice before promoting it.
  */
 import { type Instant, instant } from '@systole/kernel';
 import {
@@ -18,23 +18,23 @@ import {
 } from '@systole/messaging';
 import type { MessagingSetup } from '../context/node-start.ts';
 
-/** So much is kept whatever its age: a young engine can be replayed from its start. */
+/** This much is kept regardless of age, so that a recently started engine can be replayed from the beginning. */
 const keptBytes = 1024 * 1024;
-/** Beyond it only what is younger than this. */
+/** Beyond `keptBytes`, only entries younger than this are kept. */
 const keptMs = 60_000;
-/** And never more than this. */
+/** Hard limit on the recording's size. */
 const bytesMax = 32 * 1024 * 1024;
-/** Some seven seconds of three idle nodes. */
+/** Holds about seven seconds of an idle three-node cluster. */
 const pageBytes = 64 * 1024;
-/** What an entry costs as an object, beside its bytes; a guess on the safe side. */
+/** A conservative estimate of the size of an entry stored as an object, excluding its payload. */
 const objectBytes = { step: 256, setup: 1024, status: 4096 } as const;
-/** What a tick takes, and a datagram beside what it held, its sender included. */
+/** The size of a tick, and of a datagram with its sender but without its payload. */
 const tickBytes = 7;
 const datagramBytes = 64;
 
-/** The first byte of each entry of a page. */
+/** The first byte of each entry in a page. */
 const kinds = { object: 0, tick: 1, multicast: 2, unicast: 3 } as const;
-/** In the place of a number that is not there. */
+/** Encodes a missing number. */
 const absent = 2 ** 32 - 1;
 
 type Drawn = readonly (number | Uint8Array)[];
@@ -44,7 +44,7 @@ interface StepEntry {
   readonly type: 'step';
   readonly at: Instant;
   readonly input: EngineInput;
-  /** Of its datagram or body, of which little is kept. */
+  /** The original length of the datagram or message body, which is truncated in `input`. */
   readonly length: number;
   readonly plain: Uint8Array | undefined;
   readonly drawn: Drawn;
@@ -64,22 +64,22 @@ export type Entry =
 
 interface Page {
   readonly written: ByteWriter;
-  /** Of its datagrams, in their order; likewise the entries that are kept as they are. */
+  /** The senders of the page's datagrams, in order. `objects` likewise has the entries that are not serialized. */
   readonly senders: Address[];
   readonly objects: Entry[];
-  /** What all of it costs. */
+  /** The page's estimated memory use. */
   size: number;
   lastAt: number;
 }
 
 export class RecorderTape {
   readonly #pages: Page[] = [];
-  /** Of all pages but the last. */
+  /** Total size of all pages except the last. */
   #closedSize = 0;
-  /** Nothing has been let go. */
+  /** Whether the recording still reaches back to the engine's start. */
   isWhole = true;
 
-  /** `plain`: what its datagram held, if it was opened. */
+  /** `plain` is the decrypted payload, if the input is a datagram that could be decrypted. */
   keepStep(
     at: Instant,
     input: EngineInput,
@@ -104,12 +104,12 @@ export class RecorderTape {
     objects.push(entry);
   }
 
-  /** What is kept now, oldest first; what comes while they are read is not among them. */
+  /** The current entries, oldest first. Entries added during iteration are not included. */
   entries(): Iterable<Entry> {
     return entriesOf(this.#pages.map((page) => ({ page, length: page.written.length })));
   }
 
-  /** The page that has room for an entry of this size, which is counted. */
+  /** Returns a page with room for an entry of this size, accounts for the entry, and drops expired pages. */
   #pageFor(at: Instant, size: number): Page {
     let page = this.#pages.at(-1);
     if (page === undefined || page.size + size > pageBytes) {
@@ -159,7 +159,7 @@ function readTick(written: ByteReader): StepEntry {
   return { type: 'step', at, input: { type: 'tick' }, length: 0, plain: undefined, drawn: [], told: [] };
 }
 
-/** `length`: so many bytes a page had when it was asked for. */
+/** `length` is the page's length when iteration was requested. */
 function* entriesOf(pages: readonly { readonly page: Page; readonly length: number }[]): Generator<Entry> {
   for (const { page, length } of pages) {
     const written = new ByteReader(page.written.copy().subarray(0, length));

@@ -1,6 +1,6 @@
 /**
- * Runs a recording of messaging again, and tells what happened. One that reaches back to the engine's start is run: the
- * engine must do, step by step, what it did, which is checked. One that begins later is only told, from what was kept.
+ * Replays a recording of messaging and prints what happened. If the recording reaches back to the engine's start, the
+ * engine is run again and each step is compared with the recorded one. Otherwise only the recorded effects are printed.
  */
 import { instant } from '@systole/kernel';
 import {
@@ -37,13 +37,13 @@ type Line =
 
 interface ReplayResult {
   readonly steps: number;
-  /** The engine was run again. */
+  /** Whether the engine was run again. */
   readonly isRun: boolean;
-  /** The first step, counted from 1, in which it did something else than it had done. */
+  /** The first step, counted from 1, whose effects differ from the recording. */
   readonly differsAt: number | undefined;
 }
 
-/** @throws Error if the lines are no recording. */
+/** @throws Error if the input is not a recording. */
 export function replay(
   lines: Iterable<string>,
   clusterTag: Seal['clusterTag'],
@@ -65,14 +65,14 @@ export function replay(
     if (isFirst) {
       isFirst = false;
       const start = JSON.parse(text) as RecordingStart & { setup: MessagingSetup; isWhole: boolean; reason: string };
-      if (start.format !== 'systole-recording/1') throw new Error('this is no recording of messaging');
+      if (start.format !== 'systole-recording/1') throw new Error('this file is not a messaging recording');
       begin = start.now;
       names = new Map(start.setup.names);
       print(
         `recorded by ${nameOf(start.setup.configuration.self)} of cluster ${start.setup.configuration.clusterName}: ${start.reason}`,
       );
       if (!start.isWhole) {
-        print('the recording begins after the start of the engine: what was kept is told, and nothing is run again');
+        print('the recording begins after the start of the engine: printing the recorded events without running them again');
         continue;
       }
       random.give(start.drawn);
@@ -100,7 +100,7 @@ export function replay(
         const again = JSON.stringify(all.filter(isTold));
         if ((again !== JSON.stringify(effects) || random.isShort) && differsAt === undefined) differsAt = steps;
       } catch (error) {
-        say(line.at, `the engine broke: ${(error as Error).message}`);
+        say(line.at, `the engine threw an error: ${(error as Error).message}`);
         effects = [];
       }
     }
@@ -112,7 +112,7 @@ export function replay(
   return { steps, isRun: engine !== undefined, differsAt };
 }
 
-/** Keys are empty in a recording; the engine wants bytes. */
+/** Fills in dummy keys. Recordings omit them, but the engine requires them. */
 const revived = (setup: MessagingSetup): MessagingSetup => ({
   ...setup,
   configuration: {
@@ -141,7 +141,7 @@ function effectWords(effect: EngineEffect, nameOf: (id: number) => string): stri
     case 'viewActive':
       return `view ${effect.view.number} is active`;
     case 'viewEnding':
-      return `view ${effect.view.number} ends; with us go ${effect.survivors.map(nameOf).join(', ')}`;
+      return `view ${effect.view.number} ends; survivors: ${effect.survivors.map(nameOf).join(', ')}`;
     case 'quorum':
       return `quorum ${effect.state.state}: ${effect.state.reason}`;
     case 'report': {
@@ -155,7 +155,7 @@ function effectWords(effect: EngineEffect, nameOf: (id: number) => string): stri
     case 'restart':
       return `stops: ${effect.reason}`;
     case 'keyInUse':
-      return `${nameOf(effect.node)} seals with key ${effect.keyId}`;
+      return `${nameOf(effect.node)} encrypts with key ${effect.keyId}`;
     default:
       return undefined;
   }

@@ -23,7 +23,7 @@ interface Entry {
 
 const refreshMs = 15_000;
 const retryMs = 2000;
-/** Names that are not watched are kept up to this number: twice the remote nodes that a cluster may have. */
+/** Cache size above which unwatched names are evicted: twice the maximum number of remote nodes. */
 const namesMax = 2000;
 
 export class NameCache {
@@ -34,7 +34,7 @@ export class NameCache {
     for (const [name, addresses] of Object.entries(saved)) this.#entry(name).addresses = addresses;
   }
 
-  /** These names, and no others, are looked up regularly. */
+  /** Sets the names that are looked up periodically. */
   watch(names: readonly string[]): void {
     this.#watched = new Set(names);
     for (const name of names) this.#entry(name);

@@ -1,14 +1,15 @@
 /**
- * Changes what the files of all nodes say about the network, the cluster's name or its nodes, while it runs: all of them or none.
+ * Changes the network settings, cluster name or node list in every node's configuration file while the cluster runs, on
+ * all nodes or on none.
  *
- *     propose ──► every node looks whether it can ──► commit ──► every node does it, and looks ──► done, or undo
+ * The sequence is: propose, every node checks, commit, every node applies and verifies, and then done or undo. Each
+ * step is an ordered message. The proposer takes the next step once all members have replied. A view change aborts the
+ * sequence: nodes that have not seen the commit keep the old settings, and the others keep the new ones. Repeating the
+ * request completes the change, because it is idempotent.
  *
- * Each step is an ordered message, and the next one is taken by the node that was asked when all configured nodes have
- * answered. A view that ends in between ends the change as well: a node that was not told to commit keeps what it had, one that
- * was keeps the new. Asking for the same again brings the rest along, for a node that has it already has nothing to do.
- *
- * What can be done, and whether it worked, is for the node and its host to say (`changeFile`): an address that is not on
- * the machine, a link that is the last one to a peer, a peer that does not answer over the new link.
+ * The node and its host (`changeFile`) decide whether a change is possible and whether it worked. They reject, for
+ * example, an address that is not on the machine, the removal of the last link to a peer, or a new link over which a
+ * peer does not respond.
  */
 import type { NetworkChange } from '@systole/api';
 import type { Answer } from '@systole/crm';
@@ -24,7 +25,7 @@ export type FileChangeInput =
   | { readonly type: 'viewEnded' }
   | { readonly type: 'nodes'; readonly nodes: readonly string[] }
   | { readonly type: 'delivered'; readonly from: string; readonly message: FileMessage }
-  /** The host has done what `changeFile` asked for, or could not. */
+  /** The result of a `changeFile` effect. */
   | { readonly type: 'done'; readonly id: string; readonly step: FileStep; readonly problem?: string }
   | {
       readonly type: 'request';
@@ -72,7 +73,7 @@ export class FileChanges {
         this.#change = undefined;
         this.#answer(
           'timedOut',
-          'the membership changed meanwhile, and some nodes may have it; ask for the same again',
+          'the membership changed during the update, so only some nodes may have applied it; repeat the command',
         );
         break;
       case 'nodes':
@@ -96,21 +97,21 @@ export class FileChanges {
       this.#effects.push({ type: 'answer', requestId, answer: { ok: false, code, message } });
     };
     if (this.#members === undefined || !isQuorate)
-      return refuse('noQuorum', 'the files of all nodes are changed by a cluster that has quorum');
+      return refuse('noQuorum', 'changing the configuration files of all nodes requires quorum');
     if (change.type === 'removeNode' && this.#members.includes(change.name))
-      return refuse('refused', `${change.name} is a member of the cluster now; stop its daemon first`);
-    // Where several are gone for good, each can only be taken out without the others.
+      return refuse('refused', `${change.name} is currently a member of the cluster; stop its daemon first`);
+    // Removal must work with nodes offline, or two permanently lost nodes would each block the other's removal.
     const away = change.type === 'removeNode' ? [] : this.#nodes.filter((node) => !this.#members?.includes(node));
     if (away.length > 0) {
-      const what = change.type === 'rename' ? 'name of the cluster' : 'network';
+      const what = change.type === 'rename' ? 'cluster name' : 'network';
       const [is, it] = away.length === 1 ? ['is', 'it'] : ['are', 'them'];
       return refuse(
         'refused',
-        `${away.join(', ')} ${is} away, and would come back with another ${what}: start ${it} first`,
+        `${away.join(', ')} ${is} offline and would return with a different ${what}: start ${it} first`,
       );
     }
     if (this.#change !== undefined || this.#asked !== undefined)
-      return refuse('refused', 'the files of all nodes are being changed already; try again');
+      return refuse('refused', 'another change to the configuration files is in progress; try again');
     if (change.type === 'setLink' && change.isNew) {
       const missing = this.#nodes.filter((node) => change.addresses[node] === undefined);
       if (missing.length > 0) return refuse('refused', `no address is given for ${missing.join(', ')}`);
@@ -123,7 +124,7 @@ export class FileChanges {
 
   #delivered(from: string, message: FileMessage): void {
     if (message.type === 'propose') {
-      if (this.#change !== undefined) return; // its proposer sees the earlier one, and gets no answer before that ends
+      if (this.#change !== undefined) return; // the proposer sees the earlier change too, and gets no reply until that one ends
       const { id, change } = message;
       this.#change = { id, change, by: from, stage: 'checking', answers: new Map() };
       this.#effects.push({ type: 'changeFile', id, step: 'check', change });
@@ -156,14 +157,14 @@ export class FileChanges {
     this.#effects.push({ type: 'send', message: { type, id, ...(problem === undefined ? {} : { problem }) } });
   }
 
-  /** All members see the answers; the one that proposed the change acts on them. */
+  /** Advances the change once all members have replied. Only the proposer sends the next message. */
   #goOn(change: Change): void {
     if (!(this.#members ?? []).every((node) => change.answers.has(node))) return;
     const problems = [...change.answers].flatMap(([node, problem]) => (problem === '' ? [] : [`${node}: ${problem}`]));
     const isOurs = change.by === this.#self;
     if (problems.length > 0) {
       if (isOurs) this.#effects.push({ type: 'send', message: { type: 'undo', id: change.id } });
-      this.#refusal = problems.join('; '); // told when it is taken back here
+      this.#refusal = problems.join('; '); // reported to the client once the change is undone on this node
     } else if (change.stage === 'checking') {
       if (isOurs) this.#effects.push({ type: 'send', message: { type: 'commit', id: change.id } });
     } else {
@@ -181,7 +182,7 @@ export class FileChanges {
   }
 }
 
-/** The message, if it is one; what it wants of the file is checked where it is done. */
+/** Validates the shape of a message. The change itself is validated when it is checked against the file. */
 export function readFileMessage(message: unknown): FileMessage | undefined {
   const given = message as Partial<FileMessage & { change: Partial<NetworkChange> }> | null;
   if (typeof given?.id !== 'string' || given.id.length > 128) return undefined;

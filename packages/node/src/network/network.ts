@@ -1,7 +1,7 @@
 /**
- * The network of this node while it runs: links and timing as they are in force, and changes of them. `file-change.ts` agrees on a
- * change with the other nodes; here is what this node knows of its links: which one is the only one to a peer, and whether a
- * new one works.
+ * The link and timing settings in effect on this node, and live changes to them. `file-change.ts` coordinates a change
+ * with the other nodes. This file adds the local checks: whether a link is the only one to a peer, and whether a new
+ * link works.
  */
 import { type Instant, later } from '@systole/kernel';
 import type { Configuration, EngineStatus } from '@systole/messaging';
@@ -13,18 +13,21 @@ export type NetworkSettings = Pick<Configuration, 'links' | 'linkMode' | 'timing
 export type NetworkInput =
   | FileChangeInput
   | Extract<NodeInput, { type: 'fileChanged' }>
-  /** The timer that `lookAgain` asked for. */
+  /** The timer requested by `lookAgain` has expired. */
   | { readonly type: 'look' };
 
 export type NetworkEffect =
   | FileChangeEffect
-  /** `settings` are in force from now on. */
+  /** Messaging must apply the current `settings`. */
   | { readonly type: 'reconfigure' }
-  /** The node's file expects these nodes from now on. */
+  /** The configuration file now lists these nodes. */
   | { readonly type: 'expectNodes'; readonly nodes: readonly string[] }
   | { readonly type: 'lookAgain'; readonly delayMs: number };
 
-/** A changed link is looked at each so often, and has so long to be up to all: a few heartbeats are enough. */
+/**
+ * A changed link is checked at this interval, and must be up to all members within `trialMs`. A few heartbeats are
+ * enough.
+ */
 const lookEveryMs = 250;
 const trialMs = 5000;
 
@@ -32,7 +35,7 @@ export class Network {
   readonly #files: FileChanges;
   readonly #nameOf: (node: number) => string;
   #settings: NetworkSettings;
-  /** A change that is looked at until it works, or not. */
+  /** The changed link that is being verified. */
   #trial: { readonly id: string; readonly link: number; readonly until: Instant } | undefined;
 
   constructor(
@@ -56,17 +59,17 @@ export class Network {
     return this.#files.step(input).flatMap((effect) => this.#checked(effect, status, now));
   }
 
-  /** The file is looked at only if no peer would be cut off. */
+  /** Rejects a change that would cut off a peer, before the host checks the file. */
   #checked(effect: FileChangeEffect, status: EngineStatus, now: Instant): readonly NetworkEffect[] {
     if (effect.type !== 'changeFile' || effect.step !== 'check' || !('link' in effect.change)) return [effect];
     const { link } = effect.change;
     const lonely = this.#onlyOver(link, status);
     if (lonely.length === 0) return [effect];
-    const problem = `link ${link} is the only one to ${lonely.join(', ')}`;
+    const problem = `link ${link} is the only link to ${lonely.join(', ')}`;
     return this.step({ type: 'done', id: effect.id, step: 'check', problem }, status, now);
   }
 
-  /** Members that this node reaches over this link and no other. A link that does not exist is the only one to no peer. */
+  /** The members that this node can reach only over this link. Empty if the link does not exist. */
   #onlyOver(link: number, status: EngineStatus): readonly string[] {
     if (!this.#settings.links.some(({ id }) => id === link)) return [];
     return members(status)
@@ -97,16 +100,16 @@ export class Network {
   #look(status: EngineStatus, now: Instant): readonly NetworkEffect[] {
     const trial = this.#trial;
     if (trial === undefined) return [];
-    // A status from before the change does not know a new link.
+    // A status from before the change does not list the new link, so keep checking until the deadline.
     const silent = members(status).filter(({ links }) => !links.some(({ link, up }) => link === trial.link && up));
     if (silent.length > 0 && now < trial.until) return [{ type: 'lookAgain', delayMs: lookEveryMs }];
     this.#trial = undefined;
     const names = silent.map(({ node }) => this.#nameOf(node)).join(', ');
-    const problem = silent.length === 0 ? {} : { problem: `${names} does not answer over link ${trial.link}` };
+    const problem = silent.length === 0 ? {} : { problem: `${names} does not respond over link ${trial.link}` };
     return this.step({ type: 'done', id: trial.id, step: 'apply', ...problem }, status, now);
   }
 }
 
-/** The other members of the present view, as peers. */
+/** The peers that are members of the current view. */
 const members = ({ peers, view }: EngineStatus): EngineStatus['peers'] =>
   peers.filter(({ node }) => view.members.some((member) => member.node === node));

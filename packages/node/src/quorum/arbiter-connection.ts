@@ -1,10 +1,10 @@
 /**
- * A member's connection to its arbiters, without sockets and clocks: reports in sealed datagrams what the engine sees, opens the
- * answers, and makes of them the verdict that the engine counts.
+ * A member's connection to its arbiters, without I/O. Reports the engine's view in encrypted datagrams, decrypts the
+ * replies, and turns them into the verdict that the engine counts.
  *
- * While the cluster changes its key each report goes under every key of the ring, so no vote is lost whichever the arbiter
- * knows. Its answers are under the first key of its own file: until that is the new one, the arbiter is behind, and the
- * cluster keeps the old key.
+ * During a key rotation each report is sent under every key, so the arbiter's vote is not lost whichever key it has. An
+ * arbiter replies with the first key in its own key file. Until that is the new key, the arbiter counts as behind and
+ * the cluster keeps the old key.
  */
 import { type Instant, instant, type NodeId, type Random } from '@systole/kernel';
 import {
@@ -29,9 +29,9 @@ import {
 export interface ArbiterConnectionOptions {
   readonly cluster: string;
   readonly self: NodeId;
-  /** The cluster's keys; what the arbiters hold is derived here. */
+  /** The cluster keys, from which the arbiters' keys are derived. */
   readonly keys: readonly ClusterKey[];
-  /** How many there are; a majority of them must grant. */
+  /** The number of arbiters. A majority of them must grant the vote. */
   readonly arbiters: number;
   readonly device: DeviceOptions;
   readonly incarnation: number;
@@ -41,23 +41,24 @@ export interface ArbiterConnectionOptions {
 
 export type ArbiterConnectionEffect =
   | { readonly type: 'datagram'; readonly arbiter: number; readonly datagram: Uint8Array }
-  /** For the engine. */
+  /** An input for the engine. */
   | Extract<EngineInput, { type: 'deviceVerdict' }>;
 
 export class ArbiterConnection {
   readonly #client: ArbiterClient;
   readonly #options: ArbiterConnectionOptions;
   #keys: readonly ClusterKey[] = [];
-  /** By the id of the key; first the one that the cluster seals with. */
+  /** One channel per key id, with the primary key first. */
   #boxes: ReadonlyMap<number, ArbiterChannel> = new Map();
-  /** Id of the key under which each arbiter answered last. */
+  /** The id of the key in each arbiter's last reply. */
   readonly #answeredUnder = new Map<number, number>();
   #viewKey = '';
-  /** The view that has acknowledged, or is about to, what no other node has. */
+  /** The view that has acknowledged, or is about to acknowledge, changes that no other node has. */
   #alone = '';
   /**
-   * Another machine has this node's name, and its vote; or has perhaps: none of the views of this run has been active. A copy of a
-   * machine would be heard first by an arbiter that has just started, and the machine itself never again.
+   * Suppresses reports while another machine has this node's name and vote, or might have, because no view of this run
+   * has been active yet. Otherwise a newly started arbiter could hear a cloned machine first and then ignore the
+   * original.
    */
   #isSilent = true;
   #hasBeenActive = false;
@@ -69,10 +70,10 @@ export class ArbiterConnection {
     this.useKeys(keys);
   }
 
-  /** The cluster's keys are others now. */
+  /** Switches to a new set of cluster keys. */
   useKeys(keys: readonly ClusterKey[]): void {
     const ordered = [...keys.filter(({ primary }) => primary), ...keys.filter(({ primary }) => !primary)];
-    // A change of the key that is begun anew brings another key under the same id (simulator, seed 636107).
+    // Compare the key bytes too: a restarted rotation uses a different key with the same id.
     const known = ({ id, key }: ClusterKey): ArbiterChannel | undefined =>
       this.#keys.some((one) => one.id === id && one.key.every((byte, at) => byte === key[at]))
         ? this.#boxes.get(id)
@@ -87,13 +88,13 @@ export class ArbiterConnection {
     return new ArbiterChannel({ clusterName: cluster, self, keys: [derived], incarnation, seal, random });
   }
 
-  /** An arbiter answers under another key than the one that the cluster seals with. */
+  /** Whether any arbiter replies with a key other than the cluster's primary key. */
   get areBehind(): boolean {
     const [primary] = this.#boxes.keys();
     return [...this.#answeredUnder.values()].some((id) => id !== primary);
   }
 
-  /** To be told whenever the engine's view, its activity or its base may have changed. Undefined: it has not. */
+  /** Call whenever the engine's view, activity or voter base may have changed. Returns undefined if nothing has. */
   look(
     { view, active, memory, storedOn, awaitsNote, isNameTaken = false }: EngineStatus,
     now: Instant,
@@ -101,7 +102,7 @@ export class ArbiterConnection {
     this.#hasBeenActive ||= active;
     this.#isSilent = isNameTaken || !this.#hasBeenActive;
     const present = viewKey(view.tag);
-    // Once something was acknowledged by this view alone, the arbiter remembers that for as long as the view lasts.
+    // Once a view has acknowledged something alone, the arbiter must remember that for as long as the view lasts.
     if (awaitsNote) this.#alone = present;
     const acknowledgesAlone = this.#alone === present;
     const goesOnWithout = memory.goesOnWithout === true;
@@ -124,7 +125,7 @@ export class ArbiterConnection {
     );
   }
 
-  /** What came from an arbiter; a datagram that it has not sealed changes nothing. */
+  /** Handles a datagram from an arbiter. Datagrams that fail authentication are ignored. */
   received(arbiter: number, datagram: Uint8Array, now: Instant): readonly ArbiterConnectionEffect[] {
     for (const [keyId, box] of this.#boxes) {
       const opened = box.open(datagram);
@@ -136,7 +137,7 @@ export class ArbiterConnection {
     return [];
   }
 
-  /** Whether the operator's commands have all succeeded. */
+  /** Reports whether all heuristics commands have succeeded. */
   heuristics(result: 'pass' | 'fail', now: Instant): readonly ArbiterConnectionEffect[] {
     return this.#step({ type: 'heuristics', result }, now);
   }
@@ -145,7 +146,7 @@ export class ArbiterConnection {
     return this.#step({ type: 'tick' }, now);
   }
 
-  /** When `tick` is due; undefined before the first view. */
+  /** When the next `tick` is due. Undefined before the first view. */
   wakeAt(): Instant | undefined {
     const at = this.#client.wakeAt();
     return at === undefined ? undefined : instant(at);

@@ -1,14 +1,14 @@
 /**
- * Tracks members that left cleanly while services may still run on them, in maintenance or unmanaged: the silence of the nodes that
- * they leave then proves nothing. When all others have left so, this node need not reset itself without quorum, and its daemon
- * may stop the watchdog and leave as well.
+ * Tracks members that left cleanly while services could stay running, in maintenance mode or unmanaged. Such members do
+ * not assume that the remaining nodes reset when they fall silent. Once all others have left this way, this node need
+ * not reset itself on losing quorum, and its daemon may disarm the watchdog and leave too.
  */
 import type { Cib } from '@systole/cib';
 import { type DepartedMember, mayLeaveServices } from '@systole/crm';
 
 export class CleanDepartures {
   readonly #self: string;
-  /** Of a view without them they are no news; who is a member again has to go again. */
+  /** The members that left this way. An entry survives later views and is removed when the node rejoins. */
   readonly #gone = new Set<string>();
   #members: readonly string[] = [];
 
@@ -26,7 +26,7 @@ export class CleanDepartures {
     for (const name of members) this.#gone.delete(name);
   }
 
-  /** Whether any node may take this machine's silence for its reset, as things are configured now. */
+  /** Whether, under the current configuration, any node may assume that this machine has reset once it falls silent. */
   isWatchdogReliedOn({ configuration }: Cib): boolean {
     if (!mayLeaveServices(configuration)) return true;
     return configuration.nodes.some(

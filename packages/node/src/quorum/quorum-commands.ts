@@ -1,9 +1,9 @@
-/** What an operator's word does to the quorum memory of a node: pure, so that it can be read and tested by itself. */
+/** Pure functions that apply an operator's quorum commands to a node's quorum memory. */
 import type { QuorumMemory } from '@systole/kernel';
 
 /**
- * `quorum proceed`: those who have not been seen since the start are not waited for any longer, nor those who alone have what
- * was acknowledged last.
+ * `quorum proceed`: stops waiting for nodes that have not been seen since startup, and for nodes that have the only
+ * copy of the last acknowledged change.
  */
 export const memoryAfterProceed = (memory: QuorumMemory): QuorumMemory => ({
   ...memory,
@@ -12,9 +12,8 @@ export const memoryAfterProceed = (memory: QuorumMemory): QuorumMemory => ({
 });
 
 /**
- * `quorum force`: the members that are here are the base from now on, in a generation that beats every earlier one.
- * Nodes of a lower generation give up their branch of the CIB when they come back; the operator has vouched that they
- * are down.
+ * `quorum force`: makes the present members the voter base, in a generation that supersedes all earlier ones. The
+ * operator has guaranteed that the other nodes are down. When they return, they discard their branch of the CIB.
  */
 export function memoryAfterForce(memory: QuorumMemory, members: readonly number[]): QuorumMemory {
   const { pending: _pending, ...rest } = memory;

@@ -103,10 +103,10 @@ describe('a change of the network', () => {
 
   test('that does not work is taken back by all', () => {
     const three = new Three();
-    three.problems.set('n2 apply', 'n3 does not answer over link 1');
+    three.problems.set('n2 apply', 'n3 does not respond over link 1');
     three.request('n1');
     three.settle();
-    expect(three.answers).toMatchObject([{ ok: false, message: 'n2: n3 does not answer over link 1' }]);
+    expect(three.answers).toMatchObject([{ ok: false, message: 'n2: n3 does not respond over link 1' }]);
     expect(three.steps.filter((step) => step.endsWith('undo'))).toEqual(nodes.map((name) => `${name} undo`));
   });
 

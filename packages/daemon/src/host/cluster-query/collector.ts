@@ -1,5 +1,5 @@
 /**
- * What this machine answers to a cluster query (`node/routing/cluster-query.ts`): its events, files for a
+ * What this machine answers to a cluster query (`node/src/routing/cluster-query.ts`): its events, files for a
  * report, inputs of the policy engine, its profile. Packed, and cut to what a message between nodes may carry.
  */
 import { execFile } from 'node:child_process';

@@ -1,6 +1,6 @@
 /**
  * The record of the CIB as it stands on the disk. With remote nodes the entries have another name there: the first release does
- * not look at the format, and must not start on it (`node/routing/remote-nodes-requirement.ts`).
+ * not look at the format, and must not start on it (`node/src/routing/remote-nodes-requirement.ts`).
  */
 import { bundlesCibFormat, cibFormat, type CibRecord } from '@systole/node';
 import { refuseLater } from './format.ts';

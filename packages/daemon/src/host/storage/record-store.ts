@@ -2,7 +2,7 @@
  * What must survive, on disk: each record in two files, NAME and NAME.copy, and the one before it in NAME.previous. A record
  * is written aside, flushed, renamed over the old one, and the folder flushed: after a power cut each file holds the old
  * record or the new one, never half of one. After a save either file may be lost, or replaced by an old
- * copy, and the record is still there. `node/storage/records.ts` says what stands in a file.
+ * copy, and the record is still there. `node/src/storage/records.ts` says what stands in a file.
  */
 import { constants } from 'node:fs';
 import { access, mkdir, readdir, rename, unlink, writeFile } from 'node:fs/promises';
