@@ -98,11 +98,7 @@ describe.skipIf(notHere !== undefined)('a cluster among strangers', () => {
       await writeFile(join(folder, 'twin.yaml'), JSON.stringify({ ...twin, run: join(folder, 'run') }));
       const words: string[] = [];
       lab.client.start([join(binaries, 'systoled'), '--config', join(folder, 'twin.yaml')], (line) => words.push(line));
-      await until(
-        'it says why it waits',
-        () => words.some((line) => line.includes('this one waits and does nothing')),
-        30_000,
-      );
+      await until('it says why it waits', () => words.some((line) => line.includes('this machine stays idle')), 30_000);
       expect((await messaging(lab, 'n1')).view.tag.number).toBe(before);
       expect(lab.log.filter(({ event }) => event === 'fencing.requested')).toEqual([]);
     } finally {

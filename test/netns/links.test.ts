@@ -60,7 +60,7 @@ describe.skipIf(notHere !== undefined)('the link of a node', () => {
       const drop = 'chain in { type filter hook input priority 0; ip daddr 10.88.0.3 drop; }';
       await lab.machine('n3').run('nft', `table ip deaf { ${drop}; }`);
       const deaf = await lab.trySystole('n1', ['net', 'link', 'add', ...addresses]);
-      expect(deaf.stderr).toContain('does not answer over link 1');
+      expect(deaf.stderr).toContain('does not respond over link 1');
       await until(
         'link 1 is taken back',
         async () => !(await lab.systole('n1', 'net', 'link', 'show')).includes('link 1'),

@@ -52,7 +52,7 @@ describe.skipIf(notHere !== undefined)('an operator', () => {
     expect(asked).toMatchObject({ code: 1, stderr: expect.stringMatching(/n2, n3 .*absent.*--force/s) as string });
     await lab.systole('n1', '--force', 'quorum', 'force');
     expect(await cluster.runsOn('www')).toBe('n1');
-    expect((await lab.trySystole('n1', ['cluster', 'rename', 'harbour'])).stderr).toMatch(/n2, n3 are away/);
+    expect((await lab.trySystole('n1', ['cluster', 'rename', 'harbour'])).stderr).toMatch(/n2, n3 are offline/);
 
     // The files named them, too: they must not come back with the next look, nor with the next start.
     for (const gone of ['n2', 'n3']) await lab.systole('n1', '--force', 'cluster', 'remove', gone);

@@ -282,7 +282,7 @@ describe('a recipient', () => {
     expect(trial.alerts.results).toEqual([{ alert: 'a', to: 'x', at, failedInRow: 0 }]);
     expect(trial.reports).toEqual([
       'alert.failed: alert a to x failed to deliver "n2 is lost": the program exited with code 75 (no route to host)',
-      'alert.failed: alert a to x failed to deliver "monitor (every 10 s) of web on n1": not running: its program was not done after 30 s',
+      'alert.failed: alert a to x failed to deliver "monitor (every 10 s) of web on n1: not running": the program timed out after 30 s',
     ]);
   });
 
@@ -293,7 +293,7 @@ describe('a recipient', () => {
     for (let index = 0; index < trial.started.length; index++) trial.end(index);
     expect(trial.started).toHaveLength(501);
     expect(trial.reports).toEqual([
-      expect.stringMatching(/^alert.full: alert a is late: 500 events wait/) as string,
+      expect.stringMatching(/^alert.full: alert a is falling behind: 500 events are queued/) as string,
       'alert.dropped: alert a dropped 499 events: the queue was full',
     ]);
   });
@@ -304,7 +304,7 @@ describe('a recipient', () => {
     trial.give({ type: 'stopping' });
     expect(trial.started).toHaveLength(51);
     expect(trial.reports).toHaveLength(9);
-    expect(trial.reports[0]).toContain('this node stops');
+    expect(trial.reports[0]).toContain('this node is shutting down');
   });
 });
 

@@ -209,7 +209,7 @@ describe('a message to people', () => {
     const [{ message } = { message: undefined }] = members.sent;
     expect(members.sent).toHaveLength(1);
     expect(message?.text.match(/failed/g)).toHaveLength(20);
-    expect(message?.text).toMatch(/and 480 more lines.*\n100 earlier events are not told/);
+    expect(message?.text).toMatch(/and 480 more lines.*\n100 earlier events were dropped/);
     expect(message?.events).toHaveLength(200);
     expect(message?.omitted).toBe(400);
   });
@@ -277,8 +277,8 @@ describe('a receiver that does not answer', () => {
     members.wait(60_000);
     expect(members.texts).toEqual(['n1: started on n1: web, db']);
     expect(members.reports).toEqual([
-      'n1 alert.failed: alert chat to https://chat.example.com/… was not told of an event, next attempt in 5 s: the program exited with code 1 (connect ECONNREFUSED)',
-      'n1 alert.failed: alert chat to https://chat.example.com/… was not told of an event, next attempt in 30 s: the program exited with code 1 (connect ECONNREFUSED)',
+      'n1 alert.failed: alert chat to https://chat.example.com/… failed to deliver an event, next attempt in 5 s: the program exited with code 1 (connect ECONNREFUSED)',
+      'n1 alert.failed: alert chat to https://chat.example.com/… failed to deliver an event, next attempt in 30 s: the program exited with code 1 (connect ECONNREFUSED)',
     ]);
   });
 
@@ -304,7 +304,7 @@ describe('a receiver that does not answer', () => {
     members.wait(600_000);
     expect(members.sent).toEqual([]);
     expect(members.reports.length).toBeLessThan(20);
-    expect(members.reports.at(-1)).toContain('gave up delivering "start of web on n1": ok: no attempt has succeeded');
+    expect(members.reports.at(-1)).toContain('gave up delivering "start of web on n1: ok": no attempt has succeeded');
     expect(members.reports.every((text) => text.startsWith('n1 '))).toBe(true);
   });
 });

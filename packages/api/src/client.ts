@@ -321,7 +321,8 @@ function thrown(status: number, body: string): never {
   } catch {
     error = undefined;
   }
-  if (error === undefined) throw new SystoleError('failed', `the daemon responded with status ${status}: ${body.slice(0, 200)}`);
+  if (error === undefined)
+    throw new SystoleError('failed', `the daemon responded with status ${status}: ${body.slice(0, 200)}`);
   const code: ErrorCode = error.code;
   throw new SystoleError(code, error.message, error.details === undefined ? {} : { details: error.details });
 }

@@ -87,8 +87,11 @@ async function run(configuration: DaemonConfiguration, path: string): Promise<nu
   for (const warning of configuration.warnings) log.warn({ event: 'daemon.settings' }, warning);
   const storage = await openStorage(configuration, path, log);
   const started = await startNode(configuration, { path, packages, version: packageVersion(), takeover, storage, log });
+  const standingIn = takeover.standIn();
   const exitCode = await serveAndRun(configuration, started);
   storage.memory?.close();
+  await standingIn;
+  await takeover.standDown();
   return exitCode;
 }
 

@@ -589,7 +589,10 @@ export class ClusterNode {
    */
   #leaveAtOnce(): void {
     if (this.isEmpty)
-      this.#work.push({ for: 'messaging', input: { type: 'leave', reason: 'second stop signal: leaving immediately' } });
+      this.#work.push({
+        for: 'messaging',
+        input: { type: 'leave', reason: 'second stop signal: leaving immediately' },
+      });
     else
       this.#context.stop(
         1,

@@ -104,7 +104,7 @@ test('a node whose whole disk is an older one again is known for it by what the 
   nodes.machine('n1').disk = old;
   for (const name of ['n1', 'n2']) nodes.start(name);
   nodes.run(5000);
-  expect(nodes.reports.join('\n')).toContain('what is on this disk is older than what this node has promised');
+  expect(nodes.reports.join('\n')).toContain('the state on this disk is older than what this node has promised');
   expect(change('n2', 'new')).toMatchObject({ ok: false, message: expect.stringContaining('start n3') as string });
   nodes.start('n3');
   nodes.run(3000);

@@ -7,35 +7,35 @@ import { UnconfirmedOrders } from './unconfirmed-orders.ts';
 export interface Hold {
   readonly node: string;
   readonly term: RemoteTerm;
-  /** Of a guest: when its start has failed. */
+  /** Set only for guests: the deadline for the first connection, after which the start fails. */
   readonly giveUpAt: Instant | undefined;
   address: RemoteAddress;
-  /** Of a replica: the resource that runs its container. */
+  /** For a bundle replica, the resource that runs its container. */
   readonly container: string | undefined;
-  /** What the local resource manager waits for. */
+  /** The id of the local resource manager's request that is waiting for this connection. */
   request: string | undefined;
-  /** The connection comes from another member, by a migration. */
+  /** Whether the connection is migrating here from another member. */
   readonly isArriving: boolean;
   readonly since: Instant;
   link: number | undefined;
   phase: 'dialling' | 'greeting' | 'held' | 'waiting';
   dialledAt: Instant;
-  /** While `waiting`: when to dial again. */
+  /** In the phase `waiting`, when to connect again. */
   dialAt: Instant;
-  /** Since when nothing has worked; absent while it does. */
+  /** When the link stopped working. Undefined while it works. */
   failingSince: Instant | undefined;
   heardAt: Instant;
   pingedAt: Instant;
-  /** Of the executor that was welcome first. */
+  /** The executor's incarnation from its first `welcome`. Undefined until the first connection succeeds. */
   incarnation: number | undefined;
-  /** Of a guest: its monitor has been brought forward. */
+  /** For a guest, whether its monitor has been triggered early. */
   isToldLost: boolean;
-  /** Of a guest: its monitor has failed, and the link is still down. */
+  /** For a guest, whether its monitor has failed and the link is still down. */
   hasFailed: boolean;
-  /** Since when the cluster knows of another holder, or of none. */
+  /** Since when the CIB has named another holder, or none. */
   strangeSince: Instant | undefined;
   unsent: readonly RemoteOrder[];
-  /** Operations that were sent and have no result, by id, with their resources. */
+  /** The resource of each operation that was sent and has no result yet, by operation id. */
   readonly sent: Map<string, string>;
   readonly unconfirmed: UnconfirmedOrders;
   problem: string;

@@ -1,18 +1,18 @@
 /** Timeouts and intervals of a member's links to remote nodes. */
 import { silenceMs } from './protocol.ts';
 
-/** So long a node that does not answer is tried before it counts as not reached from here. */
+/** How long to retry before reporting the node as unreachable from this member. */
 export const patienceMs = 3000;
-/** A machine that refuses is alive: its executor is being started again. */
+/** The longer timeout for refused connections: the machine is up, and its executor is probably restarting. */
 export const refusedPatienceMs = 10_000;
-/** So long the link to a guest may be down before its machine is restarted. */
+/** How long the link to a guest may be down before the guest is restarted. */
 export const guestPatienceMs = 10_000;
-/** The result of a start that fails must be there before the start has timed out. */
+/** A failing start is reported this long before the operation's own timeout. */
 export const answerMs = 500;
 export const dialAgainMs = 250;
-/** Whom another member holds is asked again after so long. */
+/** Delay before retrying a node that refuses the connection or is held by another member. */
 export const refusedAgainMs = 1000;
-/** The holder it obeyed last may have to be silent for 5 s first. */
+/** How long to retry a node that another member holds. The node may need 5 s to notice that its holder is silent. */
 export const refusedMaxMs = silenceMs + 3000;
 export const lookAgainMs = 10_000;
 export const tickMs = 250;

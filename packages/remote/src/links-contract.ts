@@ -25,6 +25,6 @@ export interface LinksParts {
   readonly self: string;
   readonly cib: () => Cib;
   readonly termOf: (node: string) => RemoteTerm | undefined;
-  /** This member may speak for others: it has quorum, or the configuration does not ask for it. */
+  /** Whether this member may hold connections: it has quorum, or `no-quorum-policy` is `ignore`. */
   readonly mayHold: () => boolean;
 }

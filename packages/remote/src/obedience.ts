@@ -1,14 +1,14 @@
 /**
- * Whom a remote node obeys: one member at a time, its holder, under a term that only grows.
+ * Decides which member a remote node accepts commands from: one holder at a time, with a term that only increases.
  *
- * A higher term alone is not enough. With `two_node` both halves of a cluster hold quorum until one of them is fenced, and
- * they would take the node from each other in turn. So who comes must know whom the node has obeyed last, or the holder must
- * not have been heard for a while.
+ * A higher term is not sufficient. With `two_node`, both partitions have quorum until one is fenced, and they would
+ * take the node from each other repeatedly. A new holder must therefore name the node's current term, or the old holder
+ * must have been silent for a while.
  */
 import { elapsed, type Instant } from '@systole/kernel';
 import { compareTerms, type FromMember, silenceMs } from './protocol.ts';
 
-/** What is kept on disk: a node that forgot whom it obeyed would obey somebody older. */
+/** The current holder and term. Stored on disk, so that a restarted node does not accept an older holder. */
 export interface ObeyedTerm {
   readonly by: string;
   readonly term: string;
@@ -28,7 +28,10 @@ export class Obedience {
     return this.#obeyed;
   }
 
-  /** `again`: the holder itself, whose link broke. `new`: whatever the one before has ordered and has not begun is void. */
+  /**
+   * Judges a connection request. `again`: the current holder is reconnecting. `new`: the holder changes, and the old
+   * holder's queued commands are cancelled.
+   */
   judge({ by, term, previous }: Hello, now: Instant): 'again' | 'new' | 'refused' {
     const { by: holder, term: own } = this.#obeyed ?? {};
     if (own === undefined) return 'new';

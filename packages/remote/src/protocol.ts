@@ -1,6 +1,6 @@
 /**
- * What a member and the executor of a remote node say to each other over their link, as JSON. Times are durations: the two
- * have no clock in common. `docs/design/protocol.md` has the same as a table.
+ * The JSON messages between a member and a remote node's executor. Times are durations, because the two have no common
+ * clock. `docs/design/protocol.md` lists the messages in a table.
  */
 import type { ResourceHistory } from '@systole/cib';
 import { checkMessage, type Relayed, type RemoteOrder } from '@systole/crm';
@@ -10,11 +10,11 @@ import { type Static, Type } from 'typebox';
 
 export const remoteProtocol = 1;
 
-/** Who hears nothing for so long takes the link for dead. */
+/** A link is considered dead after this long without a message. */
 export const silenceMs = 5000;
 export const pingEveryMs = 1000;
 
-/** What a remote node tells of operations. */
+/** An operation result that a remote node reports. */
 export type Told = Exclude<Relayed['message'], { type: 'join' | 'refused' }>;
 export interface NumberedTold {
   readonly number: number;
@@ -23,9 +23,9 @@ export interface NumberedTold {
 
 const text = Type.String({ maxLength: 4096 });
 
-// A later release may say more: further properties are let through.
+// Unknown properties are allowed, so that later releases can add some.
 const fromMember = {
-  /** Takes the node. `previous`: the term that it was known to obey last. */
+  /** Requests to become the node's holder. `previous` is the last term known to the sender. */
   hello: Type.Object({
     type: Type.Literal('hello'),
     protocol: Type.Integer(),
@@ -34,14 +34,14 @@ const fromMember = {
     term: text,
     previous: Type.Optional(text),
   }),
-  /** Asks who has it, and takes nothing. */
+  /** Asks for the current holder without taking the node over. */
   look: Type.Object({ type: Type.Literal('look'), protocol: Type.Integer(), node: text }),
   order: Type.Object({ type: Type.Literal('order'), order: Type.Object({ type: text }) }),
-  /** All members know what was told up to this number. */
+  /** Confirms that all members have received the reports up to this number. */
   ack: Type.Object({ type: Type.Literal('ack'), number: Type.Integer({ minimum: 0 }) }),
   said: Type.Object({ type: Type.Literal('said'), id: text, answer: Type.Unknown() }),
   ping: Type.Object({ type: Type.Literal('ping') }),
-  /** Ends the link in order; nothing stops. */
+  /** Closes the link gracefully. Services keep running. */
   bye: Type.Object({ type: Type.Literal('bye'), reason: text }),
 } as const;
 
@@ -49,15 +49,15 @@ const fromRemote = {
   welcome: Type.Object({
     type: Type.Literal('welcome'),
     protocol: Type.Integer(),
-    /** Grows with each run of the executor. */
+    /** Increases with each run of the executor. */
     incarnation: Type.Integer({ minimum: 0 }),
-    /** Of the last thing that it has told. */
+    /** The number of the executor's last report. */
     number: Type.Integer({ minimum: 0 }),
     history: Type.Array(Type.Object({ id: text, agent: Type.Object({}), operations: Type.Array(Type.Object({})) })),
     attributes: Type.Record(text, Type.String()),
-    /** Operations that wait or are under way. */
+    /** The ids of queued and running operations. */
     underWay: Type.Array(text),
-    /** What has been told and not acknowledged. */
+    /** Reports that have not been acknowledged. */
     untold: Type.Array(Type.Object({ number: Type.Integer(), message: Type.Object({ type: text }) })),
   }),
   held: Type.Object({
@@ -94,7 +94,10 @@ export type Welcome = Extract<FromRemote, { type: 'welcome' }>;
 
 const ajv = new Ajv({ allErrors: false });
 
-/** A shape is compiled for the first message that needs it: that takes long, and most clusters have no remote nodes. */
+/**
+ * Validates a message. Schemas are compiled on first use, because compiling is slow and most clusters have no remote
+ * nodes.
+ */
 function check(message: unknown, shapes: Readonly<Record<string, object>>): Result<{ readonly type: string }, string> {
   const type = typeof message === 'object' && message !== null && 'type' in message ? message.type : undefined;
   const shape = typeof type === 'string' && Object.hasOwn(shapes, type) ? shapes[type] : undefined;
@@ -110,15 +113,17 @@ export function checkFromMember(message: unknown): Result<FromMember, string> {
   const checked = check(message, fromMember);
   if (!checked.ok) return checked;
   const told = checked.value as FromMember;
-  if (told.type === 'order' && !orders.has(told.order.type)) return fail(`unknown order ${told.order.type}`);
+  if (told.type === 'order' && !orders.has(told.order.type)) return fail(`unknown command ${told.order.type}`);
   return ok(told);
 }
 
 export function checkFromRemote(message: unknown): Result<FromRemote, string> {
-  // An executor answers in the highest protocol that both speak, or else in its own.
+  // An executor replies with the highest common protocol version or, if there is none, with its own.
   const { protocol } = (message ?? {}) as { readonly protocol?: unknown };
   if (typeof protocol === 'number' && protocol > remoteProtocol)
-    return fail(`it speaks protocol ${protocol}, and this cluster ${remoteProtocol}: upgrade the members first`);
+    return fail(
+      `it uses protocol ${protocol}, but this cluster supports only ${remoteProtocol}: upgrade the members first`,
+    );
   const checked = check(message, fromRemote);
   if (!checked.ok) return checked;
   const told = checked.value as FromRemote;
@@ -127,12 +132,13 @@ export function checkFromRemote(message: unknown): Result<FromRemote, string> {
   for (const one of inner) {
     const sound = checkMessage(one);
     if (!sound.ok) return sound;
-    if (!['result', 'cancelled', 'forgotten'].includes(one.type)) return fail(`a remote node tells no ${one.type}`);
+    if (!['result', 'cancelled', 'forgotten'].includes(one.type))
+      return fail(`a remote node must not send ${one.type}`);
   }
   return ok(told);
 }
 
-/** Terms are places in the agreed order, `VIEW.SEQUENCE`. */
+/** Compares two terms, which are positions in the total order, written as `VIEW.SEQUENCE`. */
 export function compareTerms(a: string, b: string): number {
   const [view = 0, sequence = 0] = a.split('.').map(Number);
   const [otherView = 0, otherSequence = 0] = b.split('.').map(Number);

@@ -130,7 +130,7 @@ export class Reachability {
     const cib = this.#parts.cib();
     const before = this.#cache;
     if (before?.cib === cib) return before.nodes;
-    // The status changes often, and where there are no remote nodes it says nothing of them.
+    // The status changes often, so avoid scanning it when no remote nodes are configured.
     const remotes =
       before?.cib.configuration === cib.configuration ? before.remotes : configuredRemotes(cib.configuration);
     const nodes = remotes.size === 0 ? remotes : this.#suspectsAmong(remotes, cib);
@@ -147,7 +147,10 @@ export class Reachability {
     return new Map([...remotes].filter(([node]) => failed.has(node) && this.#isSuspect(cib, node)));
   }
 
-  /** Where it is held, only who has failed looks, so that it may take over one day. */
+  /**
+   * A node without a holder is probed by all members. Otherwise only members that have failed probe it, so that they
+   * can take over later.
+   */
   #isSuspect(cib: Cib, node: string): boolean {
     if (holderOf(cib, node) === undefined) return true;
     const own = cib.status.nodes.find(({ id, name = id }) => name === this.#parts.self);

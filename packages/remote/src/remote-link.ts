@@ -1,15 +1,17 @@
-/** What a member's host does for its links to remote nodes. Messages are JSON. */
+/** The network I/O that a member's host performs for its links to remote nodes. Messages are JSON. */
 
 export type RemoteLinkInput =
   | { readonly type: 'remoteOpened'; readonly link: number }
   | { readonly type: 'remoteReceived'; readonly link: number; readonly message: unknown }
-  /** It is over, or was never made. `isRefused`: the machine itself says that nobody listens there. */
+  /**
+   * The link was closed or could not be opened. `isRefused` means that the machine is up but refused the connection.
+   */
   | { readonly type: 'remoteClosed'; readonly link: number; readonly reason: string; readonly isRefused?: boolean }
-  /** The answer to `remoteAsks`. */
+  /** The reply to `remoteAsks`. */
   | { readonly type: 'said'; readonly node: string; readonly id: string; readonly answer: unknown };
 
 export type RemoteLinkEffect =
-  /** Answer with `remoteOpened`, or `remoteClosed`. */
+  /** Opens a link. Reply with `remoteOpened` or `remoteClosed`. */
   | {
       readonly type: 'dialRemote';
       readonly link: number;
@@ -19,5 +21,5 @@ export type RemoteLinkEffect =
     }
   | { readonly type: 'sendRemote'; readonly link: number; readonly message: object }
   | { readonly type: 'closeRemote'; readonly link: number }
-  /** An agent on the remote node asks something of the cluster. Answer with `said`. */
+  /** An agent on the remote node has called a Pacemaker-compatible program. Reply with `said`. */
   | { readonly type: 'remoteAsks'; readonly node: string; readonly id: string; readonly call: unknown };

@@ -65,7 +65,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
     );
   }
 
-  /** Nodes that are connected through this member. */
+  /** The nodes that are connected through this member. */
   get held(): readonly string[] {
     return [...this.#holds.values()].filter(({ phase }) => phase === 'held').map(({ node }) => node);
   }
@@ -114,7 +114,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
     return effects;
   }
 
-  // ---- the connection as a resource -----------------------------------------------------------------------------------
+  // ---- the connection resource ----
 
   #asked(asked: AskConnection): void {
     const { requestId, connection, operation, intervalMs, parameters, timeoutMs, container, isReplica = false } = asked;
@@ -128,7 +128,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
         const term = this.#parts.termOf(connection);
         const isArriving = operation === 'migrate_from';
         if (term?.holder !== this.#parts.self || (container === undefined && !this.#parts.mayHold())) {
-          answer(isArriving ? done : cancelled('another member is to connect by now'));
+          answer(isArriving ? done : cancelled('the connection has since been assigned to another member'));
           if (isArriving) this.#tellLost(connection);
           return;
         }
@@ -136,7 +136,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
           answer(done);
           return;
         }
-        if (hold !== undefined) this.#drop(hold, 'it is connected anew');
+        if (hold !== undefined) this.#drop(hold, 'reconnecting');
         const giveUpAt =
           container === undefined ? undefined : later(this.#context.now, Math.max(0, timeoutMs - answerMs));
         this.#hold({
@@ -155,7 +155,8 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
         answer(done);
         break;
       case 'monitor':
-        // A monitor that fails would have the node fenced. What was lost is told as a stop.
+        // A failed monitor would get a remote node fenced, so a lost connection is reported as stopped instead. Only a
+        // guest's monitor fails.
         if (hold !== undefined && isGuestLost(hold, this.#parts.cib(), this.#context.now)) {
           answer(failed(hold.problem));
           this.#giveUpOrders(hold);
@@ -173,7 +174,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
     }
   }
 
-  /** It is told as a stop. */
+  /** Reports the connection resource as stopped. */
   #tellLost(resource: string): void {
     this.#context.emit({ type: 'toLrm', input: { type: 'connectionLost', resource } });
   }
@@ -190,7 +191,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
     hold.request = undefined;
   }
 
-  /** Ends the link in order. */
+  /** Closes the link gracefully. */
   #drop(hold: Hold, reason: string): void {
     this.#holds.delete(hold.node);
     this.#answer(hold, cancelled(reason));
@@ -200,18 +201,21 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
     this.#context.emit({ type: 'closeRemote', link: hold.link });
   }
 
-  /** The connection counts as stopped here. `isReached`: the node answers, so this says nothing against this member. */
+  /**
+   * Gives up the connection and reports it as stopped. If `isReached`, the node is responding, so no failure is
+   * recorded for this member.
+   */
   #lost(hold: Hold, isReached: boolean, reason: string): void {
     const { node } = hold;
     if (!isReached) this.#reachability.connectionFailed(node, reason);
-    // A migration that was only called off would be half done for ever: it has arrived, and is lost (simulator, seed 1316).
+    // A cancelled migration would stay half-finished forever, so report it as successful and then as lost.
     const hasArrived = hold.isArriving && hold.request !== undefined;
     if (hasArrived) this.#answer(hold, done);
     this.#drop(hold, reason);
     if (hasArrived || hold.incarnation !== undefined) this.#tellLost(node);
   }
 
-  // ---- orders ---------------------------------------------------------------------------------------------------------
+  // ---- commands ----
 
   #relay(node: string, term: string, order: RemoteOrder): void {
     const hold = this.#holds.get(node);
@@ -227,20 +231,23 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
     this.#send(hold, { type: 'order', order });
   }
 
-  /** A transition that waited for them would hold up the recovery of the guest until they time out. */
+  /**
+   * Fails the outstanding commands of a lost guest. A transition that waited for their timeouts would delay its
+   * recovery.
+   */
   #giveUpOrders(hold: Hold): void {
     if (hold.hasFailed) return;
     hold.hasFailed = true;
     const { node, term, problem: reason } = hold;
     this.#refuse(hold, hold.unsent, reason);
     for (const operationId of hold.sent.keys()) {
-      // Without its resource: it may have begun, and stays pending in the status.
+      // Omit the resource: the operation may have started, so it must stay pending in the status.
       const message = { type: 'refused', operationId, reason } as const;
       this.#context.emit({ type: 'toCrm', input: { type: 'remoteTold', node, term: term.term, message } });
     }
   }
 
-  /** Nothing has come of them. */
+  /** Reports commands as not executed. */
   #refuse(hold: Hold, orders: readonly RemoteOrder[], reason: string): void {
     this.#refuseFor(hold.node, hold.term.term, orders, reason);
     hold.unsent = [];
@@ -256,7 +263,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
     }
   }
 
-  // ---- links ----------------------------------------------------------------------------------------------------------
+  // ---- links ----
 
   #nextLink(): number {
     this.#links += 1;
@@ -351,14 +358,15 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
       hold.incarnation = incarnation;
       if (!isGuest(hold))
         this.#context.emit({ type: 'toCrm', input: { type: 'remoteReached', node, isReached: true, reason: '' } });
-      // Before the result of the start: who is told that it is connected knows what runs there.
+      // Send this before the start's result, so that the cluster knows what runs on the node by the time it counts as
+      // connected.
       tell({ number, message: { type: 'join', incarnation, history, attributes }, missed: untold });
       this.#answer(hold, done);
       return;
     }
     if (hold.incarnation !== incarnation) {
-      // Its executor has been started anew: what all members know of it may be wrong. A new term begins with the truth.
-      this.#lost(hold, true, 'its executor was started anew');
+      // The executor has restarted, so the cluster's view of it may be wrong. A new term starts with its actual state.
+      this.#lost(hold, true, 'its executor was restarted');
       return;
     }
     for (const { number: each, message } of untold) tell({ number: each, message });
@@ -366,7 +374,9 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
     for (const [operationId, resource] of hold.sent) {
       if (known.has(operationId)) continue;
       hold.sent.delete(operationId);
-      tell({ message: { type: 'refused', operationId, resource, reason: 'the order was lost with the link' } });
+      tell({
+        message: { type: 'refused', operationId, resource, reason: 'the command was lost when the link failed' },
+      });
     }
     for (const operationId of known) hold.unconfirmed.arrived(operationId);
     const waiting = [...hold.unconfirmed.takeCleanups(), ...hold.unsent];
@@ -374,7 +384,10 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
     for (const order of waiting) this.#order(hold, order);
   }
 
-  /** Another member has it. One with a higher term is right; else that one must be silent first. */
+  /**
+   * Handles a refusal because another member holds the node. Gives up if that member's term is not older; otherwise
+   * retries until it has gone silent.
+   */
   #held(hold: Hold, { by, term, heardMs }: Extract<FromRemote, { type: 'held' }>): void {
     const heard = heardMs < 0 ? '' : ` (heard ${(heardMs / 1000).toFixed(1)} s ago)`;
     hold.problem = `${hold.node} is held by ${by}${heard}`;
@@ -403,19 +416,19 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
   #broken(hold: Hold, reason: string, isRefused = false): void {
     const { now } = this.#context;
     if (hold.phase === 'held' && hold.container !== undefined) {
-      // The container may have ended, and its monitor runs only once a minute.
-      const what = `the link to ${hold.node} has ended`;
+      // The container may have exited, and its monitor runs only once a minute.
+      const what = `the link to ${hold.node} was closed`;
       this.#context.emit({ type: 'toLrm', input: { type: 'hint', resource: hold.container, what, isUrgent: true } });
     }
     hold.failingSince ??= now;
     hold.problem = reason;
     this.#wait(hold, dialAgainMs);
-    if (isGuest(hold)) return; // its time is looked at with that of the others
+    if (isGuest(hold)) return; // a guest's timeout is checked in #hasGuestFailed
     if (elapsed(hold.failingSince, now) >= (isRefused ? refusedPatienceMs : patienceMs))
       this.#lost(hold, false, reason);
   }
 
-  // ---- time -----------------------------------------------------------------------------------------------------------
+  // ---- timeouts ----
 
   #lookAround(): void {
     const { now } = this.#context;
@@ -427,8 +440,8 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
   }
 
   /**
-   * Parts of a cluster that met go on with one CIB. Where that does not know of this link, what runs on the node is unknown to
-   * all: the connection ends here, and is made anew (simulator, with remote nodes, seed 1004).
+   * Whether the CIB has not known about this connection for too long. After partitions merge, the surviving CIB may
+   * lack it, and then no member knows what runs on the node. The connection must be dropped and established again.
    */
   #isForgotten(hold: Hold, now: Instant): boolean {
     const known = this.#parts.termOf(hold.node);
@@ -467,7 +480,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
 
   #look(hold: Hold, now: Instant): void {
     if (this.#isForgotten(hold, now)) {
-      this.#lost(hold, true, 'the cluster does not know of this link');
+      this.#lost(hold, true, 'the cluster has no record of this connection');
       return;
     }
     if (isGuest(hold) && this.#hasGuestFailed(hold, now)) return;
@@ -483,6 +496,6 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
       hold.phase === 'held' ? elapsed(hold.heardAt, now) >= silenceMs : elapsed(hold.dialledAt, now) >= patienceMs;
     if (!isTooLong) return;
     if (hold.link !== undefined) this.#context.emit({ type: 'closeRemote', link: hold.link });
-    this.#broken(hold, hold.phase === 'held' ? 'nothing is heard of it' : 'it does not answer');
+    this.#broken(hold, hold.phase === 'held' ? 'it has stopped responding' : 'it does not answer');
   }
 }

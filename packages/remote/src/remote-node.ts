@@ -1,8 +1,10 @@
 /**
- * The executor of a remote node: the local resource manager of a machine that is no member, and the member that it obeys.
- * It decides nothing about services. Without a member its services go on, unless its own file says otherwise (`onLost`).
+ * The executor of a remote node: a local resource manager on a machine that is not a member, controlled by one member
+ * at a time. It makes no decisions about services. If it loses contact with the cluster, they keep running unless its
+ * configuration file says otherwise (`onLost`).
  *
- * What it tells is numbered, and kept until a member has acknowledged it: the next holder is told what the last one was not.
+ * Reports are numbered and retained until a member acknowledges them, so a new holder receives whatever the previous
+ * one missed.
  */
 import {
   elapsed,
@@ -47,9 +49,9 @@ export type RemoteInput =
   | { readonly type: 'connected'; readonly link: number }
   | { readonly type: 'received'; readonly link: number; readonly message: unknown }
   | { readonly type: 'disconnected'; readonly link: number }
-  /** What `saveObeyed` asked for is on disk, or could not be written. */
+  /** The `saveObeyed` effect has completed or failed. */
   | { readonly type: 'obeyedSaved'; readonly isOk: boolean }
-  /** A helper program of an agent wants something of the cluster. Answered with `said`. */
+  /** An agent has called a Pacemaker-compatible program. The reply is the effect `said`. */
   | { readonly type: 'ask'; readonly id: string; readonly call: unknown }
   | { readonly type: 'tick' }
   | { readonly type: 'agentsChanged' }
@@ -61,7 +63,7 @@ export type RemoteInput =
 export type RemoteEffect =
   | { readonly type: 'send'; readonly link: number; readonly message: FromRemote }
   | { readonly type: 'close'; readonly link: number; readonly reason: string }
-  /** Whom it obeys from now on. Answer with `obeyedSaved`. */
+  /** Saves the new holder and term. Reply with `obeyedSaved`. */
   | { readonly type: 'saveObeyed'; readonly record: RemoteRecord }
   | { readonly type: 'said'; readonly id: string; readonly answer: unknown }
   | { readonly type: 'saveResource'; readonly resource: string; readonly saved?: SavedResource }
@@ -75,21 +77,21 @@ export type RemoteEffect =
 export interface RemoteStart {
   readonly node: string;
   readonly lrm: Omit<LrmOptions, 'node' | 'nodeId' | 'refusalOf'>;
-  /** Of the run before. */
+  /** The record saved by the previous run. */
   readonly record: RemoteRecord | undefined;
   readonly resources: readonly SavedResource[];
   readonly survivors: readonly string[];
   readonly hasRebooted: boolean;
-  /** What becomes of its services when no member has been heard for `lostAfterMs`. */
+  /** What to do with the services after `lostAfterMs` without contact with any member. */
   readonly onLost: 'keep' | 'stop' | 'reset';
   readonly lostAfterMs: number;
   readonly now: Instant;
 }
 
-/** So much is kept for members that cannot be reached; then monitors' results go first. */
+/** Maximum number of unacknowledged reports. Results of recurring monitors are dropped first. */
 export const untoldMax = 10_000;
 
-/** Who has connected must say who he is within this time. */
+/** A new connection must send its first message within this time. */
 const greetingMs = 3000;
 
 export class RemoteNode {
@@ -102,11 +104,11 @@ export class RemoteNode {
   #number = 0;
   #now: Instant;
   #effects: RemoteEffect[] = [];
-  /** What runs here is known. */
+  /** Whether the local resource manager has restored its state. */
   #isReady = false;
-  /** The link to the holder, once it is welcome. */
+  /** The link to the holder, once it has been sent `welcome`. */
   #holder: number | undefined;
-  /** Who will be welcome as soon as that is on disk, and what runs here is known. */
+  /** The accepted holder that is waiting for its term to be saved and for the local resource manager to be ready. */
   #next: { readonly link: number; isSaved: boolean } | undefined;
   #lastHeardAt: Instant;
   #isLost = false;
@@ -122,7 +124,7 @@ export class RemoteNode {
     this.#timers.start('beat', later(start.now, pingEveryMs), () => this.#beat());
   }
 
-  /** The first step. */
+  /** Runs the first step. */
   begin(now: Instant): readonly RemoteEffect[] {
     const { resources: saved, survivors, hasRebooted } = this.#start;
     return this.#step(now, () => this.#give({ type: 'restore', saved, survivors, hasRebooted }));
@@ -132,7 +134,7 @@ export class RemoteNode {
     return this.#timers.next() ?? (Number.MAX_SAFE_INTEGER as Instant);
   }
 
-  /** Who gives the orders, if anybody does now. */
+  /** The name of the connected holder, if any. */
   get holder(): string | undefined {
     return this.#holder === undefined ? undefined : this.#obedience.obeyed?.by;
   }
@@ -165,7 +167,7 @@ export class RemoteNode {
       case 'connected': {
         const { link } = input;
         this.#timers.start(`greeting/${link}`, later(this.#now, greetingMs), () =>
-          this.#close(link, 'it says nothing'),
+          this.#close(link, 'no greeting received'),
         );
         break;
       }
@@ -180,7 +182,7 @@ export class RemoteNode {
         if (input.isOk) {
           this.#next.isSaved = true;
           this.#welcome();
-        } else this.#close(this.#next.link, 'the disk refuses to keep whom this node obeys');
+        } else this.#close(this.#next.link, 'cannot save the new holder to disk');
         break;
       case 'ask':
         if (this.#holder === undefined) this.#effects.push({ type: 'said', id: input.id, answer: undefined });
@@ -201,12 +203,12 @@ export class RemoteNode {
     }
   }
 
-  // ---- links ------------------------------------------------------------------------------------------------------
+  // ---- links ----
 
   #received(link: number, raw: unknown): void {
     const checked = checkFromMember(raw);
     if (!checked.ok) {
-      this.#report('warn', 'link.refused', `a member makes no sense: ${checked.error}`);
+      this.#report('warn', 'link.refused', `invalid message from a member: ${checked.error}`);
       this.#close(link, checked.error);
       return;
     }
@@ -218,7 +220,7 @@ export class RemoteNode {
       else this.#hello(link, message);
       return;
     }
-    if (link !== this.#holder) return; // it has been told so, or will be
+    if (link !== this.#holder) return; // the sender has been refused, or is about to be
     this.#obedience.heard(this.#now);
     this.#lastHeardAt = this.#now;
     switch (message.type) {
@@ -249,7 +251,7 @@ export class RemoteNode {
       this.#report(
         'info',
         'link.refused',
-        `${hello.by} is refused: ${this.#start.node} obeys ${this.#obedience.obeyed?.by}`,
+        `refused ${hello.by}: ${this.#start.node} is held by ${this.#obedience.obeyed?.by}`,
       );
       return;
     }
@@ -281,12 +283,14 @@ export class RemoteNode {
       underWay: [...this.#lrm.underWay],
       untold,
     });
-    this.#report('info', 'link.taken', `${this.#obedience.obeyed?.by} gives the orders`);
+    this.#report('info', 'link.taken', `accepting commands from ${this.#obedience.obeyed?.by}`);
   }
 
-  /** Who only looked, or is refused, has no more to say here. */
+  /** Replies with the current holder to a probe or a refused member, and closes the link shortly afterwards. */
   #refuse(link: number): void {
-    this.#timers.start(`greeting/${link}`, later(this.#now, greetingMs), () => this.#close(link, 'it has its answer'));
+    this.#timers.start(`greeting/${link}`, later(this.#now, greetingMs), () =>
+      this.#close(link, 'the request has been answered'),
+    );
     this.#send(link, this.#held());
   }
 
@@ -316,20 +320,21 @@ export class RemoteNode {
   #beat(): void {
     this.#timers.start('beat', later(this.#now, pingEveryMs), () => this.#beat());
     if (this.#holder !== undefined) {
-      if ((this.#obedience.heardMs(this.#now) ?? 0) >= silenceMs) this.#close(this.#holder, 'nothing is heard of it');
+      if ((this.#obedience.heardMs(this.#now) ?? 0) >= silenceMs)
+        this.#close(this.#holder, 'it has stopped responding');
       else this.#send(this.#holder, { type: 'ping' });
     }
     const { onLost, lostAfterMs } = this.#start;
     if (this.#isLost || onLost === 'keep' || this.#holder !== undefined) return;
     if (elapsed(this.#lastHeardAt, this.#now) < lostAfterMs || this.#obedience.obeyed === undefined) return;
     this.#isLost = true;
-    const reason = `no member has been heard for ${lostAfterMs / 1000} s, and on_lost is ${onLost}`;
+    const reason = `no contact with any member for ${lostAfterMs / 1000} s, and on_lost is ${onLost}`;
     this.#report('error', 'node.lost', reason);
     if (onLost === 'stop') this.#give({ type: 'stopAll' });
     else this.#effects.push({ type: 'resetSelf', reason });
   }
 
-  // ---- operations -------------------------------------------------------------------------------------------------
+  // ---- operations ----
 
   #give(input: LrmInput): void {
     for (const effect of this.#lrm.step(input, this.#now)) this.#carryOut(effect);
@@ -383,11 +388,11 @@ export class RemoteNode {
           type: 'deviceAnswered',
           requestId: effect.requestId,
           isOk: false,
-          reason: 'a remote node fences nobody',
+          reason: 'a remote node cannot fence other nodes',
         });
         break;
       case 'askConnection': {
-        const result = { status: 4, exitCode: 3, exitReason: 'a remote node connects to no other' };
+        const result = { status: 4, exitCode: 3, exitReason: 'a remote node cannot connect to other remote nodes' };
         this.#give({ type: 'connectionAnswered', requestId: effect.requestId, result });
         break;
       }

@@ -1,6 +1,6 @@
 /**
- * Orders to a remote node that may have been lost with a link. A `forget` without an operation id is never answered, but
- * a link keeps order: it has arrived once any later operation has.
+ * Commands to a remote node that may have been lost with a link. A `forget` without an operation id gets no reply, but
+ * links preserve order, so it has arrived once any later operation has.
  */
 import type { RemoteOrder } from '@systole/crm';
 

@@ -137,6 +137,6 @@ test('the container of a replica is monitored as soon as its link ends', () => {
 
 test('an executor that speaks only a later protocol is refused, with what to do', () => {
   expect(checkFromRemote({ ...welcome, protocol: 3 })).toMatchObject({
-    error: 'it speaks protocol 3, and this cluster 1: upgrade the members first',
+    error: 'it uses protocol 3, but this cluster supports only 1: upgrade the members first',
   });
 });

@@ -1,8 +1,8 @@
-/** Alerts that do not arrive, for the status. */
+/** Lists the alert recipients with repeated delivery failures. */
 import type { AlertFailureRow } from '@systole/api';
 import type { AlertResult } from '@systole/alerts/context';
 
-/** One attempt may fail by chance. */
+/** Minimum number of consecutive failures to report. A single one may be transient. */
 const failuresMin = 3;
 
 export const alertFailures = (results: readonly AlertResult[]): readonly AlertFailureRow[] =>

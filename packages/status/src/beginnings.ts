@@ -1,14 +1,17 @@
-/** Since when things are as they are, from the events of this node: kept up with each event, so that nobody has to look for it. */
+/**
+ * Tracks when nodes departed, resources stopped and quorum was lost. Updated with each event, so that the status need
+ * not search the event log.
+ */
 import { silenceOf } from '@systole/diagnostics/history/availability';
 import type { Departure, TroubleFacts } from '@systole/diagnostics/troubles/facts';
 import { baseOf } from '@systole/diagnostics/troubles/names';
 import type { EventRow } from '@systole/api';
 
-/** So many resources are remembered; those of which nothing was heard for longest are forgotten first. */
+/** Maximum number of resources tracked. The least recently updated are evicted. */
 const resourcesMax = 10_000;
 
 export interface EventSource {
-  /** From that number on, oldest first. */
+  /** The events from that number on, oldest first. */
   readonly from: (since: number) => readonly EventRow[];
   readonly listen: (listener: (row: EventRow) => void) => () => void;
 }
@@ -45,7 +48,7 @@ export class Beginnings {
         });
         break;
       case 'node.left':
-        this.#departures.set(node, { at, text: 'it left in order' });
+        this.#departures.set(node, { at, text: 'it shut down gracefully' });
         break;
       case 'node.fenced': {
         const since = this.#departures.get(node)?.at ?? at;

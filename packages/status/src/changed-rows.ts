@@ -1,7 +1,7 @@
-/** What differs between two statuses, for readers that have the first. `applyRows` of the API puts it in. */
+/** Computes the difference between two statuses for streaming clients, which apply it with `applyRows`. */
 import type { ConsoleStatus, StatusRows } from '@systole/api';
 
-/** Undefined where nodes or resources have come or gone, or stand in another order: then the whole is told. */
+/** Returns undefined if nodes or resources were added, removed or reordered. The full status must be sent then. */
 export function changedRows(before: ConsoleStatus, after: ConsoleStatus): StatusRows | undefined {
   const isSame =
     haveSameNames(before.nodes, after.nodes, ({ name }) => name) &&

@@ -1,17 +1,17 @@
-/** Resources as they are configured: the status leaves out clones that run nowhere. */
+/** Lists resources from the configuration, because the status omits clones without running instances. */
 import { membersOf, optionValue, type Resource, resourceMeta, unconditionalValues } from '@systole/cib';
 
-/** Of everything that can be asked for by name, whatever holds it. */
+/** The ids of all resources, including nested ones. */
 export const resourceIds = (resources: readonly Resource[]): readonly string[] =>
   resources.flatMap((resource) => [resource.id, ...resourceIds(membersOf(resource))]);
 
 export interface ConfiguredPrimitive {
   readonly name: string;
-  /** It is not stopped on purpose. */
+  /** False if the resource is deliberately stopped. */
   readonly isWanted: boolean;
 }
 
-/** What a resource says of itself counts before what holds it says. */
+/** Lists all primitives. A resource's own `target-role` overrides its parent's. */
 export const configuredPrimitives = (
   resources: readonly Resource[],
   isOuterWanted = true,

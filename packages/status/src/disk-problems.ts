@@ -1,6 +1,6 @@
 /**
- * Nodes that cannot keep a change, since the disk under their state is full, hung or failed. Each tells all others, by an attribute
- * that lasts until it can again or leaves. A change that too few disks could keep is refused: it could
+ * Nodes that cannot store changes because their state disk is full, hung or failed. Each publishes its problem in a
+ * transient attribute until it recovers or leaves. If too few disks are healthy, changes are rejected, since they could
  * never be acknowledged.
  */
 import type { Cib } from '@systole/cib';
@@ -18,7 +18,10 @@ export const diskProblemOf = (cib: Cib, node: string): string | undefined =>
 export const diskHealthOf = (cib: Cib, node: string): DiskHealth | undefined =>
   parseDiskHealth(transientAttributes(nodeState(cib, node)).get(diskHealthAttribute));
 
-/** Why a change would not be kept; undefined if it would. `isQuorum`: whether these nodes hold a quorum of the votes. */
+/**
+ * Explains why a change could not be stored, or returns undefined if it could. `isQuorum` tests whether a set of nodes
+ * has a quorum of votes.
+ */
 export function whyNotKept(
   cib: Cib,
   members: readonly string[],
@@ -31,10 +34,10 @@ export function whyNotKept(
   if (failing.length === 0) return undefined;
   const sound = members.filter((name) => !failing.some(({ node }) => node === name));
   if (isQuorum(sound)) return undefined;
-  return `too few disks can keep a change: ${failing.map(({ node, problem }) => `${node}: ${problem}`).join('; ')}`;
+  return `too few disks can store a change: ${failing.map(({ node, problem }) => `${node}: ${problem}`).join('; ')}`;
 }
 
-/** Why the members would not keep a change now. */
+/** Why the current members could not store a change, if that is the case. */
 export const changesRefused = ({ node, isQuorum }: Pick<StatusSources, 'node' | 'isQuorum'>): string | undefined =>
   whyNotKept(
     node.cib,
@@ -42,7 +45,7 @@ export const changesRefused = ({ node, isQuorum }: Pick<StatusSources, 'node' | 
     isQuorum,
   );
 
-/** By the votes as they are in force, which changes of the cluster may have moved on since the start. */
+/** Builds the quorum test from the votes currently in effect, which may differ from those at startup. */
 export function quorumOn(node: ClusterNode, { quorum }: MessagingSetup, now: () => Instant): StatusSources['isQuorum'] {
   const checked = quorumOptions(quorum);
   return (names) => {

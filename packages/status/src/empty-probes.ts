@@ -1,6 +1,7 @@
 /**
- * Each node has a history of each resource, and most are one probe that found nothing: 31 of 32 in the largest cluster. The
- * scheduler needs them. The status is the same without them, and is read six times as fast.
+ * Removes probes that found nothing. Every node has a history for every resource, and in the largest cluster 31 of 32
+ * consist of such a probe. The policy engine needs them, but the status is the same without them and is computed six
+ * times faster.
  */
 import type { Cib, Resource, ResourceHistory } from '@systole/cib';
 import { expectedExitCode } from '@systole/pe';
@@ -8,7 +9,10 @@ import { resourceIds } from './configured-resources.ts';
 
 const notRunning = 7;
 
-/** Those of clones and bundles stay, since they number instances; so do those that may tell how a migration ended. */
+/**
+ * Keeps the probes of clones and bundles, which determine instance numbers, and those that may reveal how a migration
+ * ended.
+ */
 export function withoutEmptyProbes(cib: Cib): Cib {
   const { configuration, status } = cib;
   const plain = new Set(resourceIds(configuration.resources.filter(isSingle)));

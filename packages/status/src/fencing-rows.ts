@@ -1,4 +1,4 @@
-/** Fencing as the status and the history tell it. */
+/** Fencing operations as shown in the status and the history. */
 import type { FencingRow } from '@systole/api';
 import { type Cib, isFenceHost, readFenceDelays } from '@systole/cib';
 import { notedCause } from '@systole/crm';
@@ -6,7 +6,7 @@ import { epoch } from '@systole/kernel';
 import { type ClusterNode, fenceDevices } from '@systole/node';
 import type { StatusSources } from './status-sources.ts';
 
-/** With the instant from which the devices act, where all that could do it wait first. */
+/** Adds the time at which a pending operation's delay ends, if all suitable devices have a delay. */
 export function fencingRow(
   row: FencingRow,
   cib: Cib,
@@ -20,7 +20,7 @@ export function fencingRow(
   return delayMs === 0 ? row : { ...row, actsFrom: row.startedAt + delayMs };
 }
 
-/** The history of fencing, newest first, with what the cluster wanted it for. */
+/** The fencing history, newest first, with the cluster's reason for each operation. */
 export const fencingRows = ({
   cib,
   fencingHistory,

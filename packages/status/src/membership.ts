@@ -1,9 +1,9 @@
-/** Members, votes and links as messaging and quorum know them, by the names of nodes. */
+/** Members, votes and links as messaging and quorum know them, with node names instead of ids. */
 import type { StatusSources } from './status-sources.ts';
 
 interface LinkedPeer {
   readonly node: string;
-  /** Absent: nobody wrote it down, and it was never heard. */
+  /** Absent if it is not configured and the peer was never heard from. */
   readonly address?: string;
   readonly isUp: boolean;
 }
@@ -16,14 +16,14 @@ interface MembershipLink {
 }
 
 export interface Membership {
-  /** Number of the view; its first member orders the messages. */
+  /** The view number. `first` is the member that orders messages. */
   readonly view: number;
   readonly first: string;
-  /** Members of the view, with their votes. */
+  /** The members of the view, with their votes. */
   readonly members: readonly { readonly node: string; readonly votes: number }[];
-  /** All that may vote, the device included; those that are here; how many are needed. */
+  /** All votes including the quorum device's, the votes present, and the votes needed for quorum. */
   readonly votes: { readonly total: number; readonly present: number; readonly needed: number };
-  /** What votes beside the nodes; absent: nothing does. */
+  /** The quorum device, if there is one. */
   readonly device?: { readonly votes: number; readonly hasVoted: boolean };
   readonly isTwoNode: boolean;
   readonly waitsForAll: boolean;
@@ -76,7 +76,7 @@ export function membershipOf({ node, now, ownAddress }: StatusSources): Membersh
   };
 }
 
-/** This node first; addresses on its first link, where they are known. */
+/** All nodes, starting with this one, each with its address on the first link if known. */
 export function nodeAddresses(sources: StatusSources): readonly { readonly name: string; readonly address?: string }[] {
   const [link] = membershipOf(sources).links;
   const own = link?.address;

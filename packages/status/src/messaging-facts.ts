@@ -1,16 +1,20 @@
-/** What messaging and the settings of quorum know that belongs into the cluster's status. */
+/** The parts of the status that come from messaging and the quorum settings. */
 import type { NodeRow, QuorumReport } from '@systole/api';
 import type { EngineStatus } from '@systole/messaging';
 import { quorumWarnings } from '@systole/quorum';
 import type { NodeConfiguration } from '@systole/node';
 
-/** An arbiter votes for a new view within so long. */
+/** How long an arbiter may take to vote for a new view. */
 const arbiterVotesWithinMs = 5000;
 
-const taken = 'another machine is this node in the cluster: this one waits, and does nothing';
-const untold = 'this node was at another address before: for some seconds it asks whether another machine has its name';
+const taken = "another machine is in the cluster under this node's name: this machine stays idle";
+const untold =
+  "this node's address has changed: it is checking for a few seconds whether another machine uses its name";
 
-/** `told`: what the controller has heard last. It hears only of another state, not of another reason for the same. */
+/**
+ * Builds the quorum report from the controller's last known state. The controller is notified only when the state
+ * changes, so a newer reason is taken from messaging.
+ */
 export function quorumReport(
   told: QuorumReport,
   { quorum, deviceLeaseMs, isNameTaken = false, isNameUntold = false }: EngineStatus,
@@ -30,7 +34,7 @@ export function quorumReport(
   };
 }
 
-/** By the node's name. */
+/** Quarantine, release and name conflicts of each peer, by node name. */
 export const peerFacts = (
   { peers }: EngineStatus,
   nameOf: (id: number) => string | undefined,

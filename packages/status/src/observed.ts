@@ -1,4 +1,4 @@
-/** Corrects the rows of the policy engine where it assumes what it does not know. */
+/** Corrects the policy engine's status rows where they rest on assumptions instead of observations. */
 import { ticketRisks } from '@systole/diagnostics/troubles/ticket-risks';
 import type { StatusReport } from '@systole/api';
 import type { Cib } from '@systole/cib';
@@ -8,7 +8,7 @@ import type { ClusterState, ResourceStatusRow } from '@systole/pe';
 interface Reading {
   readonly clusterState: ClusterState;
   readonly cib: Cib;
-  /** Milliseconds since 1970. */
+  /** Milliseconds since the Unix epoch. */
   readonly at: number;
 }
 

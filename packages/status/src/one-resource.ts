@@ -1,9 +1,9 @@
-/** The part of a CIB that says where one resource runs: reading that takes a hundredth of the time. */
+/** Reduces a CIB to the part that determines where one resource runs, which is about 100 times faster to evaluate. */
 import { baseOf } from '@systole/diagnostics/troubles/names';
 import { type Cib, membersOf, type Resource } from '@systole/cib';
 import { resourceIds } from './configured-resources.ts';
 
-/** Undefined where no resource is called so, or the names of what runs are made up by its container. */
+/** Returns undefined if there is no such resource, or if it is part of a bundle, whose instance names are generated. */
 export function onlyWith({ configuration, status, ...header }: Cib, name: string): Cib | undefined {
   const { resources } = configuration;
   const holder = resources.find((resource) => resource.kind !== 'template' && resourceIds([resource]).includes(name));

@@ -1,11 +1,11 @@
 /**
- * Copies of a DRBD device whose data are behind. DRBD's own handler says so to the cluster, by a constraint that lets only the others
- * be promoted, and takes it away after the resync.
+ * Finds DRBD devices with outdated replicas. DRBD's fence-peer handler adds a constraint that allows promotion only on
+ * the other nodes, and removes it after the resync.
  */
 import type { OutdatedCopies } from '@systole/api';
 import type { Configuration } from '@systole/cib';
 
-/** What the handler's constraints begin with (`crm-fence-peer.sh`, `crm-fence-peer.9.sh`). */
+/** The id prefix of the constraints that `crm-fence-peer.sh` and `crm-fence-peer.9.sh` create. */
 const prefix = 'drbd-fence-by-handler-';
 
 export const outdatedCopies = ({ constraints }: Configuration): readonly OutdatedCopies[] =>

@@ -1,9 +1,9 @@
-/** Whether a resource runs on the node that is asked: what load balancers want to know. */
+/** Health checks for load balancers: whether a resource runs on the queried node. */
 import { baseOf } from '@systole/diagnostics/troubles/names';
 import type { ResourceRow, StatusReport } from '@systole/api';
 import { fail, ok, type Result } from '@systole/kernel';
 
-/** In the spelling of the status. */
+/** Maps the `role` parameter to the roles in the status that satisfy it. */
 const roles: Readonly<Record<string, readonly string[]>> = {
   started: ['Started', 'Promoted', 'Unpromoted'],
   promoted: ['Promoted'],
@@ -11,19 +11,19 @@ const roles: Readonly<Record<string, readonly string[]>> = {
 };
 
 interface Place {
-  /** As HTTP says it. */
+  /** The HTTP status code. */
   readonly status: 200 | 404 | 503;
   readonly text: string;
 }
 
 export function readWantedRole(written = 'started'): Result<readonly string[], string> {
   const role = Object.hasOwn(roles, written) ? roles[written] : undefined;
-  return role === undefined ? fail(`role is ${Object.keys(roles).join(', ')}`) : ok(role);
+  return role === undefined ? fail(`role must be one of: ${Object.keys(roles).join(', ')}`) : ok(role);
 }
 
 /**
- * A group runs where all that is in it does; a clone where one of its instances does. `known`: what is configured, since the
- * status leaves out clones that have no instances.
+ * A group runs on a node if all its members do, and a clone if one of its instances does. `known` has the configured
+ * ids, because the status omits clones without instances.
  */
 export function placeOf(
   { node, resources }: Pick<StatusReport, 'node' | 'resources'>,
@@ -33,7 +33,7 @@ export function placeOf(
 ): Place {
   const own = resources.filter(({ id }) => baseOf(id) === name);
   const rows = own.length > 0 ? own : resources.filter(({ within }) => within === name);
-  if (rows.length === 0 && !known.includes(name)) return { status: 404, text: `there is no resource ${name}` };
+  if (rows.length === 0 && !known.includes(name)) return { status: 404, text: `resource ${name} does not exist` };
   const isHere = ({ role, nodes, failed }: ResourceRow): boolean =>
     nodes.includes(node) && wanted.includes(role) && !failed;
   const members = Map.groupBy(rows, ({ id }) => baseOf(id));

@@ -1,7 +1,10 @@
 /**
- * One status for all who ask: shells, pages, monitoring and helper programs. The CIB is read again only when it has changed, or
- * when time may have changed what it means; the rest is made for each answer, since it costs little. Nobody is told what was
- * before his question: who asks while a large CIB changes all the time waits instead, so that questions take a tenth of the time.
+ * One cached status for all clients: shells, the console, monitoring and the Pacemaker-compatible programs. The CIB is
+ * evaluated again only when it has changed or when time may have changed its meaning; the cheap remainder is built per
+ * request.
+ *
+ * Responses are never older than the request. While a large CIB changes constantly, requests wait instead, which limits
+ * status evaluation to a tenth of the daemon's time.
  */
 import { noFacts, type TroubleFacts } from '@systole/diagnostics/troubles/facts';
 import { troubles } from '@systole/diagnostics/troubles/troubles';
@@ -14,11 +17,11 @@ import { type CibReading, readCib, statusReport } from './status-report.ts';
 import type { StatusSources } from './status-sources.ts';
 import { ConfigurationReader, memberFacts } from './trouble-facts.ts';
 
-/** Failures expire and rules begin to hold without a change: so long they may be told late. */
+/** Failures expire and date rules take effect without a CIB change. This is how late the status may show that. */
 const rereadMs = 1000;
-/** A large CIB may take a twentieth of the time, not more. */
+/** Re-evaluating an unchanged CIB may use at most 1/20 of the time. */
 const rereadShare = 20;
-/** The same where it has changed, and somebody asks. */
+/** Evaluating a changed CIB on request may use at most 1/10 of the time. */
 const askedShare = 10;
 
 interface Kept {
@@ -27,7 +30,7 @@ interface Kept {
   readonly dc: string | undefined;
   readonly reading: CibReading;
   readonly until: number;
-  /** Before, it is not read again for somebody who can wait. */
+  /** Until this time, the CIB is not evaluated again for clients that can wait. */
   readonly restUntil: number;
 }
 
@@ -36,7 +39,7 @@ export class SharedStatus {
   readonly #beginnings: Beginnings;
   readonly #configuration = new ConfigurationReader();
   #kept: Kept | undefined;
-  /** Of single resources, read from one CIB. */
+  /** Cached evaluations of single resources, all from the same CIB. */
   #places: { readonly cib?: Cib; readonly byName: Map<string, Kept> } = { byName: new Map() };
   #rest: Promise<void> | undefined;
 
@@ -45,7 +48,10 @@ export class SharedStatus {
     this.#beginnings = new Beginnings(events);
   }
 
-  /** Then a status may be made; for all who wait it is one. With 1000 resources on 32 nodes that takes a second at most. */
+  /**
+   * Resolves when a status may be computed. All waiting clients share one evaluation. With 1000 resources on 32 nodes,
+   * the wait is at most a second.
+   */
   async ready(): Promise<void> {
     const waitMs = (this.#kept?.restUntil ?? 0) - this.#sources.now();
     if (waitMs <= 0 || this.#isFresh(this.#kept)) return;
@@ -63,13 +69,16 @@ export class SharedStatus {
     return this.report();
   }
 
-  /** At once, whatever that costs: for agents, on which a failover may wait. */
+  /** Computes the status immediately, regardless of cost. For agents, on which a failover may be waiting. */
   report(): StatusReport {
     const report = this.#bare();
     return { ...report, troubles: troubles(report, this.#sources.wall(), this.#facts()) };
   }
 
-  /** Where one resource runs, at once: load balancers do not wait, and act on what they are told. */
+  /**
+   * Computes where one resource runs, without waiting if possible, because load balancers treat a slow reply as a
+   * failure.
+   */
   async placesOf(name: string): Promise<Pick<StatusReport, 'node' | 'resources'>> {
     const { self, cib } = this.#sources.node;
     if (!this.#isFresh(this.#kept)) {
@@ -88,8 +97,8 @@ export class SharedStatus {
   }
 
   /**
-   * What is left of it for somebody who may read only part. Troubles are told anew by that part, without who changed what: that is
-   * read by who may read all.
+   * The status for a caller with restricted read access. Findings are derived from the filtered status, without the
+   * authors of changes, which require full read access.
    */
   part(choose: (report: StatusReport) => StatusReport, isKnown: (resource: string) => boolean): StatusReport {
     const report = choose(this.#bare());
@@ -114,7 +123,7 @@ export class SharedStatus {
     return kept?.cib === node.cib && kept.isQuorate === (quorum === 'held') && kept.dc === dc && now() < kept.until;
   }
 
-  /** `part`: what is read of it. */
+  /** Evaluates `part`, which is `cib` or a subset of it. */
   #read(cib: Cib, part: Cib): Kept {
     const { node, now, wall, timeZone } = this.#sources;
     const { quorum, dc } = node.controller.state;

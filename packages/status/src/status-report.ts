@@ -1,4 +1,4 @@
-/** The answer to `GET /v1/status`, made from what the node knows and the policy engine reads in it. */
+/** Builds the response to `GET /v1/status` from the node's state and the policy engine's evaluation of the CIB. */
 import type { StatusReport } from '@systole/api';
 import { type Cib, connectedNodes, parseBoolean, withClusterFacts, withQuorum } from '@systole/cib';
 import { movingResources, notedCopies, unseenGaveWay } from '@systole/crm';
@@ -19,7 +19,7 @@ import { withheldFencing } from './withheld-fencing.ts';
 
 const fencingRowsMax = 20;
 
-/** What the policy engine reads in a CIB: most of the work of a status. */
+/** The policy engine's evaluation of a CIB, which is the expensive part of a status. */
 export interface CibReading extends Pick<
   StatusReport,
   'nodes' | 'resources' | 'failures' | 'messages' | 'ranTwice' | 'moving' | 'modes' | 'cibVersion' | 'withheldFencing'
@@ -27,7 +27,7 @@ export interface CibReading extends Pick<
   readonly cib: Cib;
 }
 
-/** `at` is milliseconds since 1970. */
+/** Evaluates a CIB. `at` is in milliseconds since the Unix epoch. */
 export function readCib(
   given: Cib,
   { isQuorate, dc, at, timeZone }: { isQuorate: boolean; dc: string | undefined; at: number; timeZone: string },
@@ -67,7 +67,7 @@ export function readCib(
   };
 }
 
-/** A fence device that is stopped on purpose is not used. Where all are, a node that is lost holds everything up. */
+/** Warns if all fence devices are stopped. Stopped devices are not used, so a lost node would block all recovery. */
 function stoppedDevices({ options, instances }: ClusterState): StatusReport['messages'] {
   if (!options.isFencingEnabled || parseBoolean(options.raw.get('have-watchdog') ?? '') === true) return [];
   const devices = instances.filter(
@@ -75,11 +75,11 @@ function stoppedDevices({ options, instances }: ClusterState): StatusReport['mes
   );
   const [first] = devices;
   if (first === undefined || !devices.every(({ isDisabled }) => isDisabled)) return [];
-  const text = `nothing can fence a node, since all fence devices are stopped: ${sh`systole resource start ${first.configId}`}`;
+  const text = `no node can be fenced, because all fence devices are stopped: ${sh`systole resource start ${first.configId}`}`;
   return [{ level: 'warning', text }];
 }
 
-/** Without its troubles, which are told by all of it. */
+/** Builds the status without findings, which are derived from the finished report. */
 export function statusReport(
   { cluster, node, now, wall, timeZone, selfFencing, site, isQuorum }: StatusSources,
   {
@@ -162,5 +162,5 @@ const waitingBundles = ({ configuration }: Cib): StatusReport['messages'] =>
     .filter(({ kind }) => kind === 'bundle')
     .map(({ name }) => ({
       level: 'warning',
-      text: `${name} starts when all members have this release: earlier ones cannot run a primitive inside a bundle`,
+      text: `${name} will start once all members are upgraded: earlier releases cannot run a primitive inside a bundle`,
     }));

@@ -1,4 +1,4 @@
-/** Nodes, resources and failures of the status, as the policy engine reads them in a CIB. */
+/** The node, resource and failure rows of the status, from the policy engine's evaluation of a CIB. */
 import type { NodeRow, StatusReport } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { lastFailureId } from '@systole/crm';
@@ -41,13 +41,13 @@ export const failureRows = (clusterState: ClusterState, { status }: Cib): Status
     ),
   );
 
-/** The record of the last failure of a resource on a node; it may be of another operation than this count. */
+/** The result of a resource's last failure on a node, unless that was a different operation from the one counted. */
 function reasonOf(
   { nodes }: Cib['status'],
   failed: { readonly node: string; readonly resource: string; readonly operation: string; readonly intervalMs: number },
 ): { readonly reason?: string } {
   const history = nodes.find(({ name }) => name === failed.node)?.history.find(({ id }) => id === failed.resource);
-  // Of a migration there is one record, whatever became of it.
+  // A migration has a single record, whatever its result.
   const id = failed.operation.startsWith('migrate_')
     ? `${failed.resource}_${failed.operation}_0`
     : lastFailureId(failed.resource);

@@ -1,4 +1,4 @@
-/** What the status of the cluster is read from. */
+/** The inputs from which the status is built. */
 import type { SelfFencingReport, SiteReport } from '@systole/api';
 import type { Instant } from '@systole/kernel';
 import type { ClusterNode } from '@systole/node';
@@ -7,20 +7,20 @@ export interface StatusSources {
   readonly cluster: string;
   readonly node: ClusterNode;
   readonly now: () => Instant;
-  /** Milliseconds since 1970. */
+  /** Milliseconds since the Unix epoch. */
   readonly wall: () => number;
-  /** For dates in rules. */
+  /** The time zone for dates in rules. */
   readonly timeZone: string;
-  /** Absent where the node has neither watchdog nor disks. */
+  /** Absent if the node has neither a watchdog nor fencing disks. */
   readonly selfFencing?: () => SelfFencingReport;
-  /** Absent where the node's file says nothing of other sites. */
+  /** Absent if no other sites are configured. */
   readonly site?: () => SiteReport;
-  /** Of the console and the port for monitoring. */
+  /** A problem with the TLS certificate of the console and the monitoring port. */
   readonly certificateProblem?: () => string | undefined;
-  /** Corosync carries what nodes say to each other. */
+  /** Whether Corosync is the transport. */
   readonly isOverCorosync?: boolean;
-  /** This node's address on a link; undefined while it has none. */
+  /** This node's address on a link, or undefined while it has none. */
   readonly ownAddress: (link: number) => string | undefined;
-  /** Whether these nodes hold a quorum of the votes: what they keep is kept. */
+  /** Whether these nodes have a quorum of the votes, so that a change stored on them is durable. */
   readonly isQuorum: (nodes: readonly string[]) => boolean;
 }

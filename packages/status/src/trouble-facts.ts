@@ -1,4 +1,7 @@
-/** What this node knows of troubles beside the status: who ordered them, which devices could help, which links do not carry. */
+/**
+ * Facts beyond the status that findings need: who made a setting, which devices can fence a node, and which links are
+ * down.
+ */
 import { cibSize, sizeViolation } from '@systole/diagnostics/admission/size';
 import { configurationViolations } from '@systole/diagnostics/lint/rules';
 import { type AuthorOf, authorsIn } from '@systole/diagnostics/troubles/author';
@@ -11,11 +14,11 @@ import type { StatusSources } from './status-sources.ts';
 
 type ConfigurationFacts = Pick<TroubleFacts, 'authorOf' | 'devicesFor' | 'leftovers' | 'violations' | 'cibSize'>;
 
-/** Made anew only when the configuration has changed, or what a date in a rule makes of it. */
+/** Caches the facts from the configuration until it changes or a date rule changes its meaning. */
 export class ConfigurationReader {
   #records: ReplicaState['records'] | undefined;
   #facts: ConfigurationFacts | undefined;
-  /** Milliseconds since 1970. */
+  /** When the cache expires, in milliseconds since the Unix epoch. */
   #until = Infinity;
 
   read({ node, wall, timeZone }: Pick<StatusSources, 'node' | 'wall' | 'timeZone'>): ConfigurationFacts {
@@ -46,7 +49,7 @@ function remembered(authorOf: AuthorOf): AuthorOf {
   };
 }
 
-/** By the names that `resource move` and `resource ban` give them. */
+/** Finds the constraints left by `resource move` and `resource ban`, by their id prefixes. */
 const leftoversIn = ({ constraints }: Configuration): readonly Leftover[] =>
   constraints.flatMap((constraint) => {
     const word = /^cli-(prefer|ban)-/.exec(constraint.id)?.[1];
@@ -55,7 +58,7 @@ const leftoversIn = ({ constraints }: Configuration): readonly Leftover[] =>
     return [{ id, resource, ...(node === undefined ? {} : { node }), isBan: word === 'ban' }];
   });
 
-/** Of the members: links on which one is not heard that is heard on another one, and how their clocks go. */
+/** For each member: the links that are down while another link to it is up, and its clock skew. */
 export function memberFacts(
   { peers, view }: EngineStatus,
   nameOf: (id: number) => string | undefined,

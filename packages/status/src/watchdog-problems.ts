@@ -1,4 +1,7 @@
-/** Nodes whose silence does not prove that their watchdogs have reset them, though `fencing-watchdog-timeout` relies on it. */
+/**
+ * Explains why a node's watchdog cannot be trusted to reset it in time, although `fencing-watchdog-timeout` relies on
+ * that.
+ */
 import { type Cib, watchdogTimeoutMs } from '@systole/cib';
 import { nodeState, toldWatchdogMs } from '@systole/crm';
 
@@ -8,5 +11,5 @@ export function watchdogProblemOf(cib: Cib, node: string): string | undefined {
   const ownMs = state === undefined ? undefined : toldWatchdogMs(state);
   if (timeoutMs <= 0 || ownMs === undefined || (ownMs > 0 && ownMs < timeoutMs)) return undefined;
   if (ownMs === 0) return 'there is none';
-  return `it takes ${ownMs / 1000} s, and fencing-watchdog-timeout is ${timeoutMs / 1000} s`;
+  return `its timeout is ${ownMs / 1000} s, and fencing-watchdog-timeout is ${timeoutMs / 1000} s`;
 }

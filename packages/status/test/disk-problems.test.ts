@@ -17,7 +17,7 @@ test('a change that no disk can keep is refused at once, and the status says why
   await tell(full);
   await expect(change()).rejects.toMatchObject({ code: 'refused', message: expect.stringContaining(`n1: ${full}`) });
   expect(await client.status()).toMatchObject({
-    changesRefused: `too few disks can keep a change: n1: ${full}`,
+    changesRefused: `too few disks can store a change: n1: ${full}`,
     nodes: [{ name: 'n1', diskProblem: full }],
   });
   await tell(null);

@@ -51,5 +51,5 @@ test('a resource that runs nowhere is known all the same, and an unknown role is
     status: 503,
     text: 'clone does not run on n1',
   });
-  expect(readWantedRole('master')).toEqual({ ok: false, error: 'role is started, promoted, unpromoted' });
+  expect(readWantedRole('master')).toEqual({ ok: false, error: 'role must be one of: started, promoted, unpromoted' });
 });

@@ -17,7 +17,7 @@ import { openConsolePeers } from '../host/console/open-console-peers.ts';
 import { Daemon } from '../host/daemon.ts';
 import { collect } from '../host/cluster-query/collector.ts';
 import { inputFolder } from '../host/policy/policy-inputs.ts';
-import { ClusterNames } from '../host/names/cluster-names.ts';
+import type { ClusterNames } from '../host/names/cluster-names.ts';
 import { DiskWatch } from '../host/storage/disk-watch.ts';
 import type { NodeHistory } from '../host/storage/node-history.ts';
 import { beginCib } from '../host/storage/stored-state.ts';
@@ -37,6 +37,7 @@ import { MessagingClient } from '../host/messaging/messaging-client.ts';
 import { resetSelf, SelfFencing } from '../host/self-fencing/self-fencing.ts';
 import { NetworkFile } from '../host/messaging/network-changes.ts';
 import { corosyncConfWriter } from '../host/takeover/corosync-conf-file.ts';
+import type { Takeover } from '../host/takeover/takeover.ts';
 import type { Backend } from '../http/request/backend.ts';
 import { Answers } from '../host/answers/answers.ts';
 import { quorumOn } from '@systole/status/disk-problems';
@@ -247,7 +248,6 @@ export async function startNode(
       (error) => log.warn({ event: 'record.failed', err: error }, 'could not write corosync.conf for pcs'),
     ),
   );
-  const standingIn = takeover.standIn();
   const disk = new DiskWatch({ folder: configuration.state, saveProblem: () => daemon.saveProblem });
   const metrics = ownMetrics({
     node,

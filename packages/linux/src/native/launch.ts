@@ -87,7 +87,9 @@ function launchBy(c: SpawnCalls): Launch {
       if (answer === 0) continue;
       running.delete(pid);
       ended(
-        answer === pid ? endOf(status[0] ?? 0) : { type: 'notStarted', code: 'ECHILD', message: 'its exit status was lost' },
+        answer === pid
+          ? endOf(status[0] ?? 0)
+          : { type: 'notStarted', code: 'ECHILD', message: 'its exit status was lost' },
       );
     }
   });

@@ -35,5 +35,6 @@ export async function callC<T>(
 
 /** Guards code that lays out C structures manually. @throws Error unless the machine is 64-bit and little-endian. */
 export function mustBeUsualLayout(koffi: Koffi): void {
-  if (koffi.sizeof('void *') !== 8 || endianness() !== 'LE') throw new Error(`unsupported architecture: ${process.arch}`);
+  if (koffi.sizeof('void *') !== 8 || endianness() !== 'LE')
+    throw new Error(`unsupported architecture: ${process.arch}`);
 }

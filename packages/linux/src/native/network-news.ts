@@ -32,7 +32,8 @@ export function openNetworkNews(c: Library, koffi: Koffi): NetworkNews {
   const receive: Call = c.func('long recv(int, void *, size_t, int)');
   const file = socket(netlinkFamily, rawSocket, 0);
   const address = new Uint32Array([netlinkFamily, 0, linksAndAddresses]);
-  if (file < 0 || bind(file, address, address.byteLength) < 0) throw new Error('cannot subscribe to address changes through netlink');
+  if (file < 0 || bind(file, address, address.byteLength) < 0)
+    throw new Error('cannot subscribe to address changes through netlink');
   const beginning = new Uint8Array(16);
   // Lost messages (ENOBUFS) also indicate a change.
   const take = (): boolean =>

@@ -90,7 +90,10 @@ function declareSockets(c: Library, koffi: Koffi): PacketSockets {
         const program = new DataView(new ArrayBuffer(16));
         program.setUint16(0, filter.length, true);
         program.setBigUint64(8, koffi.address(new Uint8Array(steps.buffer)), true);
-        must(setOption(fd, socketLevel, attachFilter, new Uint8Array(program.buffer), 16), 'cannot attach a packet filter');
+        must(
+          setOption(fd, socketLevel, attachFilter, new Uint8Array(program.buffer), 16),
+          'cannot attach a packet filter',
+        );
         const address = linkAddress(on.interface, on.protocol, new Uint8Array());
         must(bind(fd, address, address.length), 'cannot bind the packet socket');
       } catch (error) {

@@ -84,7 +84,10 @@ function sealBy(node: Library): Seal {
       const key = sessionKey(...session);
       return {
         seal: (datagram, length, counter) => {
-          invariant(headerBytes + length + tagBytes <= datagram.length, 'the datagram has room for the authentication tag');
+          invariant(
+            headerBytes + length + tagBytes <= datagram.length,
+            'the datagram has room for the authentication tag',
+          );
           const context = startSeal(key, counter, datagram);
           const text = datagram.subarray(headerBytes);
           must(update(context, text, written, text, length));

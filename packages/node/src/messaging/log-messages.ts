@@ -65,7 +65,7 @@ export function describeMessagingEvent(event: string, fields: Fields, nameOf: (i
     case 'noCommonProtocol':
       return warn(
         fields['release'] === 'earlier'
-          ? `${node()} cannot join: it runs an earlier release that does not support this cluster's remote nodes or bundles. Upgrade it to this release`
+          ? `${node()} runs an earlier release that does not support this cluster's remote nodes or bundles, so it cannot join: upgrade it to this release`
           : `${node()} runs a later release that is incompatible with this one: upgrade this node`,
       );
     case 'duplicateNode':
@@ -84,9 +84,7 @@ export function describeMessagingEvent(event: string, fields: Fields, nameOf: (i
         text: `${node('by')} reports that another machine is in the cluster under this node's name: this machine stays idle. Give it a different name (the node setting in its configuration file), or switch one of the two off`,
       };
     case 'nameAsked':
-      return info(
-        "this node's address has changed: checking whether another machine uses its name",
-      );
+      return info("this node's address has changed: checking whether another machine uses its name");
     case 'nameFree':
       return info("no other machine uses this node's name: joining the cluster");
     case 'diskIsOld':

@@ -72,7 +72,9 @@ export function replay(
         `recorded by ${nameOf(start.setup.configuration.self)} of cluster ${start.setup.configuration.clusterName}: ${start.reason}`,
       );
       if (!start.isWhole) {
-        print('the recording begins after the start of the engine: printing the recorded events without running them again');
+        print(
+          'the recording begins after the start of the engine: printing the recorded events without running them again',
+        );
         continue;
       }
       random.give(start.drawn);

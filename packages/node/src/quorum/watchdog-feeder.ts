@@ -1,34 +1,35 @@
 /**
- * Feeds the watchdog for as long as this node may live, and resets the machine itself where there is no watchdog.
+ * Feeds the watchdog for as long as this node may keep running. Without a watchdog, resets the machine directly.
  *
- * The node may live while it may act, or while nothing runs on it. "May act" is asked twice: of the node, which knows what it
- * was told last, and of messaging directly (`isQuorumHeldNow`), since a node that is told nothing new would believe the old for ever.
+ * The node may keep running while it may act, or while no service runs on it. Quorum is checked twice: in the node's
+ * last known state, and directly with messaging (`isQuorumHeldNow`), because a node that receives no updates would
+ * otherwise trust stale state forever.
  *
- * A node with disks must moreover have read them lately: peers take a reset message that it has not seen for obeyed. The one
- * exception is quorum that no other partition can have, as in sbd: then only this partition can fence it, and the node feeds as
- * long as that has not been ordered.
+ * A node with fencing disks must also have read them recently, because peers assume that a reset message was obeyed
+ * even if the node never saw it. As in sbd, the one exception is quorum that no other partition can have. Only this
+ * partition can then fence the node, so it keeps feeding until that is requested.
  */
 
-/** How often to look: a fraction of any countdown; drivers go down to a second. */
+/** Interval between checks. It must be well below the shortest watchdog timeout, which is one second. */
 export const feedEveryMs = 250;
 
 export interface WatchdogFeederParts {
   readonly watchdog?: { readonly feed: () => void; readonly disarm: () => void };
-  /** Seconds of the watchdog; without one, as long as the node may go on where a watchdog would have had it reset. */
+  /** The watchdog's timeout in seconds. Without a watchdog, the delay before the node resets itself. */
   readonly countdownS: number;
   readonly disks?: { readonly isReachable: () => boolean };
   readonly node: {
     readonly mayFeedWatchdog: boolean;
-    /** Others may take this machine's silence for its reset. */
+    /** Whether peers may assume that this machine has reset once it falls silent. */
     readonly isWatchdogReliedOn: boolean;
-    /** No other partition can have quorum beside this one. */
+    /** Whether no other partition can have quorum at the same time. */
     readonly isQuorumExclusive: boolean;
-    /** Its own partition has it fenced. */
+    /** Whether the node's own partition has requested its fencing. */
     readonly isBeingFenced: boolean;
   };
   readonly isQuorumHeldNow: () => boolean;
   readonly nowMs: () => number;
-  /** Resets this machine, which has no watchdog to do it. */
+  /** Resets the machine. Used if there is no watchdog. */
   readonly die: (reason: string) => void;
   readonly problem: (error: unknown) => void;
 }
@@ -45,12 +46,12 @@ export class WatchdogFeeder {
     this.#reachableAtMs = parts.nowMs();
   }
 
-  /** From here on nothing is fed: this machine is to go down. */
+  /** Stops feeding permanently, so that the machine resets. */
   withhold(): void {
     this.#isWithheld = true;
   }
 
-  /** Feeds if it may. */
+  /** Feeds the watchdog if all conditions hold. */
   feedIfAllowed(): void {
     const { watchdog, disks, node, nowMs, countdownS } = this.#parts;
     const now = nowMs();
@@ -69,7 +70,8 @@ export class WatchdogFeeder {
       const why = isHeld && node.isBeingFenced ? 'it is being fenced' : 'it has no quorum';
       this.#parts.die(`its disks cannot be read, and ${why}`);
     }
-    // Where services run, quorum must have been confirmed within the last countdown; the watchdog then runs for one more.
+    // While services run, quorum must have been confirmed within the last timeout. The watchdog then fires one timeout
+    // later.
     const isSure = !node.isWatchdogReliedOn || now - this.#quorumAtMs < countdownS * 1000;
     if (this.#isWithheld || !node.mayFeedWatchdog || !isSure || !isWithinReach) return;
     try {
@@ -79,7 +81,7 @@ export class WatchdogFeeder {
     }
   }
 
-  /** Peers do not wait for the reset of a node that has left in order; the watchdog of one that has not must stay armed. */
+  /** Disarms the watchdog only after a graceful departure. Otherwise peers rely on the reset. */
   stop(hasLeftInOrder: boolean): void {
     if (hasLeftInOrder) this.#parts.watchdog?.disarm();
   }

@@ -1,6 +1,6 @@
 /**
- * A member's connection to a witness, a shared disk or an object behind HTTP, without either: tells the core what the engine sees,
- * asks what the core wants to know, and makes of its verdict what the engine counts.
+ * A member's connection to a witness (a shared disk or an HTTP object), without I/O. Passes the engine's view to the
+ * witness state machine, forwards its requests, and turns its verdict into an input for the engine.
  */
 import { type Instant, instant } from '@systole/kernel';
 import { type EngineInput, type EngineStatus, lineageOf } from '@systole/messaging';
@@ -15,7 +15,7 @@ import {
   type WitnessView,
 } from '@systole/quorum';
 
-/** What a disk or a server is asked, and how each answers. */
+/** Requests to a witness disk or server, and their replies. */
 export type DiskRequest = Exclude<DiskEffect, WitnessVerdict>;
 export type DiskAnswer = Exclude<DiskInput, WitnessView | { readonly type: 'tick' }>;
 export type HttpRequest = Exclude<HttpEffect, WitnessVerdict>;
@@ -29,9 +29,9 @@ export interface WitnessCore<Request, Answer> {
 
 export type WitnessConnectionEffect<Request> =
   | { readonly type: 'ask'; readonly request: Request }
-  /** What the witness says has changed. */
+  /** The reason for the witness's vote has changed. */
   | { readonly type: 'told'; readonly vote: WitnessVerdict['vote']; readonly reason: string }
-  /** For the engine. */
+  /** An input for the engine. */
   | Extract<EngineInput, { type: 'deviceVerdict' }>;
 
 const isVerdict = (effect: object): effect is WitnessVerdict => 'type' in effect && effect.type === 'deviceVerdict';
@@ -40,18 +40,18 @@ export class WitnessConnection<Request extends object, Answer> {
   readonly #core: WitnessCore<Request, Answer>;
   #view: WitnessView | undefined;
   #told = '';
-  /** The view that has acknowledged, or is about to, what no other node has. */
+  /** The view that has acknowledged, or is about to acknowledge, changes that no other node has. */
   #alone = '';
 
   constructor(core: WitnessCore<Request, Answer>) {
     this.#core = core;
   }
 
-  /** To be told whenever what a witness must know of the engine may have changed. Undefined: it has not. */
+  /** Call whenever the engine's status may have changed. Returns undefined if nothing relevant to the witness has. */
   look(status: EngineStatus, now: Instant): readonly WitnessConnectionEffect<Request>[] | undefined {
     const { view, active, memory, isDeviceNeeded: isNeeded, storedOn, awaitsNote } = status;
     const members = view.members.map(({ node }) => node);
-    // Once something was acknowledged by this view alone, the witness says so for as long as the view lasts.
+    // Once a view has acknowledged something alone, the witness must record that for as long as the view lasts.
     if (awaitsNote) this.#alone = viewKey(view.tag);
     const seen: WitnessView = {
       type: 'view',
@@ -78,7 +78,7 @@ export class WitnessConnection<Request extends object, Answer> {
     return this.#step({ type: 'tick' }, now);
   }
 
-  /** When `tick` is due; undefined while an answer is awaited. */
+  /** When the next `tick` is due. Undefined while a reply is outstanding. */
   wakeAt(): Instant | undefined {
     const at = this.#core.wakeAt();
     return at === undefined ? undefined : instant(at);

@@ -1,4 +1,7 @@
-/** Routes what alerts want: their programs and what is said of them to the host. */
+/**
+ * Routes the effects of the alert subsystem: processes and log messages to the host, delivery confirmations to the
+ * controller.
+ */
 import { unreachable } from '@systole/kernel';
 import type { AlertsEffect } from '@systole/alerts/context';
 import type { NodeContext } from './node-context.ts';

@@ -131,7 +131,7 @@ export class ChangeGate {
       const before = cib();
       const after = applyChange(before, request.change);
       if (!after.ok) {
-        const message = `the configuration has changed since: ${after.error[0]?.path ?? '?'} is not what the change expects`;
+        const message = `the configuration has changed in the meantime: ${after.error[0]?.path ?? '?'} is not what the change expects`;
         return this.#answer(requestId, { ok: false, code: 'conflict', message, details: { conflicts: after.error } });
       }
       const admission = admitChange(before, after.value, {

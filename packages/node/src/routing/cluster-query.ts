@@ -1,16 +1,16 @@
 /**
- * Cluster queries: a question to all members, and their answers, for one timeline or report over all nodes.
+ * Queries to all members, used for merged timelines and support reports.
  *
- * The question goes through the agreed order like any message; each member's host looks into its own files, and its answer
- * comes back the same way, for the node that asked. Members that do not answer in time are named as missing. Nothing is
- * decided on the answers: one that is late, lost or too large costs a part of a report.
+ * The query is an ordered message. Each member's host collects its local data, and the reply returns the same way,
+ * addressed to the node that asked. Members that do not reply in time are listed as missing. No decision depends on the
+ * replies, so one that is late, lost or too large only leaves a gap in a report.
  */
 import { checkRequest, type ConsoleNotice, type TakeoverRequest } from '@systole/api';
 import type { Answer } from '@systole/crm';
 import type { ClusterQuery, Collect } from '../context/contract.ts';
 import type { Envelope } from './submissions.ts';
 
-/** Undefined: another release, or a stranger, asks something that this one does not know. */
+/** Validates a query. Returns undefined if it is malformed or comes from a release with queries that this one lacks. */
 export function readClusterQuery(question: unknown): ClusterQuery | undefined {
   const { what, since, transition, orders, notice, node, server, port } = (question ?? {}) as Partial<
     Record<string, unknown>
@@ -34,19 +34,19 @@ export function readClusterQuery(question: unknown): ClusterQuery | undefined {
   return isKnown && typeof since === 'number' ? { what, since } : undefined;
 }
 
-/** Reading some megabytes and packing them takes a busy machine a second or two. */
+/** A busy machine needs a second or two to read and compress several megabytes. */
 export const clusterQueryTimeoutMs = 8000;
 
-/** So many questions are open at once; each may bring a megabyte from every member. */
+/** Maximum number of concurrent queries. Each may return a megabyte from every member. */
 export const openQueriesMax = 4;
 
-/** One part, packed; larger ones are refused where they arrive. */
+/** Maximum size of one packed reply. The receiver drops larger ones. */
 export const partCharactersMax = 2_000_000;
 
-/** What one member has told. */
+/** One member's reply. */
 export interface Part {
   readonly node: string;
-  /** As its host packed it. */
+  /** The reply as packed by the member's host. */
   readonly body: string;
 }
 
@@ -64,7 +64,7 @@ export interface QueryStep {
   readonly messages: readonly Envelope[];
   readonly collect?: Collect;
   readonly answer?: { readonly requestId: string; readonly answer: Answer };
-  /** A timer to start, for `expired`. */
+  /** The id of a timer to start. Pass it to `expired` when it fires. */
   readonly timer?: string;
 }
 
@@ -80,15 +80,16 @@ export class ClusterQueries {
     this.#self = self;
   }
 
-  /** A client asks; `members` are those who can answer. */
+  /** Starts a query for a client. `members` are the nodes that are expected to reply. */
   ask(requestId: string, question: ClusterQuery, members: readonly string[]): QueryStep {
     if (this.#open.size >= openQueriesMax) {
-      const message = 'too many questions to all nodes at once; try again in some seconds';
+      const message = 'too many cluster-wide queries are in progress; try again in a few seconds';
       return { messages: [], answer: { requestId, answer: { ok: false, code: 'refused', message } } };
     }
     const id = `${this.#self}/${this.#next++}`;
     this.#open.set(id, { requestId, parts: [], waitsFor: members.includes(this.#self) ? members : [this.#self] });
-    // Alone, or not a member yet: a message would reach no other node, and might wait for a view.
+    // A node that is alone, or not a member yet, answers locally: a message would reach nobody and might wait for a
+    // view.
     const isAlone = members.every((name) => name === this.#self);
     return {
       messages: isAlone ? [] : [{ to: 'gathering', message: { type: 'ask', id, question } satisfies Message }],
@@ -97,7 +98,7 @@ export class ClusterQueries {
     };
   }
 
-  /** A member's message, in the agreed order; one's own questions come back as well. */
+  /** Handles an ordered message from a member, including this node's own queries. */
   delivered(from: string, message: unknown): QueryStep {
     const read = readMessage(message);
     if (read === undefined) return nothing;
@@ -107,7 +108,7 @@ export class ClusterQueries {
     return this.#told(read.id, { node: from, body: read.body });
   }
 
-  /** This machine's part is ready. */
+  /** Sends this machine's reply. */
   collected(id: string, askedBy: string, body: string): QueryStep {
     if (askedBy === this.#self) return this.#told(id, { node: this.#self, body });
     return { messages: [{ to: 'gathering', node: askedBy, message: { type: 'told', id, body } satisfies Message }] };

@@ -1,6 +1,6 @@
 /**
- * Routes what the controller wants: its orders for this node go to the local resource manager, its fencing to the fencer, its messages
- * into the agreed order, and a changed CIB to all parts that act by it.
+ * Routes the controller's effects: commands for this node to the local resource manager, fencing requests to the
+ * fencer, messages to messaging, and CIB changes to every part that depends on them.
  */
 import type { Cib } from '@systole/cib';
 import { type Controller, type CrmEffect, mayLeaveServices, nodesGoneDown } from '@systole/crm';
@@ -129,7 +129,8 @@ export class CrmRouter {
     }
     if (!isConfiguration) {
       if (messaging.view !== undefined && !sameGuards(before, after)) messaging.tellFencer();
-      // Who comes while services may be left behind may still do so when this node has gone.
+      // Record a member that joins while services may be left running: it may still leave them running after this node
+      // has stopped.
       if (hasNewMember(before, after) && mayLeaveServices(after.configuration)) persistence.save();
       return;
     }

@@ -1,6 +1,6 @@
 /**
- * Tells the fencer of configuration and membership, and routes what it wants: its messages to peers go into the agreed order, and
- * what it finds out to the part or the client that asked.
+ * Keeps the fencer informed of configuration and membership, and routes its effects: peer messages to messaging, and
+ * results to the part or client that asked.
  */
 import { type Cib, emptyCib } from '@systole/cib';
 import { type Epoch, unreachable } from '@systole/kernel';
@@ -12,11 +12,11 @@ interface FencerRouterOptions {
   readonly self: string;
   readonly isTwoNode: boolean;
   readonly wallClock: () => Epoch;
-  /** For dates in rules. */
+  /** The time zone for dates in rules. */
   readonly timeZone: string;
-  /** After so long this node's watchdog resets it; 0: that is not known. */
+  /** The timeout of this node's watchdog, or 0 if unknown. */
   readonly watchdogMs: number;
-  /** So long a node that is lost may go on to feed it. */
+  /** How long a lost node may keep feeding its watchdog. */
   readonly outdatedQuorumMs: number;
 }
 
@@ -25,16 +25,16 @@ const fencedExitCode = 100;
 
 const rulesTimer = 'fencer.rules';
 
-/** Rules are looked at again no later than this: the wall clock may have been set meanwhile. */
+/** Maximum interval between evaluations of date rules, in case the wall clock is changed. */
 const rulesLookMaxMs = 15 * 60_000;
 
 export class FencerRouter {
   readonly #options: FencerRouterOptions;
   readonly #context: NodeContext;
-  /** Requests of clients, not of our own parts. */
+  /** The ids of requests that came from clients instead of other parts of the node. */
   readonly #requests = new Set<string>();
   #history: readonly FencingEvent[] = [];
-  /** With the configuration that the fencer knows. */
+  /** The CIB whose configuration the fencer last received. */
   #cib: Cib = emptyCib;
 
   constructor(options: FencerRouterOptions, context: NodeContext) {
@@ -46,12 +46,12 @@ export class FencerRouter {
     return this.#history;
   }
 
-  /** A client asks about devices: its answer is recognised by this id. */
+  /** Registers a client's device request, so that the reply is routed back to the client. */
   expect(requestId: string): void {
     this.#requests.add(requestId);
   }
 
-  /** True if the fencer was told of something new. */
+  /** Updates the fencer's configuration. Returns whether anything relevant had changed. */
   configurationChanged(before: Cib, after: Cib, { isWhole }: { readonly isWhole: boolean }): boolean {
     if (!isWhole && sameFencing(before, after)) return false;
     const { enqueue, report } = this.#context;
@@ -59,7 +59,7 @@ export class FencerRouter {
     enqueue({ for: 'stonith', input: { type: 'optionsChanged', options: fencerOptions(after, this.#options) } });
     if (wantsOwnWatchdogTime(after) && !wantsOwnWatchdogTime(before) && this.#options.watchdogMs === 0) {
       const text =
-        'fencing-watchdog-timeout below 0 means twice the time of the watchdog, which the file of this node does not tell (watchdog_timeout): no node counts as reset by its watchdog';
+        "a negative fencing-watchdog-timeout means twice the watchdog's timeout, but watchdog_timeout is not set in this node's configuration file: watchdog fencing is disabled";
       report('stonith', 'warn', 'watchdog.unknown', text, {});
     }
     this.#tellDevices();
@@ -74,7 +74,7 @@ export class FencerRouter {
     this.#context.enqueue({ for: 'stonith', input: { type: 'devicesChanged', devices } });
     if (changeAt === undefined) this.#context.stopTimer(rulesTimer);
     else
-      // What dates in rules say of the devices may have changed by then.
+      // Date rules may give the devices different settings by then.
       this.#context.startTimer(rulesTimer, Math.min(Math.max(changeAt - at, 1), rulesLookMaxMs), () =>
         this.#tellDevices(),
       );
@@ -82,7 +82,7 @@ export class FencerRouter {
 
   membersChanged(members: readonly string[], isQuorate: boolean, heard: readonly string[], cib: Cib): void {
     const { wallClock, timeZone, outdatedQuorumMs } = this.#options;
-    // The time that is waited for a reset is longer by as much (`fencerOptions`).
+    // The wait for a reset is extended by the same amount (`fencerOptions`).
     const nodes = fencerNodes(cib, { at: wallClock(), timeZone }).map((node) =>
       node.watchdogMs === undefined || node.watchdogMs === 0
         ? node
@@ -134,7 +134,7 @@ export class FencerRouter {
         const level = isBad ? 'error' : setbacks.length > 0 ? 'warn' : 'info';
         const before = setbacks.length === 0 ? '' : `; failed attempts before: ${setbacks.join('; ')}`;
         const end = isCalledOff ? event.reason : event.state;
-        const text = `fencing of ${event.target} (${event.action}) asked by ${event.client} on ${event.originator}: ${end}${before}`;
+        const text = `fencing of ${event.target} (${event.action}) requested by ${event.client} on ${event.originator}: ${end}${before}`;
         report('stonith', level, `fencing.${event.state}`, text, { ...event });
         break;
       }

@@ -1,4 +1,4 @@
-/** What the fencer must know of the configuration: its devices, levels, options and nodes, read from the CIB. */
+/** Extracts the fencer's configuration from the CIB: devices, levels, options and nodes. */
 import {
   allPrimitives,
   type AttributeSet,
@@ -16,7 +16,7 @@ import { isUnguarded, nodeState, toldWatchdogMs, transientAttributes } from '@sy
 import type { Epoch } from '@systole/kernel';
 import type { FenceDevice, FencerNode, FencerOptions } from '@systole/stonith';
 
-/** When rules are asked. */
+/** The time at which rules are evaluated. */
 interface RuleTime {
   readonly at: Epoch;
   readonly timeZone: string;
@@ -24,11 +24,11 @@ interface RuleTime {
 
 interface ConfiguredDevices {
   readonly devices: readonly FenceDevice[];
-  /** When a date in a rule changes them next, in milliseconds since 1970. */
+  /** When a date rule next changes the devices, in milliseconds since the Unix epoch. */
   readonly changeAt?: number;
 }
 
-/** Every primitive of class stonith, wherever it stands, with the values that its sets give at that time. */
+/** All primitives of class stonith, including nested ones, with their attributes evaluated for the given time. */
 export function fenceDevices(cib: Cib, self: string, { at, timeZone }: RuleTime): ConfiguredDevices {
   const { configuration } = cib;
   let change = Infinity;
@@ -59,8 +59,8 @@ export function fenceDevices(cib: Cib, self: string, { at, timeZone }: RuleTime)
 }
 
 /**
- * True if the node's location scores for the device add up to less than 0. Rules decide where it runs, not who may use it.
- * Semantics: Pacemaker's fencer.
+ * Whether the node's location scores for the device add up to less than 0. As in Pacemaker's fencer, rules affect only
+ * where the device runs, not which nodes may use it.
  */
 const isBanned = ({ configuration }: Cib, resource: string, node: string): boolean =>
   configuration.constraints.reduce(
@@ -70,8 +70,9 @@ const isBanned = ({ configuration }: Cib, resource: string, node: string): boole
   ) < 0;
 
 /**
- * Silence proves a reset only where a node that hears no other has no quorum. With `two_node` each of the two holds it alone
- * and feeds its watchdog: then the watchdog's time-out is no fencing (simulator: both ran the service).
+ * Builds the fencer's options. Silence implies a reset only if an isolated node loses quorum. With `two_node`, both
+ * nodes keep quorum and feed their watchdogs, so watchdog fencing is disabled: otherwise both would run the same
+ * services.
  */
 export function fencerOptions(
   cib: Cib,
@@ -89,12 +90,12 @@ export function fencerOptions(
   };
 }
 
-/** Whether the time after which silence proves a reset is to be made from the watchdog's own. */
+/** Whether the fencing timeout is to be derived from the watchdog's own timeout, which a negative value requests. */
 export const wantsOwnWatchdogTime = (cib: Cib): boolean => watchdogTimeoutMs(cib.configuration, 1) === 2;
 
 /**
- * Nodes with their attributes, for topologies that select by attribute, and whether silence proves anything of them. It never
- * does of a node that is no member: nothing resets it when it is cut off (simulator, with remote nodes, seed 5005).
+ * The nodes with their attributes, for topologies that select by attribute, and whether watchdog fencing applies to
+ * them. It never applies to remote or guest nodes, because nothing resets them when they are cut off.
  */
 export function fencerNodes(cib: Cib, { at, timeZone }: RuleTime): readonly FencerNode[] {
   const context = { now: Math.floor(at / 1000), timeZone, references: references(cib.configuration) };
@@ -117,7 +118,7 @@ export function fencerNodes(cib: Cib, { at, timeZone }: RuleTime): readonly Fenc
   });
 }
 
-/** True if the watchdogs of all nodes are as good in both: the fencer need not be told. */
+/** Whether every node's watchdog state is the same in both CIBs, so that the fencer needs no update. */
 export const sameGuards = ({ status: before }: Cib, { status: after }: Cib): boolean =>
   before.nodes === after.nodes ||
   (before.nodes.length === after.nodes.length &&
@@ -131,7 +132,7 @@ export const sameGuards = ({ status: before }: Cib, { status: after }: Cib): boo
       );
     }));
 
-/** Remembered to see whether something of class stonith changed; everything else leaves the fencer alone. */
+/** Whether the configuration sections that affect fencing are unchanged. */
 export const sameFencing = (before: Cib, after: Cib): boolean =>
   before.configuration.resources === after.configuration.resources &&
   before.configuration.constraints === after.configuration.constraints &&

@@ -1,4 +1,7 @@
-/** Routes what the links to remote nodes want: news to the cluster, answers to the local resource manager, bytes to the host. */
+/**
+ * Routes the effects of the links to remote nodes: events to the controller, results to the local resource manager, and
+ * network I/O to the host.
+ */
 import { unreachable } from '@systole/kernel';
 import type { LinksEffect } from '@systole/remote/links-contract';
 import type { NodeContext } from './node-context.ts';

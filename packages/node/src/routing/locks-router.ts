@@ -1,6 +1,6 @@
 /**
- * Tells the lock manager what it goes by, beside its own messages: who holds quorum, who is away and may still run something, and
- * who was proven to be off. What it wants done goes to the kernel, by way of the host.
+ * Gives the lock manager the facts that it depends on: quorum, absent nodes that may still run services, and nodes
+ * confirmed to be down. Routes its instructions for the kernel to the host.
  */
 import { type Cib, clusterOption } from '@systole/cib';
 import { type Controller, hasHistory, nodeState } from '@systole/crm';
@@ -12,12 +12,12 @@ import type { NodeContext } from './node-context.ts';
 interface LocksRouterParts {
   readonly manager: LockManager;
   readonly crm: Controller;
-  /** Names of the nodes in the present view. */
+  /** The names of the nodes in the current view. */
   readonly members: () => readonly string[];
   readonly observe: (effect: LocksEffect) => void;
 }
 
-/** A lockspace, and since when it has waited for the same. */
+/** A lockspace, and how long it has been waiting for the same thing. */
 export interface LockspaceReport extends LockspaceStatus {
   readonly waitsMs?: number;
 }
@@ -33,7 +33,7 @@ export class LocksRouter {
     this.#context = context;
   }
 
-  /** Of each lockspace that is known here. */
+  /** The status of every known lockspace. */
   report(now: Instant): readonly LockspaceReport[] {
     return this.#parts.manager.status.map((space) => {
       const wait = this.#waits.get(space.name);
@@ -41,12 +41,12 @@ export class LocksRouter {
     });
   }
 
-  /** This machine's kernel has locks in common with others: something is mounted. */
+  /** Whether a lockspace is active in this machine's kernel, which means that something is mounted. */
   get isSharing(): boolean {
     return this.#parts.manager.isSharing;
   }
 
-  /** Quorum, or what is known of the nodes, may have changed. */
+  /** Call when quorum or node states may have changed. */
   factsChanged(): void {
     if (this.#parts.manager.isInUse) this.#tellFacts();
   }
@@ -112,8 +112,8 @@ export class LocksRouter {
 }
 
 /**
- * Nodes that are away and may still run something: lost and not fenced, never seen, or gone in order with services left behind.
- * With fencing switched off nothing is proven by itself.
+ * Absent nodes that may still run services: lost and not yet fenced, never seen, or shut down with services left
+ * running. With fencing disabled, no lost node is ever confirmed to be down automatically.
  */
 function unprovenNodes(cib: Cib, members: readonly string[]): readonly string[] {
   const fencesAtStart = clusterOption(cib.configuration, 'startup-fencing');
@@ -125,7 +125,7 @@ function unprovenNodes(cib: Cib, members: readonly string[]): readonly string[] 
   });
 }
 
-/** Whether a message of controllers says that a node has been off: its name, and the run that it was in when that was ordered. */
+/** If a controller message confirms a fencing, returns the target and its incarnation at the time of the request. */
 export function fencedBy(message: unknown): Extract<LocksInput, { type: 'fenced' }> | undefined {
   if (typeof message !== 'object' || message === null) return undefined;
   const { type, target, action, incarnation } = message as Readonly<Record<string, unknown>>;

@@ -1,4 +1,4 @@
-/** Routes what the local resource manager wants: results to the cluster, processes and files to the host. */
+/** Routes the effects of the local resource manager: results to the controller, processes and files to the host. */
 import { unreachable } from '@systole/kernel';
 import type { LrmEffect } from '@systole/lrm';
 import type { NodeContext } from './node-context.ts';
@@ -25,7 +25,7 @@ export function routeLrmEffect(
       stopTimer(effect.id);
       break;
     case 'operationPending':
-      break; // entered at all members when the order was delivered
+      break; // every member recorded it when the command was delivered
     case 'operationEnded': {
       const { operationId, resource, agent, record, alsoChanged, removed, hasSucceeded, expectedExitCode } = effect;
       const result = { operationId, resource, agent, record, alsoChanged, removed, hasSucceeded, expectedExitCode };

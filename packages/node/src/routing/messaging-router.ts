@@ -1,6 +1,6 @@
 /**
- * Routes what messaging wants, and what the other parts want of it: their messages go through here into the agreed order, and what
- * comes out of it (views, quorum, messages) goes from here to the parts that need it.
+ * Connects messaging to the other parts. Submits their messages for ordered delivery, and distributes views, quorum
+ * changes and delivered messages to the parts that need them.
  */
 import type { Controller } from '@systole/crm';
 import { type Epoch, unreachable } from '@systole/kernel';
@@ -20,7 +20,7 @@ import type { QuorumGracePeriod } from './quorum-grace-period.ts';
 
 interface MessagingRouterParts {
   readonly self: string;
-  /** The engine runs in this thread, and its membership is saved by this one. */
+  /** Whether the engine runs in this thread, which then also saves the membership record. */
   readonly isLocal: boolean;
   readonly engine: MessagingPort;
   readonly crm: Controller;
@@ -56,9 +56,9 @@ export class MessagingRouter {
   }
 
   /**
-   * A message of the controller is meant for the view that the controller is in. Messaging may be further by now; then
-   * it is rejected like any other whose view has ended. (A durable change that slipped into a view before its members
-   * had agreed on a CIB could be stored by none of them, and would hold up everything behind it.)
+   * Submits a message, optionally restricted to one view. The controller's messages are valid only in the view that it
+   * has seen, and are rejected if messaging has moved on. A durable change that entered a view before its members had
+   * agreed on a CIB could not be stored by any of them, and would block all later messages.
    */
   submit(submission: Submission, view?: number): void {
     this.#submissions.add(submission, view);
@@ -70,7 +70,7 @@ export class MessagingRouter {
       this.#context.enqueue({ for: 'messaging', input, ...(view === undefined ? {} : { view }) });
   }
 
-  /** Hands an input to the engine, and takes what it answers at once. */
+  /** Passes an input to the engine and routes its immediate effects. */
   step(input: EngineInput, view: number | undefined): void {
     if (input.type === 'submit' && view !== undefined && view !== this.#view?.tag.number) {
       this.#rejected({ type: 'rejected', handle: input.handle, reason: 'viewEnded' });
@@ -98,7 +98,7 @@ export class MessagingRouter {
         persistence.unconfirmed.durable({ view: effect.view.number, sequence: effect.sequence });
         break;
       case 'accepted':
-        break; // its delivery has said so
+        break; // already handled on delivery
       case 'rejected':
         this.#rejected(effect);
         break;
@@ -106,7 +106,7 @@ export class MessagingRouter {
         persistence.storeDurable(effect);
         break;
       case 'unreliable':
-        break; // no part sends any
+        break; // no part sends unreliable messages
       case 'keyInUse':
         enqueue({ for: 'keys', input: { type: 'keyInUse', keyId: effect.keyId } });
         break;
@@ -140,7 +140,7 @@ export class MessagingRouter {
         if (this.#parts.isLocal) persistence.saveMembershipLast(effect.record);
         stop(
           75,
-          'peers know a newer incarnation of this node (clock set back, or disk copied): restarting with a higher one',
+          'peers know a newer incarnation of this node (the clock was set back, or the disk was copied): restarting with a higher one',
         );
         break;
       case 'report': {
@@ -154,7 +154,7 @@ export class MessagingRouter {
     }
   }
 
-  /** The fencer is told who is here, and whether that is enough to act. */
+  /** Sends the current membership and quorum state to the fencer. */
   tellFencer(): void {
     const { self, fencerRouter, quorumGrace, crm, nameOf } = this.#parts;
     const members = this.#view?.members.map(({ node }) => nameOf(node)) ?? [self];
@@ -174,7 +174,7 @@ export class MessagingRouter {
         'messaging',
         'error',
         'message.malformed',
-        `a message from ${from} has an unknown format; it is ignored`,
+        `ignoring a message from ${from} with an unknown format`,
         { from },
       );
     }
@@ -218,7 +218,7 @@ export class MessagingRouter {
     // The controller sends the CIB in parts instead, and reports it if it cannot.
     const isState = (sent.submission.envelope.message as { readonly type?: unknown }).type === 'state';
     if (reason === 'tooLarge' && !(isState && sent.submission.envelope.to === 'crm')) {
-      const text = 'a message is larger than messages may be; it is not sent';
+      const text = 'a message exceeds the size limit and was not sent';
       this.#context.report('messaging', 'error', 'message.tooLarge', text, {});
     }
     const { envelope, crmId: messageId } = sent.submission;
@@ -242,7 +242,7 @@ export class MessagingRouter {
       crm.cib,
     );
     const { number } = view.tag;
-    // First: what the controller says of the departed is told by those who are here.
+    // Update alerts first, so that the controller's departure events are reported by the remaining members.
     const at = this.#parts.wallClock();
     this.#context.enqueue({ for: 'alerts', input: { type: 'viewInstalled', number, members, at } });
     const input = { type: 'viewInstalled', number, members, departed: gone } as const;
@@ -272,7 +272,7 @@ export class MessagingRouter {
     this.tellFencer();
   }
 
-  /** A change of keys or files that is under way means nothing in another view. */
+  /** Aborts any key rotation step or configuration file change in progress, since those are tied to one view. */
   #tellViewEnded(): void {
     this.#submissions.viewEnded();
     this.#context.enqueue({ for: 'keys', input: { type: 'viewEnded' } });

@@ -1,7 +1,6 @@
 /**
- * What messaging must know of the cluster, and how that changes while it runs: its nodes (from the configuration of the
- * cluster), its keys (from a rotation), its links and timing (from the nodes' files). Each change ends in the engine
- * being configured anew with all of them as they are then.
+ * Applies runtime changes to messaging's settings: nodes (from the CIB), keys (from a rotation), and links and timing
+ * (from the configuration files). Every change reconfigures the engine with the current value of all of them.
  */
 import type { Cib } from '@systole/cib';
 import { invariant, NodeIds, type Result, unreachable } from '@systole/kernel';
@@ -13,7 +12,7 @@ import type { Network, NetworkEffect } from '../network/network.ts';
 import type { NodeContext } from './node-context.ts';
 import type { Persistence } from './persistence.ts';
 
-/** A changed link is looked at again. */
+/** Timer for verifying a changed link. */
 const lookTimer = 'network/look';
 
 interface MessagingSettingsParts {
@@ -23,11 +22,11 @@ interface MessagingSettingsParts {
   readonly keys: KeyRotation;
   readonly network: Network;
   readonly persistence: Persistence;
-  /** As it was when this node last ran. */
+  /** The CIB format at this node's last shutdown. */
   readonly format: CibFormat;
-  /** What the engine wants at once when it is configured anew. */
+  /** Routes the engine's immediate effects after a reconfiguration. */
   readonly take: (effect: EngineEffect) => void;
-  /** The view that messages of the keys and the network are meant for. */
+  /** The view to which key and network messages are restricted. */
   readonly viewNumber: () => number | undefined;
 }
 
@@ -35,9 +34,9 @@ export class MessagingSettings {
   readonly #parts: MessagingSettingsParts;
   readonly #context: NodeContext;
   #ids: NodeIds;
-  /** Whom the node's file expects. */
+  /** The nodes listed in the configuration file. */
   #expected: readonly string[];
-  /** Of the stored CIB: a release that does not know it is not let in. */
+  /** The format of the stored CIB. Releases that do not support it cannot join. */
   #format: CibFormat;
 
   constructor(parts: MessagingSettingsParts, context: NodeContext) {
@@ -52,7 +51,7 @@ export class MessagingSettings {
     return this.#ids;
   }
 
-  /** Nodes that the configuration has gained (or lost) are listened to (or not) from now on. */
+  /** Updates the nodes that messaging accepts after nodes were added to or removed from the CIB. */
   knowNodes(cib: Cib): void {
     const { configuration, engine, take } = this.#parts;
     const { now, enqueue, report } = this.#context;
@@ -121,15 +120,15 @@ export class MessagingSettings {
     }
   }
 
-  /** Keys, links or timing are others now. */
+  /** Applies changed keys, links or timing. */
   #reconfigure(): void {
     const setup = this.#setup(this.#ids.names);
-    invariant(setup.ok, 'other keys and links do not make the set of nodes wrong');
+    invariant(setup.ok, 'changing keys or links does not invalidate the set of nodes');
     const { engine, take } = this.#parts;
     for (const effect of engine.reconfigure(setup.value, this.#context.now())) take(effect);
   }
 
-  /** As configured, with the keys, links and timing that are in use now. */
+  /** The configured setup with the keys, links and timing that are currently in effect. */
   #setup(names: readonly string[]): Result<MessagingSetup, string> {
     const { configuration, keys, network } = this.#parts;
     const messaging = { ...configuration.messaging, ...network.settings, keys: keys.keys };

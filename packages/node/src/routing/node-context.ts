@@ -1,6 +1,7 @@
 /**
- * Shared by the routers during one step: the instant, inputs for other parts, effects for the host, messages to all members, timers,
- * processes and the log. Parts of a node do not know each other; the routers turn the effects of one into inputs of another.
+ * The interface that routers share during a step: the current time, queues for inputs and effects, ordered messages,
+ * timers, processes and the log. The parts of a node do not know each other; routers turn the effects of one into
+ * inputs of another.
  */
 import type { CrmInput, Report } from '@systole/crm';
 import type { Instant, StartProcess } from '@systole/kernel';
@@ -14,14 +15,14 @@ import type { LocksInput } from '@systole/dlm/contract';
 import type { Submission } from './submissions.ts';
 import type { NetworkInput } from '../network/network.ts';
 
-/** A place in the agreed order. */
+/** A position in the total order of messages. */
 export interface OrderPosition {
   readonly view: number;
   readonly sequence: number;
 }
 
 export type RoutedInput =
-  /** `view`: a message that means something in that view only. */
+  /** If `view` is set, the message is valid only in that view. */
   | { readonly for: 'messaging'; readonly input: EngineInput; readonly view?: number }
   /** `unconfirmedAt`: the input delivers a change that is not on the disks of a quorum yet. */
   | { readonly for: 'crm'; readonly input: CrmInput; readonly unconfirmedAt?: OrderPosition }
@@ -31,25 +32,27 @@ export type RoutedInput =
   | { readonly for: 'links'; readonly input: LinksInput }
   | { readonly for: 'keys'; readonly input: KeyInput }
   | { readonly for: 'network'; readonly input: NetworkInput }
-  /** Without an input: what it goes by may have changed. */
+  /** Without an input, signals that the facts the lock manager depends on may have changed. */
   | { readonly for: 'locks'; readonly input?: LocksInput };
 
 type Subsystem = 'messaging' | 'crm' | 'lrm' | 'stonith' | 'node';
 
 export interface NodeContext {
-  /** The instant of this step. */
+  /** The time of the current step. */
   readonly now: () => Instant;
-  /** In the same step, after what was given before. */
+  /** Queues an input for later in the same step. */
   readonly enqueue: (work: RoutedInput) => void;
   readonly emit: (effect: NodeEffect) => void;
-  /** `view`: rejected if that view is over by then. */
+  /** Submits an ordered message. It is rejected if `view` has ended by then. */
   readonly submit: (submission: Submission, view?: number) => void;
-  /** `expired` is called in the step at which it is due. Another timer of that id is replaced. */
+  /** Calls `expired` in the step in which the timer is due. Replaces any timer with the same id. */
   readonly startTimer: (id: string, delayMs: number, expired: () => void) => void;
   readonly stopTimer: (id: string) => void;
-  /** The owner is told of its end. */
+  /** Starts a process and notifies `owner` when it exits. */
   readonly startProcess: (owner: ProcessOwner, process: StartProcess) => void;
-  /** The node's last effect; nothing is stepped any more. `isKnown`: the others know that this node has gone. */
+  /**
+   * Emits the node's final effect; no further steps run. `isKnown` means that the other members know that it has left.
+   */
   readonly stop: (exitCode: number, reason: string, isKnown?: boolean) => void;
   readonly report: (
     subsystem: Subsystem,

@@ -1,6 +1,7 @@
 /**
- * Saves what must survive the daemon: the membership, the CIB with its durable entries, the cluster's keys. The part that asked for a
- * save is told when it is on disk and not before, for others may then be promised it; what could not be written is tried again.
+ * Saves the state that must survive the daemon: the membership record, the CIB with its durable entries, and the
+ * cluster keys. A part is notified only once its record is on disk, because it may then make promises to peers. Failed
+ * writes are retried.
  */
 import type { Controller } from '@systole/crm';
 import type { EngineEffect, KeyRing, StateRecord } from '@systole/messaging';
@@ -9,7 +10,7 @@ import { decoded, DurableCib } from '../storage/durable-cib.ts';
 import type { NodeContext } from './node-context.ts';
 import { UnconfirmedChanges } from './unconfirmed-changes.ts';
 
-/** The disk may have room by then. */
+/** Delay before retrying a failed write, for example on a full disk. */
 const retryMs = 1000;
 const retryCibTimer = 'node/retrySave';
 const retryKeysTimer = 'keys/retrySave';
@@ -20,11 +21,11 @@ export class Persistence {
   readonly #cib: DurableCib;
   readonly unconfirmed: UnconfirmedChanges;
   #nextToken = 1;
-  /** The token by which messaging knows a save, by ours. */
+  /** Maps this class's save tokens to messaging's. */
   readonly #membershipSaves = new Map<number, number>();
   #isFailing = false;
   #keysToken: number | undefined;
-  /** The last quorate view, and the save from which on the disk holds its CIB. */
+  /** The last quorate view, and the token of the first save that contains its CIB. */
   #confirmed = { view: 0, token: 0, isTold: true };
 
   constructor(crm: Pick<Controller, 'replica' | 'lineage' | 'lastCommit'>, context: NodeContext) {
@@ -44,7 +45,7 @@ export class Persistence {
     this.#context.emit({ type: 'saveMembership', token, record });
   }
 
-  /** Before the node stops; nothing waits for it. */
+  /** Saves the membership record just before the node stops. Nothing waits for the result. */
   saveMembershipLast(record: StateRecord): void {
     this.#context.emit({ type: 'saveMembership', token: this.#nextToken++, record });
   }
@@ -59,7 +60,7 @@ export class Persistence {
     this.#cib.store(entry, replica.state, lineage, decoded(entry));
   }
 
-  /** Only releases that know it may start on what is saved from now on. */
+  /** Sets the format of future saves. Releases that do not support it will refuse to start. */
   requireFormat(format: CibFormat): void {
     this.#cib.format = format;
   }
@@ -68,40 +69,40 @@ export class Persistence {
     this.#cib.viewEnded();
   }
 
-  /** The members of a view have one CIB. */
+  /** Call when the members of a view have agreed on a CIB. */
   agreed(view: number): void {
     const { replica, lineage } = this.#crm;
     this.#cib.agreed(view, replica.state, lineage);
   }
 
-  /** The CIB is that of a quorate view: once that is on disk, what this node had forgotten counts no more. */
+  /** Saves the CIB of a quorate view. Once that is on disk, any earlier loss of this node's state no longer matters. */
   confirmed(): void {
     const { replica, lineage } = this.#crm;
     if (this.#confirmed.view === lineage) return;
     this.#confirmed = { view: lineage, token: this.#cib.save(replica.state, lineage), isTold: false };
   }
 
-  /** What was delivered is part of the state now: it need not be stored beside it any more. */
+  /** Discards stored entries up to this position, since they are now part of the state. */
   delivered(position: { readonly view: number; readonly sequence: number }): void {
     this.#cib.delivered(position);
   }
 
-  /** Something changed that no entry tells, or a record could not be written. */
+  /** Saves the CIB after a change that has no durable entry, or after a failed write. */
   save(): void {
     const { replica, lineage } = this.#crm;
     this.#cib.save(replica.state, lineage);
   }
 
-  /** A save has ended: the part that waits for it is told. */
+  /** Notifies the part that is waiting for a completed save. */
   saved({ token, isOk, problem }: Extract<NodeInput, { type: 'saved' }>): void {
     const { enqueue, report, startTimer } = this.#context;
-    // Saves are retried every second, and a failed disk may stay so for days.
+    // Log only the first failure: saves are retried every second, and a disk can stay broken for days.
     if (!isOk && !this.#isFailing)
       report('node', 'error', 'disk.failed', `could not save to disk; retrying: ${problem ?? 'unknown'}`, {});
     this.#isFailing = !isOk;
     const messagingToken = this.#membershipSaves.get(token);
     if (messagingToken !== undefined) {
-      if (!isOk) return; // the host tries again
+      if (!isOk) return; // the host retries
       for (const earlier of this.#membershipSaves.keys()) if (earlier <= token) this.#membershipSaves.delete(earlier);
       enqueue({ for: 'messaging', input: { type: 'saved', token: messagingToken } });
       return;

@@ -1,8 +1,8 @@
 /**
- * Whether this node may act, as messaging has said last, and for how long its watchdog is still fed while that is unclear.
+ * Tracks whether this node may act, and keeps the watchdog fed briefly while quorum is uncertain.
  *
- * A change of the membership takes some milliseconds, in which quorum is uncertain. It must not last longer: peers count the
- * watchdog's time-out from this node's last datagram, and must not act before it has run out here.
+ * Quorum is uncertain for a few milliseconds during every membership change. The grace period must be short: peers
+ * count the watchdog timeout from this node's last datagram, and the watchdog must have fired before they act.
  */
 import type { NodeContext } from './node-context.ts';
 
@@ -23,7 +23,7 @@ export class QuorumGracePeriod {
     return this.#isQuorate;
   }
 
-  /** Since this daemon began. */
+  /** Whether quorum has been held at any time since the daemon started. */
   get hasEverHeld(): boolean {
     return this.#hasEverHeld;
   }
@@ -41,7 +41,7 @@ export class QuorumGracePeriod {
     this.#isQuorate = isHeld;
   }
 
-  /** Quorum is held, or `isLost` is not said yet and it was held a moment ago. */
+  /** Whether quorum is held, or was held within the grace period and has not been declared lost. */
   mayAct(isLost: boolean): boolean {
     return this.#isQuorate || (!isLost && this.#hasHeldLately);
   }

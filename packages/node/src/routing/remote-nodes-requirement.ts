@@ -1,13 +1,14 @@
 /**
- * Whether members must know remote nodes. An earlier release does not count what runs there, leads as soon as it is a member,
- * and would start it all a second time. So from the moment on that the cluster may connect to a remote node, members speak only
- * protocols that such a release does not: neither takes the other into its view. And what they save is in a format on which it
- * does not start, so that it cannot go back to it either.
+ * Locks out releases without remote node support once the cluster uses remote nodes. Such a release ignores the
+ * services on them, becomes DC as soon as it joins, and would start them a second time. Members therefore require a
+ * protocol version that it lacks, so neither side admits the other. They also save the CIB in a format that it refuses,
+ * which prevents a downgrade.
  *
- * This begins only in a view whose members all know them, and before the first connection is ordered there. So a cluster can be
- * upgraded node by node, and its remote nodes are connected when the last member has this release.
+ * The requirement takes effect only in a view in which all members support remote nodes, and before the first
+ * connection is started. A cluster can thus be upgraded node by node, and connects its remote nodes after the last
+ * upgrade.
  *
- * The same holds, with a later protocol and format, for bundles with a primitive inside.
+ * Bundles that contain a primitive are handled the same way, with a later protocol and format.
  */
 import {
   type Cib,
@@ -33,21 +34,21 @@ interface RemoteNodesRequirementParts {
   readonly settings: MessagingSettings;
   readonly persistence: Persistence;
   readonly view: () => View | undefined;
-  /** As it was when this node last ran. */
+  /** The CIB format at this node's last shutdown. */
   readonly format: CibFormat;
 }
 
 const news: Readonly<Record<CibFormat, string>> = {
-  [cibFormat]: 'the cluster has no remote nodes any more: earlier releases are let in again',
-  [remoteNodesCibFormat]: 'the cluster has remote nodes: a release that does not know them is not let in from now on',
-  [bundlesCibFormat]: 'the cluster runs primitives inside bundles: a release that cannot is not let in from now on',
+  [cibFormat]: 'the cluster no longer has remote nodes: earlier releases can join again',
+  [remoteNodesCibFormat]: 'the cluster has remote nodes: releases without remote node support can no longer join',
+  [bundlesCibFormat]: 'the cluster runs primitives inside bundles: releases without that support can no longer join',
 };
 
 export class RemoteNodesRequirement {
   readonly #parts: RemoteNodesRequirementParts;
   readonly #context: NodeContext;
   #format: CibFormat;
-  /** The configuration that was looked at last: most changes of a CIB are none of it. */
+  /** Cache for the last configuration seen. Most CIB changes affect only the status. */
   #seen: { readonly configuration: Configuration; readonly kinds: ReadonlySet<ConnectionKind> } | undefined;
 
   constructor(parts: RemoteNodesRequirementParts, context: NodeContext) {
@@ -56,7 +57,7 @@ export class RemoteNodesRequirement {
     this.#format = parts.format;
   }
 
-  /** The CIB has changed, or this member may act in another view. */
+  /** Re-evaluates the requirement. Call when the CIB has changed or this member may act in a new view. */
   look(): void {
     const { crm, settings, persistence } = this.#parts;
     if (!this.#isKnownToAll()) return;
@@ -70,7 +71,10 @@ export class RemoteNodesRequirement {
     this.#context.report('node', 'info', event, news[format], {});
   }
 
-  /** A member that is alone for a moment, while it starts, must still find to members of an earlier release. */
+  /**
+   * Whether an agreed view that may act supports remote nodes. A member that is briefly alone at startup must still be
+   * able to join members on an earlier release.
+   */
   #isKnownToAll(): boolean {
     const { crm, view } = this.#parts;
     const { isAgreed, quorum, viewNumber } = crm.state;
@@ -93,6 +97,6 @@ export class RemoteNodesRequirement {
 function usesRemoteNodes(cib: Cib, kinds: ReadonlySet<ConnectionKind>): boolean {
   if (kinds.has('guest') && hasGuestNodes(cib.configuration)) return true;
   if (kinds.has('remote')) return connectsRemoteNodes(cib.configuration) || hasBeenObeyed(cib);
-  // A connection was deleted, and its node not emptied before.
+  // A connection may have been deleted while its node was still running resources.
   return cib.status.nodes.some(({ other, history }) => other?.[obeyedTerm] !== undefined && history.some(mayRun));
 }

@@ -1,4 +1,4 @@
-/** What clients ask of a node beside reading: each request goes to the part that can answer it, or is answered here. */
+/** Routes each client request to the part that handles it, or handles it here. */
 import { unreachable } from '@systole/kernel';
 import type { NodeInput, NodeRequest } from '../context/contract.ts';
 import type { ChangeGate } from './change-gate.ts';
@@ -15,7 +15,7 @@ interface RequestRouterParts {
   readonly gate: ChangeGate;
   readonly fencerRouter: FencerRouter;
   readonly quorumGrace: QuorumGracePeriod;
-  /** Of the last view: their ids, and their names. */
+  /** The node ids in the last view. */
   readonly members: () => readonly number[];
   readonly nameOf: (id: number) => string;
 }
@@ -93,12 +93,12 @@ export class RequestRouter {
     }
   }
 
-  /** A question or a part of an answer of a member. */
+  /** Handles a member's cluster query or reply. */
   delivered(from: string, message: unknown): void {
     this.#gathered(this.#clusterQueries.delivered(from, message));
   }
 
-  /** What this machine remembers. */
+  /** Handles this machine's reply to a cluster query. */
   collected({ id, askedBy, body }: Extract<NodeInput, { type: 'collected' }>): void {
     this.#gathered(this.#clusterQueries.collected(id, askedBy, body));
   }

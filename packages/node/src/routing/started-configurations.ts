@@ -1,19 +1,20 @@
 /**
- * Remembers the configuration that each resource was started with, on this node and on the remote nodes that it holds, and the
- * operation that was ordered last. The helper programs need both to answer an agent that stops a changed or deleted resource.
+ * Records the configuration with which each resource was started, on this node and on the remote nodes that it holds,
+ * and the last operation requested. The Pacemaker-compatible programs need both to answer an agent that is stopping a
+ * changed or deleted resource.
  */
 import type { Configuration } from '@systole/cib';
 import type { CrmEffect } from '@systole/crm';
 
 export interface StartedConfiguration {
   readonly configuration: Configuration;
-  /** The last order for it was a demotion or a stop. */
+  /** Whether the last operation requested was a demote or a stop. */
   readonly isStopping: boolean;
 }
 
 const starts: ReadonlySet<string> = new Set(['start', 'migrate_from', 'reload', 'reload-agent']);
 
-/** An agent knows its instance with a number, which the history omits for anonymous clones. */
+/** Strips the instance number, which agents see but the history omits for anonymous clones. */
 const keyOf = (node: string, resource: string): string => `${node} ${resource.replace(/:\d+$/, '')}`;
 
 export class StartedConfigurations {
@@ -23,7 +24,7 @@ export class StartedConfigurations {
     return this.#known.get(keyOf(node, resource));
   }
 
-  /** Called with each effect of the controller, and the configuration at that moment. */
+  /** Call with each effect of the controller and the configuration at that moment. */
   see(effect: CrmEffect, self: string, current: Configuration): void {
     const [node, order] = effect.type === 'relay' ? [effect.node, effect.order] : [self, effect];
     if (order.type === 'forget') {
@@ -33,7 +34,7 @@ export class StartedConfigurations {
     if (order.type !== 'execute' || order.operation === 'notify') return;
     const { resource, operation, intervalMs } = order;
     const before = this.of(node, resource);
-    // Most probes find nothing. A resource that is taken over is noted with its first monitor.
+    // Skip probes, most of which find nothing. An adopted resource is recorded at its first recurring monitor.
     if (before === undefined && operation === 'monitor' && intervalMs === 0) return;
     this.#known.set(keyOf(node, resource), {
       configuration: before === undefined || starts.has(operation) ? current : before.configuration,

@@ -1,12 +1,13 @@
 /**
- * Messages of this node's parts on their way through the agreed order: to whom they go, under which handle messaging
- * knows them, and what becomes of them when a view ends under them.
+ * Tracks this node's messages until they are delivered: their destinations, their handles in messaging, and what
+ * happens to them when a view ends.
  *
- * Backpressure: messaging is handed only as much as it is sure to accept. The rest waits here, in order, and follows as earlier
- * messages are delivered. The fencer's messages have their own backlog and a reserved share, so they never wait behind the others.
+ * Backpressure: messaging is handed only as much as it is sure to accept. The rest waits here, in order, and follows as
+ * earlier messages are delivered. The fencer's messages have their own backlog and a reserved share, so they never wait
+ * behind the others.
  *
- * When a view ends, the controller itself sends again what is still needed. The fencer does not know of
- * views: its messages wait here for the next one. What is said of keys is void with its view: the next one tells anew.
+ * When a view ends, the controller resends what it still needs. The fencer is unaware of views, so its messages wait
+ * here for the next one. Key rotation messages are dropped, because each view starts that exchange again.
  */
 import type { QueueUsage } from '@systole/kernel';
 import { type EngineInput, pendingBytes, pendingEntries } from '@systole/messaging';
@@ -15,7 +16,7 @@ type Destination = 'crm' | 'stonith' | 'keys' | 'files' | 'gathering' | 'locks';
 
 export interface Envelope {
   readonly to: Destination;
-  /** For one member, where that matters; all see it. */
+  /** The addressee, if there is only one. All members still receive the message. */
   readonly node?: string;
   readonly message: unknown;
 }
@@ -23,7 +24,7 @@ export interface Envelope {
 export interface Submission {
   readonly envelope: Envelope;
   readonly service: 'agreed' | 'safe' | 'durable';
-  /** The id by which the controller knows its message. */
+  /** The controller's id for the message. */
   readonly crmId?: number;
 }
 
@@ -31,9 +32,9 @@ export interface Submission {
 export interface Submit {
   readonly submission: Submission;
   readonly input: Extract<EngineInput, { type: 'submit' }>;
-  /** The only view in which it may be sent; absent: any. */
+  /** The only view in which the message may be sent. Undefined means any. */
   readonly view: number | undefined;
-  /** Its place among all submissions; unlike the handle, it stays the same when the message is sent again. */
+  /** The position among all submissions. Unlike the handle, it stays the same when the message is resent. */
   readonly order: number;
 }
 
@@ -60,7 +61,10 @@ export class Submissions {
   #inFlightBytes = 0;
   readonly #backlog: Submit[] = [];
   readonly #fencerBacklog: Submit[] = [];
-  /** Why messaging has rejected a message that is to be sent again. Without a view only the fencer's messages are kept. */
+  /**
+   * What a rejected message is waiting for before it is resent. While there is no view, only the fencer's messages are
+   * kept.
+   */
   #waitsFor: 'room' | 'view' | undefined;
   #nextHandle = 1;
 
@@ -71,7 +75,7 @@ export class Submissions {
     if (this.#fencerBacklog.length > waitingMax) this.#fencerBacklog.shift();
   }
 
-  /** What may be handed to messaging now. From here on it counts as in flight. */
+  /** Returns the messages that may be handed to messaging now, and counts them as in flight. */
   takeReady(): readonly Submit[] {
     if (this.#waitsFor === 'room') return [];
     if (this.#waitsFor === 'view') return this.#take(this.#backlog, ordinaryWindow);
@@ -93,7 +97,7 @@ export class Submissions {
     return backlog.splice(0, count);
   }
 
-  /** A message was delivered, or never will be: its submission, if it was ours. */
+  /** Removes a delivered or rejected message from those in flight. Returns its submission if it came from this node. */
   resolve(handle: number | undefined): Submit | undefined {
     const submit = handle === undefined ? undefined : this.#inFlight.get(handle);
     if (submit === undefined) return undefined;
@@ -112,12 +116,12 @@ export class Submissions {
     this.#waitsFor = waitsFor;
   }
 
-  /** Messaging has room again, or a new view is active. */
+  /** Call when messaging has room again or a new view is active. */
   resume(): void {
     this.#waitsFor = undefined;
   }
 
-  /** The view has ended: what was waiting to be sent in it is void. The fencer's messages stay. */
+  /** Drops the queued messages of a view that has ended. The fencer's messages are kept. */
   viewEnded(): void {
     this.#backlog.length = 0;
   }
@@ -148,7 +152,7 @@ const destinations: readonly unknown[] = [
 
 const isDestination = (to: unknown): to is Destination => destinations.includes(to);
 
-/** Undefined: what a member sent is no envelope, so its program is not ours. */
+/** Returns undefined if the body is not a valid envelope. */
 export function readEnvelope(body: Uint8Array): Envelope | undefined {
   try {
     const envelope = JSON.parse(decoder.decode(body)) as Partial<Envelope> | null;

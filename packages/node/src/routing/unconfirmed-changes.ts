@@ -7,7 +7,7 @@ import type { NodeContext, OrderPosition } from './node-context.ts';
 
 type AnswerEffect = Extract<NodeEffect, { type: 'answer' }>;
 
-/** Within the time that clients wait for an answer. */
+/** Shorter than the clients' request timeout. */
 const timeoutMs = 29_000;
 
 export class UnconfirmedChanges {
@@ -20,7 +20,7 @@ export class UnconfirmedChanges {
     this.#context = context;
   }
 
-  /** The controller has answered the request whose change is at `position`. */
+  /** Holds the controller's reply to the change at `position`. */
   hold(answer: AnswerEffect, position: OrderPosition): void {
     this.#held.set(answer, position);
     this.#context.startTimer(timerOf(answer), timeoutMs, () =>

@@ -1,4 +1,7 @@
-/** Tickets that voters lend, as the CIB keeps them: among a ticket's other attributes, beside those that booth uses. */
+/**
+ * Reads and writes the state of leased tickets, which the CIB stores as ticket attributes next to those that booth
+ * uses.
+ */
 import {
   type Cib,
   clusterOption,
@@ -12,7 +15,7 @@ import {
 import { type ClusterState, readConstraints, ticketUses } from '@systole/pe';
 import type { SiteTicket, TicketChange, TicketLoan, TicketOrder } from '@systole/quorum';
 
-/** How long tickets are lent, and how long another site waits after that. */
+/** The length of a ticket lease, and how long another site waits after it expires. */
 export function ticketTimes(cib: Cib): { readonly lengthMs: number; readonly afterMs: number } {
   return {
     lengthMs: clusterOption(cib.configuration, 'ticket-lease'),
@@ -20,7 +23,10 @@ export function ticketTimes(cib: Cib): { readonly lengthMs: number; readonly aft
   };
 }
 
-/** All tickets of a site but those of booth. `clusterState` and `isBusy` tell what is in use; they are asked only where it matters. */
+/**
+ * All of the site's tickets except those managed by booth. `clusterState` is expensive and is called only when needed
+ * to determine whether a ticket is in use.
+ */
 export function siteTickets(cib: Cib, isBusy: boolean, clusterState: () => ClusterState): readonly SiteTicket[] {
   const automatic = new Set(clusterOption(cib.configuration, 'ticket-auto').split(/[\s,]+/));
   const mentioned = ticketsIn(cib.configuration);
@@ -35,10 +41,10 @@ export function siteTickets(cib: Cib, isBusy: boolean, clusterState: () => Clust
       const order = orderIn(other[names.order]);
       const loan = loanIn(id, other[names.loan], other[names.loanPin]);
       const isPinned = isPinnedTicket(ticket);
-      // Only a site that has held the ticket can be running what needs it.
+      // Only a site that has held the ticket can be running resources that depend on it.
       const state = term > 0 ? clusterState() : undefined;
       const use = state && ticketUses(state, readConstraints(state)).find((each) => each.ticket === id);
-      // While nodes are unaccounted for, what the pin was for may still run on them.
+      // While nodes are unclean, the resources that required the pin may still be running on them.
       const isUnknown = isBusy || state?.nodes.some(({ isUnclean }) => isUnclean) === true;
       const isUnguarded = use !== undefined && other[ticketGuardName] === 'off';
       return {
@@ -71,7 +77,7 @@ function loanIn(ticket: string, text: string | undefined, pinText = ''): TicketL
   const match = /^(lent|open|closed) (\S+) (\d+) (\d+) (\d+)(?: to (\S+))?$/.exec(text ?? '');
   if (match === null) return undefined;
   const [, state, site = '', term, lengthMs, afterMs, to] = match;
-  // An earlier release rewrites the loan and leaves the pin as it was.
+  // An earlier release rewrites the lease but leaves the pin unchanged, so the pin counts only for its own term.
   const [pinTerm, pin] = state === 'lent' ? pinText.split(' ') : [];
   return {
     ticket,
@@ -88,7 +94,7 @@ function loanIn(ticket: string, text: string | undefined, pinText = ''): TicketL
 const loanText = ({ state, site, term, lengthMs, afterMs, to }: TicketLoan): string =>
   `${state} ${site} ${term} ${lengthMs} ${afterMs}${to === undefined ? '' : ` to ${to}`}`;
 
-/** `at`: the present, in seconds since 1970. */
+/** Applies a change to a ticket. `at` is the current time in seconds since the Unix epoch. */
 export function withTicketChange(
   tickets: readonly TicketState[],
   id: string,

@@ -10,7 +10,7 @@ export type DiskProbe =
 
 /** Three flushes of 5 s: a disk that is only that slow still stores changes. */
 const hungMs = 15_000;
-/** A disk is slow when this many probes in a row each took at least so long. */
+/** A disk is slow when this many consecutive probes each took at least this long. */
 const slowRules = [
   { probes: 3, ms: 350 },
   { probes: 2, ms: 2000 },

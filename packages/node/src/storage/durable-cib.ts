@@ -1,9 +1,9 @@
 /**
- * Keeps the CIB on disk. What is written is always whole: the state as it is, and the durable entries that were received
- * and not yet delivered. So the disk needs no log, and a crash between two writes finds the one or the other.
+ * Persists the CIB. Every write is a complete record: the current state plus the durable entries that were received but
+ * not yet delivered. No log is needed, and after a crash the disk has either the old record or the new one.
  *
- * An entry may only be stored on top of the state that its view agreed on. Before that it waits: a member that said "I
- * have it" about an entry without having what it builds on would be counted as a disk that can restore the change.
+ * An entry may be stored only on top of the state that its view agreed on, and waits until then. Otherwise a member
+ * that acknowledged the entry without having its base would be counted as able to restore the change.
  */
 import { type Cib, emptyCib, Replica, type ReplicaState } from '@systole/cib';
 import { checkMessage, keepGaveWay, type LastCommit, nodesAtRest } from '@systole/crm';
@@ -28,7 +28,7 @@ export class DurableCib {
   readonly #asked = new Map<number, StoreDurable | undefined>();
   /** Entries whose record could not be written, by the token of the attempt. */
   readonly #unwritten = new Map<number, StoreDurable>();
-  /** Only releases that know it may read what is written. */
+  /** The format of the records written. Only releases that support it can read them. */
   format: CibFormat = cibFormat;
 
   constructor(
@@ -41,7 +41,9 @@ export class DurableCib {
     this.#want = want;
   }
 
-  /** The state of a new view is not agreed yet. Entries of the old one that were not delivered never will be. */
+  /**
+   * Resets for a new view, whose state is not agreed yet. Undelivered entries of the old view will never be delivered.
+   */
   viewEnded(): void {
     this.#agreedView = undefined;
     this.#waiting = [];
@@ -49,14 +51,14 @@ export class DurableCib {
     this.#unwritten.clear();
   }
 
-  /** The members have one CIB: it is saved, and after it the entries that waited. */
+  /** Saves the CIB that the members have agreed on, followed by the entries that were waiting for it. */
   agreed(view: number, replica: ReplicaState, lineage: number): void {
     this.#agreedView = view;
     this.#save(replica, lineage, undefined);
     for (const entry of this.#waiting.splice(0)) this.store(entry, replica, lineage, decoded(entry));
   }
 
-  /** An entry of the order to be stored; `message` is its content. */
+  /** Stores a durable entry. `message` is its decoded content. */
   store(entry: StoreDurable, replica: ReplicaState, lineage: number, message: unknown): void {
     if (this.#agreedView !== entry.view.number) {
       this.#waiting.push(entry);
@@ -68,7 +70,7 @@ export class DurableCib {
     this.#save(replica, lineage, entry);
   }
 
-  /** Everything up to this place in the order is part of the state now. */
+  /** Discards the entries up to this position, since they are now part of the state. */
   delivered({ view, sequence }: { readonly view: number; readonly sequence: number }): void {
     if (this.#entries.length === 0) return;
     this.#entries = this.#entries.filter(
@@ -76,7 +78,7 @@ export class DurableCib {
     );
   }
 
-  /** A record was written, or not. Returns what messaging is to be told. */
+  /** Handles the result of a write and returns the inputs for messaging. */
   saved(token: number, isOk: boolean): readonly EngineInput[] {
     const entry = this.#asked.get(token);
     this.#asked.delete(token);
@@ -85,13 +87,13 @@ export class DurableCib {
       this.#unwritten.set(token, entry);
       return [told(entry, false)];
     }
-    // Every record is whole: what earlier attempts could not write is in this one.
+    // Every record is complete, so this one also contains the entries of earlier failed writes.
     const written = [...this.#unwritten].filter(([earlier]) => earlier < token);
     for (const [earlier] of written) this.#unwritten.delete(earlier);
     return [...written.map(([, each]) => told(each, true)), ...(entry === undefined ? [] : [told(entry, true)])];
   }
 
-  /** All that there is, without a new entry. Returns the token of the save. */
+  /** Saves the current state without a new entry, and returns the save's token. */
   save(replica: ReplicaState, lineage: number): number {
     return this.#save(replica, lineage, undefined);
   }
@@ -121,7 +123,7 @@ const told = ({ view, sequence }: StoreDurable, ok: boolean): EngineInput => ({
 
 const decoder = new TextDecoder();
 
-/** A durable entry's message. Bodies are ours and were sealed, so one that is no JSON is a mistake of a peer's program. */
+/** Decodes a durable entry. Bodies are authenticated, so invalid JSON can only be a bug in a peer. */
 export function decoded(entry: { readonly body: Uint8Array }): unknown {
   try {
     const envelope = JSON.parse(decoder.decode(entry.body)) as { readonly message?: unknown };
@@ -131,10 +133,13 @@ export function decoded(entry: { readonly body: Uint8Array }): unknown {
   }
 }
 
-/** What nodes run is void once they have stopped, but for what they left running; tickets and the configuration are not. */
+/**
+ * Removes the node status that is invalid after a restart. Resources left running, tickets and the configuration are
+ * kept.
+ */
 const withoutVoid = (cib: Cib): Cib => ({ ...cib, status: { ...cib.status, nodes: nodesAtRest(cib) } });
 
-/** The state that a record leads to, with the lineage that it has reached. */
+/** Rebuilds the state from a record by applying its entries, and returns it with the lineage reached. */
 export function restored(
   record: CibRecord | undefined,
 ): { readonly state: ReplicaState; readonly lineage: number } | undefined {
@@ -146,13 +151,16 @@ export function restored(
     if (!checked.ok || checked.value.type !== 'change') continue;
     const { change, user, at, command, ifEpoch } = checked.value;
     if (ifEpoch !== undefined && ifEpoch !== replica.cib.version.epoch) continue;
-    // One that does not fit was refused by everyone when it was delivered, in the same way.
+    // A conflicting change is rejected here, exactly as every member rejected it on delivery.
     replica.accept(change, { at: at as Author['at'], user, ...(command === undefined ? {} : { command }) });
   }
   return { state: replica.state, lineage: lineageOf(record) };
 }
 
-/** An entry was sent in a quorate view, and stored on top of that view's CIB. */
+/**
+ * The last quorate view that a record reflects. Entries count, because each was sent in a quorate view and stored on
+ * top of its CIB.
+ */
 export const lineageOf = ({ lineage, entries }: CibRecord): number =>
   Math.max(lineage, ...entries.map(({ view }) => view));
 

@@ -1,8 +1,8 @@
 /**
- * What a node knows when it starts, and whether it has forgotten anything: its records tell of each other, so that one that
- * is missing is told from one that never was. A node that was never a member has nothing on its disk and has forgotten
- * nothing; one that was and has lost a part says so, and counts for nothing where the newest CIB is looked for
- * (`packages/quorum/src/decision/decide.ts`) until it has one again.
+ * Determines at startup what state a node has and whether it has lost any. The records refer to each other, so a lost
+ * record can be distinguished from one that never existed. A node that was never a member has an empty disk and has
+ * lost nothing. A former member that has lost state reports that, and is not counted when the cluster looks for the
+ * newest CIB (`packages/quorum/src/decision/decide.ts`) until it has a CIB again.
  */
 import { type CibVersion, compareVersions, emptyCib } from '@systole/cib';
 import type { StateRecord } from '@systole/messaging';
@@ -10,7 +10,7 @@ import { cibFormat, type CibRecord } from '../context/contract.ts';
 import type { SavedNode } from '../context/node-start.ts';
 import { lineageOf, restored } from './durable-cib.ts';
 
-/** A record as it was found: `previous` is the one before it, where that is all there is. */
+/** A record as found on disk. `previous` is the last older version, if only that is readable. */
 export type Found<Content> =
   | { readonly type: 'present'; readonly content: Content }
   | { readonly type: 'missing' }
@@ -19,15 +19,15 @@ export type Found<Content> =
 export interface FoundRecords {
   readonly cib: Found<CibRecord>;
   readonly membership: Found<StateRecord>;
-  /** Noted outside the state folder: this node has been a member, */
+  /** Whether the note outside the state directory says that this node has been a member. */
   readonly wasMember: boolean;
-  /** and has seen the configuration of this epoch. */
+  /** The newest configuration epoch that this node has seen, according to the same note. */
   readonly seen?: Pick<CibVersion, 'adminEpoch' | 'epoch'>;
-  /** All this is from another machine, which may have gone on since. */
+  /** Whether the records come from another machine, which may have advanced since they were copied. */
   readonly isFromElsewhere?: boolean;
 }
 
-/** Stands on the disk of a node from its very first start on: where there is none later, it was lost. */
+/** Written at a node's very first start, so that a missing record later means data loss. */
 export const firstCibRecord: CibRecord = {
   format: cibFormat,
   lineage: 0,
@@ -36,7 +36,7 @@ export const firstCibRecord: CibRecord = {
 };
 
 export interface KnownAtStart extends Pick<SavedNode, 'membership' | 'cib' | 'hasLostCib' | 'isFromElsewhere'> {
-  /** Sentences for log and history. */
+  /** Descriptions of what was lost, for the log and the history. */
   readonly losses: readonly string[];
 }
 
@@ -50,16 +50,18 @@ export function knownAtStart(found: FoundRecords): KnownAtStart {
   const hasLostMembership = membership.type === 'damaged' || (membership.type === 'missing' && hasBeenQuorate);
   const hasForgotten = hasLostCib || hasLostMembership || isFromElsewhere;
   const losses = [
-    ...(isOld ? [`the configuration on disk is an old one: this node has seen ${seen.adminEpoch}.${seen.epoch}`] : []),
-    ...(hasLostCib && !isOld ? ['the configuration that this node had on disk is gone'] : []),
-    ...(hasLostMembership ? ['the record of what this node has promised to the others is gone'] : []),
+    ...(isOld
+      ? [`the configuration on disk is out of date: this node has seen version ${seen.adminEpoch}.${seen.epoch}`]
+      : []),
+    ...(hasLostCib && !isOld ? ["this node's copy of the configuration is missing from its disk"] : []),
+    ...(hasLostMembership ? ["this node's membership record is missing from its disk"] : []),
     ...(isFromElsewhere
       ? [
-          'this disk, or the one that it was copied from, was in another machine: what that has acknowledged since is not on it',
+          'this disk, or its source, was last used in another machine: changes that machine has acknowledged since are not on it',
         ]
       : []),
   ];
-  // A later view must have a higher number, also where only the CIB remembers the last one (simulator, seed 804223).
+  // Later views must have higher numbers, even if only the CIB still records the last one.
   const highestNumber = Math.max(memory?.highestNumber ?? 0, kept === undefined ? 0 : lineageOf(kept));
   return {
     ...(memory === undefined && !hasForgotten
@@ -79,7 +81,7 @@ export function knownAtStart(found: FoundRecords): KnownAtStart {
   };
 }
 
-/** An old copy was brought back, or what has come since could not be written. */
+/** Whether the record is older than what the node has seen, because a backup was restored or later writes failed. */
 function isOlder(record: CibRecord, seen: Pick<CibVersion, 'adminEpoch' | 'epoch'>): boolean {
   const version = restored(record)?.state.cib.version;
   return version !== undefined && compareVersions(version, { ...seen, updates: 0 }) < 0;

@@ -1,26 +1,25 @@
 /**
- * Records as they stand on a disk: whole, or known not to be. What was written can rot, be cut short by a power cut, be
- * replaced by an old copy or vanish, so each carries its length, a checksum and a number that grows with each write, and
- * each is there twice, in two files where they are replaced as a whole. A node that forgot its last promise, or its newest
- * CIB, could do harm.
+ * The on-disk encoding of records, designed so that damage is always detected. A record can be corrupted, truncated by
+ * a power failure, replaced by an old copy, or deleted. Each therefore has a length, a checksum and a serial number,
+ * and is stored twice. A node that silently lost its last promise or its newest CIB would be unsafe.
  */
 import { crc32 } from 'node:zlib';
 
 interface Decoded<Content> {
-  /** Undefined: no copy is whole. */
+  /** Undefined if no copy is intact. */
   readonly content: Content | undefined;
-  /** Something there is not what was written. */
+  /** Whether any copy differs from what was written. */
   readonly isDamaged: boolean;
 }
 
-// -- files that are replaced as a whole -----------------------------------------------------------
+// ---- files that are replaced atomically ----
 
 const magic = 'systole-record-';
 const version = 1;
 
 interface FileRecord {
   readonly text: string;
-  /** Grows with each write. 0: written by a release that did not count. */
+  /** Increases with each write. 0 if written by a release without serial numbers. */
   readonly serial: number;
 }
 
@@ -30,12 +29,14 @@ export function encodeRecord({ text, serial }: FileRecord): Uint8Array {
   return Buffer.concat([new TextEncoder().encode(header), content]);
 }
 
-/** Undefined: it is damaged. Earlier releases wrote the record twice into its file; either copy will do. */
+/**
+ * Returns undefined if the record is damaged. Earlier releases wrote it twice into one file; either copy is accepted.
+ */
 export function decodeRecord(bytes: Uint8Array): FileRecord | undefined {
   return readCopy(bytes) ?? readCopy(bytes.subarray(Math.floor(bytes.length / 2)));
 }
 
-/** The format of a record that a later release has written, as `systole-record-2`. */
+/** If a later release wrote the record, returns its format, such as `systole-record-2`. */
 export function laterRecordFormat(bytes: Uint8Array): string | undefined {
   const [word = ''] = textOf(bytes.subarray(0, magic.length + 8)).split(' ', 1);
   return word.startsWith(magic) && Number(word.slice(magic.length)) > version ? word : undefined;
@@ -44,8 +45,8 @@ export function laterRecordFormat(bytes: Uint8Array): string | undefined {
 export const recordFormat = `${magic}${version}`;
 
 /**
- * The newest whole record of those in a record's files (undefined: there is no such file), the one that is written first
- * coming first. One that does not count its writes comes from an earlier release, which knows only the first file.
+ * Picks the newest intact copy of a record. `files` is in write order, with undefined for a missing file. A copy
+ * without a serial number wins: it comes from an earlier release, which writes only the first file.
  */
 export function newestRecord(files: readonly (Uint8Array | undefined)[]): Decoded<FileRecord> {
   const found = files.map((bytes) => (bytes === undefined ? undefined : decodeRecord(bytes)));
@@ -67,19 +68,19 @@ function readCopy(bytes: Uint8Array): FileRecord | undefined {
   return isWhole ? { text: textOf(content), serial: Number(serial) } : undefined;
 }
 
-// -- slots that are overwritten in turn -----------------------------------------------------------
+// ---- slots that are overwritten alternately ----
 
-/** Of one copy. A membership record of 32 nodes takes about 3 KiB. */
+/** The size of one copy. A membership record for 32 nodes takes about 3 KiB. */
 const copyBytes = 16 * 1024;
 export const slotBytes = 2 * copyBytes;
 
 interface SlotContent {
-  /** Grows with each write: the newest counts. */
+  /** Increases with each write. The highest value wins. */
   readonly counter: number;
   readonly content: string;
 }
 
-/** @throws Error where it does not fit. */
+/** @throws Error if the content does not fit. */
 export function encodeSlot({ counter, content }: SlotContent): Uint8Array {
   const body = new TextEncoder().encode(`${counter} ${content}`);
   const header = new TextEncoder().encode(`${body.length} ${crc32(body).toString(16)}\n`);
@@ -92,7 +93,9 @@ export function encodeSlot({ counter, content }: SlotContent): Uint8Array {
   return bytes;
 }
 
-/** A write that was cut short leaves two copies of different age, of which the newer counts, or none that is whole. */
+/**
+ * Decodes a slot. An interrupted write leaves two copies of different ages, of which the newer wins, or no intact copy.
+ */
 export function decodeSlot(bytes: Uint8Array): Decoded<SlotContent> {
   const copies = [bytes.subarray(0, copyBytes), bytes.subarray(copyBytes, slotBytes)].filter((copy) =>
     copy.some((byte) => byte !== 0),
@@ -106,17 +109,17 @@ export function decodeSlot(bytes: Uint8Array): Decoded<SlotContent> {
 }
 
 export interface SlotsRead {
-  /** Undefined: nothing was ever written, or nothing of it is whole. */
+  /** Undefined if nothing was ever written, or no copy is intact. */
   readonly content?: string;
-  /** 0: nothing is whole. */
+  /** 0 if no copy is intact. */
   readonly counter: number;
-  /** Something there is not what was written. */
+  /** Whether any copy differs from what was written. */
   readonly isDamaged: boolean;
-  /** All of one slot is lost: it may have held what was written last. */
+  /** Whether a whole slot is lost, which may have held the last write. */
   readonly mayBeOld: boolean;
 }
 
-/** Both slots of a record together. One that is empty beside a record that was written twice has lost what it had. */
+/** Combines the two slots of a record. An empty slot counts as lost if the record has been written more than once. */
 export function newestSlot(slots: readonly Decoded<SlotContent>[]): SlotsRead {
   const newest = slots.flatMap(({ content }) => content ?? []).toSorted((a, b) => b.counter - a.counter)[0];
   const counter = newest?.counter ?? 0;

@@ -125,7 +125,7 @@ describe('the flight recorder', () => {
     const late = [first.replace('"isWhole":true', '"isWhole":false'), ...rest.slice(100)];
     const { isRun, text } = run(late);
     expect(isRun).toBe(false);
-    expect(text).toContain('nothing is run again');
+    expect(text).toContain('without running them again');
     expect(text).toMatch(/view \d+: n[12], n[12]; n3 lost/);
   });
 
@@ -145,6 +145,6 @@ describe('the flight recorder', () => {
   });
 
   test('is told by what is none', () => {
-    expect(() => run(['{"format":"other"}'])).toThrow(/no recording/);
+    expect(() => run(['{"format":"other"}'])).toThrow(/not a messaging recording/);
   });
 });

@@ -82,7 +82,9 @@ describe('a change of the network', () => {
     const three = new Three();
     three.request('n1', without);
     three.settle();
-    expect(three.answers).toMatchObject([{ ok: false, message: expect.stringContaining('n3 is a member') as string }]);
+    expect(three.answers).toMatchObject([
+      { ok: false, message: expect.stringContaining('n3 is currently a member') as string },
+    ]);
     expect(three.steps).toEqual([]);
   });
 

@@ -77,7 +77,7 @@ describe('a state folder', () => {
     expect((await start('n1', 'a')).known.losses).toEqual([]);
     const { known } = await start('n1', 'b');
     expect(known).toMatchObject({ cib: { lineage: 7 }, membership: { hasForgotten: true } });
-    expect(known.losses).toEqual([expect.stringContaining('was in another machine')]);
+    expect(known.losses).toEqual([expect.stringContaining('was last used in another machine')]);
     const note = noteOf('n1', 'b');
     await note.read();
     await note.write();
@@ -104,7 +104,7 @@ describe('a state folder', () => {
     await vi.waitFor(async () => expect(await noteOf().read()).toMatchObject({ seen: { epoch: 5 } }), 5000);
     const { known } = await start();
     expect(known).toMatchObject({ hasLostCib: true, cib: { lineage: 7 }, membership: { hasForgotten: true } });
-    expect(known.losses).toEqual(['the configuration on disk is an old one: this node has seen 0.5']);
+    expect(known.losses).toEqual(['the configuration on disk is out of date: this node has seen version 0.5']);
   });
 
   test.for([
