@@ -43,7 +43,7 @@ const read = (about: Permission): AclPermission => ({ kind: 'read', ...about });
 const write = (about: Permission): AclPermission => ({ kind: 'write', ...about });
 const deny = (about: Permission): AclPermission => ({ kind: 'deny', ...about });
 
-/** Bob has one role with these permissions. */
+/** A CIB in which Bob has one role with these permissions. */
 const when = (...permissions: readonly AclPermission[]): Cib =>
   configured(plain, {
     acls: { roles: [{ id: 'his', permissions }], targets: [{ id: 'bob', roles: ['his'] }], groups: [] },
@@ -74,22 +74,22 @@ const all = { xpath: '/cib' };
 const targetRole = { xpath: "//primitive[@id='web']/meta_attributes/nvpair[@name='target-role']" };
 
 describe('permissions', () => {
-  test('are enforced if the configuration says so', () => {
+  test('are enforced only if enable-acl is set', () => {
     expect(isAclEnabled(plain.configuration)).toBe(true);
     expect(isAclEnabled(emptyCib.configuration)).toBe(false);
   });
 
-  test('that nobody gave are denied', () => {
+  test('are denied by default', () => {
     expect(change(plain, stopped)?.refused).toEqual(['write target-role of meta_attributes of primitive web']);
     expect(change(when(read(all)), stopped)?.refused).toHaveLength(1);
   });
 
-  test('to write all allow all', () => {
+  test('to write the whole CIB allow every change', () => {
     expect(change(when(write(all)), stopped)).toBeUndefined();
     expect(change(when(write(all)), () => plain)).toBeUndefined();
   });
 
-  test('to write one value allow that value and nothing beside it', () => {
+  test('to write one value allow only that value', () => {
     const cib = when(read(all), write(targetRole));
     expect(change(cib, stopped)).toBeUndefined();
     expect(change(cib, (now) => withWeb(now, metaOf(['target-role', 'Started'], ['priority', '5'])))?.refused).toEqual([
@@ -100,13 +100,13 @@ describe('permissions', () => {
     ]);
   });
 
-  test('to write a value allow the first of its kind too', () => {
+  test('to write a value also allow creating its attribute set', () => {
     const bare = withWeb(when(write(targetRole)), { meta: [] });
     expect(change(bare, stopped)).toBeUndefined();
     expect(change(stopped(bare), (now) => withWeb(now, { meta: [] }))).toBeUndefined();
   });
 
-  test('to write a value allow it for a while too, and nothing beside it', () => {
+  test('to write a value also allow setting it temporarily, and nothing else', () => {
     const expressions = [{ type: 'date', id: 'until', operation: 'lt', end: '2030-01-01' }] as const;
     const forAWhile = (cib: Cib, name: string, condition: Partial<(typeof expressions)[0]> | object = {}): Cib =>
       withWeb(cib, {
@@ -130,14 +130,14 @@ describe('permissions', () => {
     expect(change(cib, (now) => forAWhile(now, 'target-role', onNode))).toBeDefined();
   });
 
-  test('are not gained by renaming something to what is allowed, nor from it', () => {
+  test('cannot be gained by renaming an element to or from a writable one', () => {
     const cib = when(read(all), write(targetRole));
     const renamed = withWeb(cib, { meta: [{ id: 'web-m', pairs: [{ id: 'web-m-r', name: 'priority', value: '9' }] }] });
     expect(change(cib, () => renamed)).toBeDefined();
     expect(checkAccess(renamed, bob, { type: 'change', after: cib })).toBeDefined();
   });
 
-  test('that deny win on one element, and the nearest wins over the one around it', () => {
+  test('that deny win on the same element, and the nearest one overrides those on ancestors', () => {
     const reference = { reference: 'web' };
     expect(change(when(write(reference), deny(reference)), stopped)).toBeDefined();
     expect(change(when(deny(all), write(reference)), stopped)).toBeUndefined();
@@ -145,20 +145,20 @@ describe('permissions', () => {
     expect(change(when(write(all), read(targetRole)), stopped)).toBeUndefined();
   });
 
-  test('name objects by type and attribute', () => {
+  test('can select objects by type and attribute', () => {
     expect(change(when(write({ objectType: 'nvpair' })), stopped)).toBeUndefined();
     expect(change(when(write({ objectType: 'nvpair', attribute: 'nothing' })), stopped)).toBeDefined();
     const moved = (cib: Cib): Cib => configured(cib, { constraints: [] });
     expect(change(when(write({ objectType: 'rsc_location', attribute: 'score' })), moved)).toBeUndefined();
   });
 
-  test('to remove something are needed for all that is inside', () => {
+  test('to remove an element must cover all its descendants', () => {
     const cib = when(write(all), deny({ xpath: "//nvpair[@name='passwd']" }));
     const without = (now: Cib): Cib => configured(now, { resources: now.configuration.resources.slice(1) });
     expect(change(cib, without)?.refused).toEqual(['remove passwd of instance_attributes of primitive web']);
   });
 
-  test('are needed for the order of things', () => {
+  test('are required to reorder elements', () => {
     const turned = (cib: Cib): Cib =>
       configured(cib, {
         resources: cib.configuration.resources.map((each) =>
@@ -171,7 +171,7 @@ describe('permissions', () => {
     expect(change(when(write({ reference: 'g' })), turned)).toBeUndefined();
   });
 
-  test('of somebody are only changed by who may write all of them', () => {
+  test('can be changed only by a user who may write all ACLs', () => {
     const cib = when(read(all), write({ reference: 'admin' }), write({ reference: 'bob' }));
     const raised = (now: Cib): Cib =>
       configured(now, {
@@ -185,7 +185,7 @@ describe('permissions', () => {
     expect(change(when(write({ xpath: '//acls' })), raised)).toBeUndefined();
   });
 
-  test('come with groups, by the name that the system knows', () => {
+  test("are granted through groups, by the system's group name", () => {
     const shared: Cib = configured(when(), {
       acls: {
         roles: [{ id: 'his', permissions: [write(all)] }],
@@ -197,14 +197,14 @@ describe('permissions', () => {
     expect(checkAccess(shared, { user: 'eve', groups: [] }, { type: 'change', after: stopped(shared) })).toBeDefined();
   });
 
-  test('that cannot be understood grant nothing, and deny everything', () => {
+  test('that cannot be parsed grant nothing and deny everything', () => {
     const strange = { xpath: '//primitive[position()=1]' };
     expect(change(when(write(strange)), stopped)).toBeDefined();
     expect(change(when(write(all), deny(strange)), stopped)).toBeDefined();
     expect(change(when(write(all), write(strange)), stopped)).toBeUndefined();
   });
 
-  test('that are lacking are told with the roles that would help', () => {
+  test('that are missing are reported with the roles that would grant them', () => {
     const cib = configured(plain, {
       acls: {
         roles: [
@@ -223,7 +223,7 @@ describe('permissions', () => {
     );
   });
 
-  test('to set attributes of nodes, to clean up, and for the whole are asked in the same way', () => {
+  test('also apply to node attributes, cleanups and operations on the whole CIB', () => {
     const values = { type: 'attributes', node: 'n1', names: ['pingd'] } as const;
     expect(checkAccess(when(read(all)), bob, values)?.refused).toEqual([
       'add pingd of instance_attributes of transient_attributes of node_state n1',
@@ -242,46 +242,46 @@ describe('permissions', () => {
   });
 });
 
-describe('what a reader sees', () => {
-  test('is all of it if he may read all', () => {
+describe('the CIB that a user can read', () => {
+  test('is complete with read access to everything', () => {
     const cib = when(read(all));
     expect(readableCib(cib, bob)).toEqual(cib);
   });
 
-  test('is nothing if nobody gave him anything', () => {
+  test('is empty without any permissions', () => {
     const { configuration, status } = readableCib(plain, bob);
     expect(configuration).toEqual({ ...emptyCib.configuration });
     expect(status).toEqual({ nodes: [], tickets: [] });
   });
 
-  test('lacks what is denied', () => {
+  test('omits denied elements', () => {
     const seen = readableCib(when(read(all), deny({ xpath: "//nvpair[@name='passwd']" })), bob);
     expect(web(seen).parameters[0]?.pairs.map(({ name }) => name)).toEqual(['state']);
     expect(web(seen).operations.list).toHaveLength(1);
     expect(JSON.stringify(seen)).not.toContain('hidden');
   });
 
-  test('is the frame of what holds something that he may read', () => {
+  test('includes the skeleton of an object that contains something readable', () => {
     const seen = readableCib(when(write(targetRole)), bob);
     expect(seen.configuration.resources).toHaveLength(1);
     expect(web(seen)).toMatchObject({ kind: 'primitive', id: 'web', parameters: [], operations: { list: [] } });
     expect(web(seen).meta[0]?.pairs).toEqual([{ id: 'web-m-r', name: 'target-role', value: 'Started' }]);
   });
 
-  test('allows the change that he may make, made from what he sees', () => {
+  test('is a valid base for a change that the user may make', () => {
     const cib = when(write(targetRole));
     const after = stopped(readableCib(cib, bob));
     expect(web(after).meta).toEqual(web(stopped(cib)).meta);
   });
 
-  test('has histories of the resources that he may read only', () => {
+  test('includes only the histories of readable resources', () => {
     const seen = readableCib(when(read({ reference: 'web' })), bob);
     expect(seen.status.nodes.flatMap(({ history }) => history.map(({ id }) => id))).toEqual(['web']);
   });
 });
 
 test.for([{ xpath: '//lrm_resource' }, { xpath: '//node_state/*/*/*' }, { objectType: 'lrm_resource' }])(
-  'who is denied histories alone does not read all: %o',
+  'a user who is denied only histories cannot read the whole CIB: %o',
   (histories) => {
     const request = { type: 'all', right: 'read', what: 'read all' } as const;
     expect(checkAccess(when(read(all)), bob, request)).toBeUndefined();

@@ -17,7 +17,7 @@ const cibs: fc.Arbitrary<Cib> = fc
   )
   .map((tags) => ({ ...emptyCib, configuration: { ...emptyCib.configuration, tags } }));
 
-test('a diff applied gives the target, and its inverse the origin, for any two CIBs', () => {
+test('for any two CIBs, applying their diff gives the second, and its inverse restores the first', () => {
   fc.assert(
     fc.property(cibs, cibs, (before, after) => {
       const change = diff(before, after);

@@ -12,7 +12,7 @@ describe('a change of the CIB', () => {
   const before = withConfiguration({ tags: [tag('a', 'x'), tag('b', 'y'), tag('c')] });
   const after = withConfiguration({ tags: [tag('new'), tag('b', 'y', 'z'), tag('c'), tag('last')] });
 
-  test('leads from one CIB to the other, and its inverse back', () => {
+  test('turns one CIB into the other, and its inverse undoes that', () => {
     const change = diff(before, after);
     const there = applyChange(before, change);
     expect(there.ok && content(there.value)).toEqual(content(after));
@@ -21,7 +21,7 @@ describe('a change of the CIB', () => {
     expect(back.ok && content(back.value)).toEqual(content(before));
   });
 
-  test('of the configuration raises the epoch, of the status only the update count', () => {
+  test('increments the epoch for the configuration, and only the update count for the status', () => {
     const configured = applyChange(before, diff(before, after));
     expect(configured.ok && configured.value.version).toEqual({ adminEpoch: 0, epoch: 1, updates: 0 });
     const granted = { ...before, status: { nodes: [], tickets: [{ id: 't', isGranted: true }] } };
@@ -29,14 +29,14 @@ describe('a change of the CIB', () => {
     expect(reported.ok && reported.value.version).toEqual({ adminEpoch: 0, epoch: 0, updates: 1 });
   });
 
-  test('merges with a change of something else that came first', () => {
+  test('merges with an earlier change to something else', () => {
     const theirs = applyChange(before, diff(before, withConfiguration({ tags: [tag('b', 'y'), tag('c')] })));
     const ours = diff(before, withConfiguration({ tags: [tag('a', 'x'), tag('b', 'y'), tag('c', 'q')] }));
     const merged = theirs.ok ? applyChange(theirs.value, ours) : theirs;
     expect(merged.ok && merged.value.configuration.tags).toEqual([tag('b', 'y'), tag('c', 'q')]);
   });
 
-  test('conflicts with a change of the same thing, says where, and changes nothing', () => {
+  test('conflicts with a change to the same value, reports the path, and changes nothing', () => {
     const theirs = applyChange(
       before,
       diff(before, withConfiguration({ tags: [tag('a', 'other'), tag('b', 'y'), tag('c')] })),
@@ -49,7 +49,7 @@ describe('a change of the CIB', () => {
     });
   });
 
-  test('of an agent’s type conflicts with one of its provider: together they would name a third agent', () => {
+  test('to an agent’s type conflicts with one to its provider, because merging would yield a third agent', () => {
     const web = (provider: string, type: string) => ({
       kind: 'primitive',
       id: 'web',
@@ -68,7 +68,7 @@ describe('a change of the CIB', () => {
     expect(applied.ok && content(applied.value)).toEqual(content(turned));
   });
 
-  test('is empty between equal CIBs whatever the order of fields', () => {
+  test('is empty between equal CIBs, regardless of field order', () => {
     const same = withConfiguration({ tags: [{ members: ['x'], id: 'a' }, tag('b', 'y'), tag('c')] });
     expect(diff(before, same).edits).toEqual([]);
     expect(isEqual({ a: 1, b: [1, 2] }, { b: [1, 2], a: 1 })).toBe(true);

@@ -6,7 +6,7 @@ test.for([
   ['stonith-watchdog-timeout', '010', 'true'],
   ['fencing-watchdog-timeout', '0', undefined],
   ['no-quorum-policy', 'stop', undefined],
-])('%s=%s tells the policy engine of watchdogs: %s', ([name = '', value = '', told]) => {
+])('%s=%s sets have-watchdog for the policy engine: %s', ([name = '', value = '', told]) => {
   const options = [{ id: 'o', pairs: [{ id: 'o-1', name, value }] }];
   const cib = withClusterFacts({ ...emptyCib, configuration: { ...emptyCib.configuration, options } });
   expect(factOf(cib.configuration, 'have-watchdog')).toBe(told);

@@ -55,7 +55,7 @@ test.each<[string, boolean, FencingFailure, FencingFailure]>([
     failure('n1', { ...misconfigured, resource: 'web' }),
     failure('n1', misconfigured),
   ],
-])('where %s, withholding the fencing is %s', (_, isWithheld, first, second) => {
+])('when %s, withholding the fencing is %s', (_, isWithheld, first, second) => {
   expect(whyNotFenced([first, second], second.resource, second.node) !== undefined).toBe(isWithheld);
 });
 
@@ -64,7 +64,7 @@ test('the first failure is fenced, unless the resource was never started there',
   expect(whyNotFenced([failure('n1', { cause: 'rejected' })], 'db', 'n1')).toContain('never started');
 });
 
-test('the attribute is read back whatever the names are, and malformed entries are skipped', () => {
+test('the attribute round-trips any names, and malformed entries are skipped', () => {
   const failures = [failure('n 1,%', { resource: 'db:0', ...misconfigured }), failure('n2')];
   const pairs = [{ name: fencingFailuresAttribute, value: `${formatFencingFailures(failures)} nonsense` }];
   const nodes = [{ id: '1', transientAttributes: [{ pairs }], history: [] }];

@@ -133,7 +133,7 @@ describe('the watchdog timeout', () => {
 });
 
 describe('the list of problems', () => {
-  it('leaves the names of agents and operators alone, and reports typos and unsupported options', () => {
+  it('ignores agent-defined and user-defined names, and reports typos and unsupported options', () => {
     const values = {
       mysql_REPL_INFO: 'x',
       'Stonith-Enabled': 'no',

@@ -1,4 +1,4 @@
-/** Rules: when they hold, and when they will change their mind; and what attribute sets with rules come to. */
+/** Rule evaluation, the times at which results change, and the merging of attribute sets with rules. */
 import { describe, expect, test } from 'vitest';
 import {
   addDuration,
@@ -49,15 +49,15 @@ describe('dates', () => {
     expect(parseDateTime(text, 'UTC')).toBe(seconds(expected));
   });
 
-  test.each(['2020-02-30', 'tomorrow', '2020-13-01', '2020-01-01T25:00'])('%s is no date', (text) => {
+  test.each(['2020-02-30', 'tomorrow', '2020-13-01', '2020-01-01T25:00'])('%s is not a date', (text) => {
     expect(parseDateTime(text, 'UTC')).toBeUndefined();
   });
 
-  test('without an offset a time is that of the zone', () => {
+  test('a time without an offset is in the given time zone', () => {
     expect(parseDateTime('2026-07-01 12:00:00', 'Europe/Berlin')).toBe(seconds('2026-07-01T10:00:00Z'));
   });
 
-  test('a duration of a month ends on the last day of a shorter one', () => {
+  test('adding a month is clamped to the last day of a shorter month', () => {
     const january = seconds('2026-01-31T00:00:00Z');
     expect(addDuration(january, { months: '1' }, 'UTC')).toBe(seconds('2026-02-28T00:00:00Z'));
     expect(addDuration(january, { months: 'one' }, 'UTC')).toBeUndefined();
@@ -65,23 +65,23 @@ describe('dates', () => {
 });
 
 describe('a rule on node attributes', () => {
-  test('holds where the value is the same, in any case', () => {
+  test('is true if the values are equal, ignoring case', () => {
     expect(evaluateRule(rule(attribute('eq', 'A1')), onNode('a1'))).toBe(true);
     expect(evaluateRule(rule(attribute('eq', 'A1')), onNode('b1'))).toBe(false);
   });
 
-  test('of inequality holds also where the attribute is missing', () => {
+  test('with ne is also true if the attribute is missing', () => {
     expect(evaluateRule(rule(attribute('ne', 'a')), onNode())).toBe(true);
     expect(evaluateRule(rule(attribute('lt', '5')), onNode())).toBe(false);
   });
 
-  test('compares as whole numbers, as numbers with a fraction, or as text if one is no number', () => {
+  test('compares integers, decimal numbers, or strings if either value is not a number', () => {
     expect(evaluateRule(rule(attribute('gt', '9')), onNode('10'))).toBe(true);
     expect(evaluateRule(rule(attribute('gt', '9.5')), onNode('9.25'))).toBe(false);
     expect(evaluateRule(rule(attribute('lt', 'b')), onNode('a'))).toBe(true);
   });
 
-  test('knows defined and not_defined, which take no value', () => {
+  test('supports defined and not_defined, which take no value', () => {
     expect(evaluateRule(rule(attribute('defined')), onNode('x'))).toBe(true);
     expect(evaluateRule(rule(attribute('not_defined')), onNode('x'))).toBe(false);
     expect(evaluateRule(rule(attribute('defined', 'x')), onNode('x'))).toBe(false);
@@ -94,7 +94,7 @@ describe('a rule on node attributes', () => {
     expect(evaluateRule(fromMeta, onNode('a'))).toBe(false);
   });
 
-  test('combines by and, or by or, and nests', () => {
+  test('combines expressions with and or or, and can be nested', () => {
     const either: Rule = { booleanOp: 'or', expressions: [attribute('eq', 'a'), attribute('eq', 'b')] };
     expect(evaluateRule(either, onNode('b'))).toBe(true);
     expect(evaluateRule(rule({ type: 'rule', rule: either }, attribute('ne', 'b')), onNode('b'))).toBe(false);
@@ -115,19 +115,19 @@ describe('a rule on dates', () => {
     return changes;
   };
 
-  test('holds within its range, ends included, and says when that is over', () => {
+  test('is true within its range, inclusive, and reports when the range ends', () => {
     expect(evaluateRule(inRange('2026-07-01', '2026-07-01T12:00:00Z'), context())).toBe(true);
     expect(changesOf(inRange('2026-07-01', '2026-07-02'))).toEqual([seconds('2026-07-02T00:00:01Z')]);
     expect(changesOf(inRange('2026-08-01'))).toEqual([seconds('2026-08-01T00:00:00Z')]);
     expect(changesOf(inRange(undefined, '2026-06-01'))).toEqual([]);
   });
 
-  test('with a duration ends so long after its start', () => {
+  test('with a duration ends that long after its start', () => {
     const lasting: Rule = rule({ type: 'date', operation: 'in_range', start: '2026-07-01', duration: { hours: '11' } });
     expect(evaluateRule(lasting, context())).toBe(false);
   });
 
-  test('with a specification holds on the days and hours that it names', () => {
+  test('with a specification is true on the specified days and hours', () => {
     const spec = (dateSpec: Readonly<Record<string, string>>): boolean =>
       evaluateRule(rule({ type: 'date', operation: 'date_spec', dateSpec }), context());
     expect(spec({ hours: '9-16', weekdays: '1-5' })).toBe(true);
@@ -144,7 +144,7 @@ describe('a rule on dates', () => {
       return { holds: evaluateRule(rule(expression), context({ now, timeZone, noteChange })), next };
     };
 
-    /** Whether it holds, and when that changes: found by looking again each time that it says. */
+    /** The result at a time, and when it changes, found by re-evaluating at each reported change time. */
     const at = (text: string, dateSpec: Readonly<Record<string, string>>, timeZone = 'UTC') => {
       const { holds, next } = once(seconds(text), dateSpec, timeZone);
       let now = next;
@@ -153,13 +153,13 @@ describe('a rule on dates', () => {
       return { holds, until: new Date(now * 1000).toISOString().replace('.000Z', 'Z') };
     };
 
-    test('of several days holds on each of them', () => {
+    test('of several days is true on each of them', () => {
       const held = [1, 2, 3, 4, 5, 6, 7].filter((day) => at(`2026-06-0${day}T12:00:00Z`, { weekdays: '1,3,5' }).holds);
-      expect(held).toEqual([1, 3, 5]); // the first is a Monday
+      expect(held).toEqual([1, 3, 5]); // June 1 is a Monday
       expect(at('2026-06-06T12:00:00Z', { weekdays: '1-2,6' }).holds).toBe(true);
     });
 
-    test('over midnight holds before and after it', () => {
+    test('that wraps around midnight is true before and after it', () => {
       const hours = { hours: '22-6' };
       expect(at('2026-07-01T21:59:59Z', hours)).toEqual({ holds: false, until: '2026-07-01T22:00:00Z' });
       expect(at('2026-07-01T23:30:00Z', hours)).toEqual({ holds: true, until: '2026-07-02T07:00:00Z' });
@@ -167,20 +167,20 @@ describe('a rule on dates', () => {
       expect(at('2027-01-01T00:00:00Z', { years: '2028-2026' }).holds).toBe(false);
     });
 
-    test('says when it changes, to the second', () => {
+    test('reports its next change to the second', () => {
       expect(at('2026-07-01T12:00:10Z', { seconds: '0-29' }).until).toBe('2026-07-01T12:00:30Z');
       expect(at('2026-07-01T12:00:10Z', { hours: '9-16', minutes: '0-14' }).until).toBe('2026-07-01T12:15:00Z');
       expect(at('2026-07-01T12:00:10Z', { weekdays: '6-7' }).until).toBe('2026-07-04T00:00:00Z');
     });
 
-    test('counts in the local time of that day, whatever was done to the clocks', () => {
+    test('uses local time across daylight saving changes', () => {
       const workingHours = { hours: '9-16' };
       const zone = 'Europe/Berlin';
       expect(at('2026-03-28T08:00:00Z', workingHours, zone).holds).toBe(true); // 9:00 in winter
       expect(at('2026-03-29T07:00:00Z', workingHours, zone).holds).toBe(true); // 9:00 in summer
       expect(at('2026-03-28T20:00:00Z', workingHours, zone)).toEqual({ holds: false, until: '2026-03-29T07:00:00Z' });
       expect(at('2026-10-24T20:00:00Z', workingHours, zone)).toEqual({ holds: false, until: '2026-10-25T08:00:00Z' });
-      // The hour from 2 to 3 comes twice, and not at all.
+      // The hour from 2 to 3 occurs twice in autumn and is skipped in spring.
       expect(at('2026-10-25T00:30:00Z', { hours: '2' }, zone).until).toBe('2026-10-25T02:00:00Z');
       expect(at('2026-03-29T00:30:00Z', { hours: '1' }, zone).until).toBe('2026-03-29T01:00:00Z');
       expect(at('2026-03-28T23:30:00Z', { weekdays: '7' }, zone).until).toBe('2026-03-29T22:00:00Z');
@@ -197,17 +197,17 @@ describe('a rule on dates', () => {
     ['weekdays', '0-6', false],
     ['years', '2028-2026', true],
     ['years', '2026-', undefined],
-  ])('%s=%s has a problem, and may never hold: %s', (unit, text, isNever) => {
+  ])('%s=%s is reported as a problem; never matches: %s', (unit, text, isNever) => {
     expect(specificationProblem(unit, text)?.isNever).toBe(isNever);
   });
 
-  test('that is malformed does not hold', () => {
+  test('that is malformed is false', () => {
     expect(evaluateRule(inRange('yesterday'), context())).toBe(false);
     expect(evaluateRule(inRange(), context())).toBe(false);
   });
 });
 
-test('rules on resources and operations fit an agent, an operation, and its interval if they say one', () => {
+test('resource and operation expressions match an agent, an operation and, if given, its interval', () => {
   const isApache = rule({ type: 'resource', class: 'ocf', agentType: 'apache' });
   expect(evaluateRule(isApache, context({ agent: { class: 'ocf', provider: 'heartbeat', type: 'apache' } }))).toBe(
     true,
@@ -224,33 +224,33 @@ test('versions compare number by number', () => {
   expect(compareValues(undefined, 'a', 'string')).toBeLessThan(0);
 });
 
-describe('of several sets', () => {
+describe('among several attribute sets', () => {
   const set = (value: string, more: Partial<AttributeSet> = {}): AttributeSet => ({
     pairs: [{ name: 'timeout', value }],
     ...more,
   });
 
-  test('the one with the higher score wins, of equals the later', () => {
+  test('the higher score wins, then the later set', () => {
     expect(valuesOf([set('a', { score: 1 }), set('b', { score: 2 })], context()).get('timeout')).toBe('b');
     expect(valuesOf([set('a'), set('b')], context()).get('timeout')).toBe('b');
   });
 
-  test('the named first one wins over any score', () => {
+  test('the set named by firstId wins over any score', () => {
     const sets = [set('a', { id: 'first' }), set('b', { score: 1_000_000 })];
     expect(valuesOf(sets, context(), { firstId: 'first' }).get('timeout')).toBe('a');
   });
 
-  test('those whose rule does not hold do not count', () => {
+  test('those whose rule is false are ignored', () => {
     expect(valuesOf([set('a'), set('b', { rule: rule(attribute('eq', 'x')) })], onNode('y')).get('timeout')).toBe('a');
   });
 
-  test('values that are there already stay', () => {
+  test('existing values are kept', () => {
     const values = new Map([['timeout', 'kept']]);
     mergeSets([set('a')], context(), values);
     expect(values.get('timeout')).toBe('kept');
   });
 
-  test('a reference stands for the set, pair or rule of that id', () => {
+  test('an id-ref resolves to the set, pair or rule with that id', () => {
     const known = references({
       ...emptyConfiguration,
       operationDefaults: [{ id: 'slow', pairs: [{ id: 'slow-timeout', name: 'timeout', value: '90s' }] }],

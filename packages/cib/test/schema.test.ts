@@ -48,7 +48,7 @@ describe('the schema of the CIB', () => {
     [
       'an id that is taken',
       configured({ resources: [primitive('vip'), primitive('vip')] }),
-      'configuration.resources[vip]: the id "vip" is taken by resources[vip]; ids are unique',
+      'configuration.resources[vip]: the id "vip" is already used by resources[vip]; ids must be unique',
     ],
     [
       'a constraint on a resource that is not there',
@@ -58,18 +58,18 @@ describe('the schema of the CIB', () => {
     [
       'a primitive without agent or template',
       configured({ resources: [primitive('x', { agent: undefined })] }),
-      'configuration.resources[x]: a primitive has either an agent or a template',
+      'configuration.resources[x]: a primitive needs either an agent or a template, but not both',
     ],
-  ])('refuses %s, and says where', ([, value, message]) => {
+  ])('rejects %s and reports the location', ([, value, message]) => {
     expect(problems(JSON.parse(JSON.stringify(value)))).toContain(message);
   });
 
-  test('refuses what is no document at all', () => {
+  test('rejects a value that is not a document', () => {
     for (const value of [null, 'x', 7, []]) expect(checkCib(value).ok).toBe(false);
   });
 });
 
-describe('a change of a CIB in which a later release has set what this one does not know', () => {
+describe('a change to a CIB that contains unknown fields from a later release', () => {
   const before = configured({ resources: [primitive('vip', { later: 1 }), primitive('web')] }) as Cib;
   const after = (part: object): readonly string[] => {
     const result = checkChangedCib(before, {
@@ -79,28 +79,28 @@ describe('a change of a CIB in which a later release has set what this one does 
     return result.ok ? [] : result.error.map(({ path, message }) => `${path}: ${message}`);
   };
 
-  test('is accepted where it leaves that alone', () => {
+  test('is accepted if it does not touch them', () => {
     expect(problems(before)).not.toEqual([]);
     expect(after({ tags: [{ id: 't', members: ['vip'] }] })).toEqual([]);
     expect(after({ resources: before.configuration.resources.toReversed() })).toEqual([]);
   });
 
-  test('is refused for what is wrong in itself', () => {
+  test('is rejected for its own problems', () => {
     expect(after({ tags: [{ id: 't', members: ['vip'], more: 1 }] })).toEqual([
       'configuration.tags[t]: must NOT have additional properties: more',
     ]);
     expect(after({ resources: [...before.configuration.resources, primitive('web')] })).toEqual([
-      'configuration.resources[web]: the id "web" is taken by resources[web]; ids are unique',
+      'configuration.resources[web]: the id "web" is already used by resources[web]; ids must be unique',
     ]);
   });
 
-  test('is refused with what is missing where it brings a clone of nothing', () => {
+  test('is rejected with the missing field if it adds a clone without a member', () => {
     const clone = { kind: 'clone', id: 'webs', meta: [], parameters: [] };
     expect(after({ resources: [...before.configuration.resources, clone] }).join()).toMatch(/resources\[webs].*member/);
   });
 });
 
-test('a cluster gets no 33rd member, whereas one that has more, or remote nodes, can be changed', () => {
+test('a 33rd member is rejected, but a cluster that already has more, or has remote nodes, can be changed', () => {
   const node = (id: string, more: object = {}) => ({ id, name: id, attributes: [], utilization: [], ...more });
   const nodes = (count: number, more: readonly object[] = []): Cib =>
     configured({ nodes: [...Array.from({ length: count }, (_, index) => node(`n${index + 1}`)), ...more] }) as Cib;
@@ -110,7 +110,7 @@ test('a cluster gets no 33rd member, whereas one that has more, or remote nodes,
     error: [
       {
         path: 'configuration.nodes[n33]',
-        message: 'a cluster has at most 32 nodes, and this makes 33',
+        message: 'a cluster has at most 32 nodes; this change would make 33',
         advice: 'add further machines as remote nodes',
       },
     ],

@@ -14,19 +14,19 @@ const plain = `<?xml version="1.0" encoding="UTF-8"?>
 </cib>
 `;
 
-/** As text, so that the order of attributes counts. */
+/** Compares serialized results, so that the order of attributes matters. */
 function expectSameAsFully(text: string): void {
   const root = parsePlain(text);
   if (root !== undefined) expect(JSON.stringify({ ok: true, value: root })).toBe(JSON.stringify(parseFully(text)));
 }
 
-test('what programs write is plain', () => {
+test('XML written by programs is handled by the plain parser', () => {
   expect(parsePlain(plain)?.children).toHaveLength(2);
   expect(parsePlain(plain)?.attributes['constructor']).toBeUndefined();
   expectSameAsFully(plain);
 });
 
-test('what nests too deep is left to the full parser', () => {
+test('XML that is nested too deeply is left to the full parser', () => {
   const nested = (depth: number): string => '<a>'.repeat(depth) + '</a>'.repeat(depth);
   expect(parsePlain(nested(MAX_XML_DEPTH))).toBeDefined();
   expectSameAsFully(nested(MAX_XML_DEPTH));
@@ -53,14 +53,14 @@ const insertions = ['', ...marks, ...spaces, ...forbidden, ...parts];
 const edited = (text: string, at: number, removed: number, inserted: string): string =>
   text.slice(0, at) + inserted + text.slice(at + removed);
 
-test('after any one slip a text is read as the full parser reads it, or left to it', () => {
+test('after any single edit, the plain parser agrees with the full parser or defers to it', () => {
   for (let at = 0; at <= plain.length; at += 1) {
     for (const inserted of insertions)
       for (const removed of [0, 1]) expectSameAsFully(edited(plain, at, removed, inserted));
   }
 });
 
-test('and after several', () => {
+test('the same holds after several edits', () => {
   const edit = fc.tuple(fc.nat(plain.length), fc.nat(12), fc.constantFrom(...insertions));
   fc.assert(
     fc.property(fc.array(edit, { minLength: 2, maxLength: 3 }), (edits) => {

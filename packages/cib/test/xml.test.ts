@@ -18,27 +18,27 @@ function imported(text: string): { cib: Cib; notes: readonly string[] } {
 const configuration = (inside: string, schema = 'pacemaker-3.9'): string =>
   `<cib validate-with="${schema}" admin_epoch="1" epoch="2" num_updates="3"><configuration>${inside}</configuration></cib>`;
 
-describe('import of XML', () => {
+describe('XML import', () => {
   test.each([
     ['broken', '<cib>\n  <configuration>\n</cib>', 3],
     ['an entity of its own', '<!DOCTYPE cib [<!ENTITY a "x">]>\n<cib>&a;</cib>', 2],
     ['another root', '\n<html/>', 2],
     ['a primitive without an id', configuration('<resources>\n<primitive class="ocf" type="x"/></resources>'), 2],
     ['an empty clone', configuration('<resources>\n\n<clone id="c"/></resources>'), 3],
-  ])('refuses a document with %s, and says in which line', (_, text, line) => {
+  ])('rejects a document with %s and reports the line', (_, text, line) => {
     const result = importCib(text);
     expect(result.ok).toBe(false);
     expect(result.ok ? undefined : result.error.line).toBe(line);
   });
 
-  test('refuses what is nested too deep, however deep', () => {
+  test('rejects excessive nesting at any depth', () => {
     for (const depth of [MAX_XML_DEPTH + 1, 200_000]) {
       const result = importCib(`${'<cib>'.repeat(depth)}${'</cib>'.repeat(depth)}`);
       expect(result.ok ? '' : result.error.message).toContain('nested more than');
     }
   });
 
-  test('tells what it does not know, with its line, and keeps the rest', () => {
+  test('reports unknown content with its line, and keeps the rest', () => {
     const { cib, notes } = imported(
       configuration(
         '<resources>\n<primitive id="a" class="ocf" provider="x" type="y" colour="red"><paint/></primitive></resources>',
@@ -47,11 +47,11 @@ describe('import of XML', () => {
     expect(cib.configuration.resources.map((resource) => resource.id)).toEqual(['a']);
     expect(notes).toEqual([
       '2: <primitive id="a"> attribute colour="red" is not known here',
-      '2: <paint> <paint> has no meaning inside <primitive>',
+      '2: <paint> <paint> is not allowed inside <primitive>',
     ]);
   });
 
-  test('leaves out a value that is none of the allowed ones, and says so', () => {
+  test('drops and reports an invalid value', () => {
     const { cib, notes } = imported(
       configuration(
         '<constraints><rsc_colocation id="c" rsc="a" with-rsc="b" score="much" influence="maybe"/></constraints>',
@@ -63,7 +63,7 @@ describe('import of XML', () => {
 });
 
 describe('upgrade of older schemas', () => {
-  test('a master is a promotable clone', () => {
+  test('a master becomes a promotable clone', () => {
     const { cib } = imported(
       configuration(
         '<resources><master id="m"><primitive id="p" class="ocf" provider="x" type="y"/></master></resources>',
@@ -76,7 +76,7 @@ describe('upgrade of older schemas', () => {
     });
   });
 
-  test('options with underscores get hyphens, and defaults leave the options', () => {
+  test('underscores in option names become hyphens, and defaults move to their own sections', () => {
     const { cib, notes } = imported(
       configuration(
         '<crm_config><cluster_property_set id="o"><nvpair id="o1" name="stonith_enabled" value="true"/>' +
@@ -91,7 +91,7 @@ describe('upgrade of older schemas', () => {
     expect(notes).toHaveLength(2);
   });
 
-  test('a default among the options has no effect where it had none in Pacemaker: since schema 3.0', () => {
+  test('a default among the cluster options has no effect from schema 3.0 onwards, as in Pacemaker', () => {
     const { cib, notes } = imported(
       configuration(
         '<crm_config><cluster_property_set id="o"><nvpair id="o2" name="default-resource-stickiness" value="5"/></cluster_property_set></crm_config>',
@@ -102,7 +102,7 @@ describe('upgrade of older schemas', () => {
     expect(notes[0]).toContain('set resource-stickiness in rsc_defaults');
   });
 
-  test('a user with permissions of its own gets a role', () => {
+  test('a user with direct permissions gets a role', () => {
     const { cib } = imported(
       configuration(
         '<acls><acl_user id="u"><read id="r" ref="web"/><write id="w" xpath="//x" attribute="y"/></acl_user></acls>',
@@ -139,8 +139,8 @@ describe('upgrade of older schemas', () => {
   });
 });
 
-describe('export to XML', () => {
-  test('text with every special character comes back the same', () => {
+describe('XML export', () => {
+  test('text with every special character survives a round trip', () => {
     const value = `<&>"' \t\n\r ä 🙂`;
     const { cib } = imported(configuration('<crm_config><cluster_property_set id="o"/></crm_config>'));
     const changed: Cib = {
@@ -150,7 +150,7 @@ describe('export to XML', () => {
     expect(imported(exportCib(changed)).cib.configuration.options[0]?.pairs[0]?.value).toBe(value);
   });
 
-  test('what was made without ids is written with ids', () => {
+  test('objects without ids are given ids', () => {
     const { cib } = imported(configuration('<resources/>'));
     const text = exportConfiguration({ ...cib.configuration, options: [{ pairs: [{ name: 'a', value: 'b' }] }] });
     expect(text).toContain('<nvpair id="cib-bootstrap-options-a" name="a" value="b"/>');
@@ -163,10 +163,10 @@ function* documents(folder: string): Generator<string> {
   }
 }
 
-describe.skipIf(!existsSync(shared))('export and import again (needs ../shared)', () => {
-  // Some seven hundred documents: seconds, on a busy machine.
+describe.skipIf(!existsSync(shared))('a round trip through XML (needs ../shared)', () => {
+  // About 700 documents, which take several seconds on a busy machine.
   test.each(['scheduler-suite/xml', 'cli-suite'])(
-    'gives the same CIB for every document of %s',
+    'preserves the CIB for every document in %s',
     { timeout: 60_000 },
     (folder) => {
       let count = 0;

@@ -1,10 +1,12 @@
 /**
- * Decides whether a user may do what was requested. A change is judged by the documents before and after it: every element
- * that appears, goes or differs must be writable, in both documents where it is in both, so that renaming gives no right.
+ * Checks a request against the user's ACL permissions. A change is checked by comparing the documents before and after
+ * it. Every element that is added, removed or modified must be writable, in both documents if it exists in both, so
+ * that renaming an element cannot grant access.
  *
- * Sections and the containers of values come and go by themselves, as in Pacemaker: who may write one meta attribute
- * of a resource may also write the first. Stricter than Pacemaker: what is removed must be writable down to the last
- * element inside, and a change of permissions needs write on all of them, whatever single ones point to.
+ * As in Pacemaker, sections and attribute set containers are created and removed implicitly: a user who may write a
+ * meta attribute of a resource may also add its first one. Two rules are stricter than Pacemaker's: removing an element
+ * requires write access to all its descendants, and changing any permission requires write access to the whole `acls`
+ * section.
  */
 import type { Cib } from '../model/cib.ts';
 import type { AclPermission, Configuration } from '../model/configuration.ts';
@@ -16,21 +18,21 @@ import { treeOf } from '../xml/export.ts';
 import type { Output } from '../xml/writer.ts';
 import { type AclUser, permissionsOf, type Right, type Rights, rightsIn, rolesOf } from './rights.ts';
 
-/** What a user wants to do. */
+/** The operation that a user requests. */
 export type AccessRequest =
-  /** Turn the CIB into this one. */
+  /** Replace the CIB with `after`. */
   | { readonly type: 'change'; readonly after: Cib }
-  /** Set or remove attributes that last until the node leaves. */
+  /** Set or remove transient node attributes. */
   | { readonly type: 'attributes'; readonly node: string; readonly names: readonly string[] }
-  /** Forget the history of a resource, or of all, on a node, or on all. */
+  /** Clear the operation history of one or all resources, on one or all nodes. */
   | { readonly type: 'cleanUp'; readonly resource?: string; readonly node?: string }
-  /** Something that is about no single part: it needs the right to all of the CIB. `what` completes "you may not …". */
+  /** An operation that requires a permission on the whole CIB. `what` completes the sentence "USER may not …". */
   | { readonly type: 'all'; readonly right: Right; readonly what: string };
 
 export interface Refusal {
-  /** What may not be done, in words, at most `refusedMax` of them. */
+  /** Descriptions of the denied operations, at most `refusedMax`. */
   readonly refused: readonly string[];
-  /** Roles of the configuration that the user does not have, each of which would allow all of it. */
+  /** Configured roles that the user does not have, any one of which would allow the whole request. */
   readonly roles: readonly string[];
 }
 
@@ -38,7 +40,7 @@ const refusedMax = 10;
 
 export const isAclEnabled = (configuration: Configuration): boolean => clusterOption(configuration, 'enable-acl');
 
-/** Undefined if it is allowed. */
+/** Returns undefined if the request is allowed. */
 export function checkAccess(cib: Cib, user: AclUser, accessRequest: AccessRequest): Refusal | undefined {
   const { acls } = cib.configuration;
   const held = rolesOf(acls, user);
@@ -51,12 +53,12 @@ export function checkAccess(cib: Cib, user: AclUser, accessRequest: AccessReques
   return { refused: refused.slice(0, refusedMax), roles };
 }
 
-/** The refusal as a sentence, with what would help. */
+/** Formats a refusal for the user, with the role that would allow the request. */
 export function refusalText({ user }: AclUser, { refused, roles }: Refusal): string {
   const [first] = roles;
   const help =
     first === undefined
-      ? 'no role of the configuration allows it'
+      ? 'no configured role allows it'
       : `the role ${roles.join(' or ')} would allow it: configure acl_target ${user} ${first}`;
   return `${user} may not ${refused.join(', nor ')}; ${help}`;
 }
@@ -80,8 +82,8 @@ function treesOf(cib: Cib, accessRequest: AccessRequest): Trees {
 }
 
 /**
- * Histories are most of a large CIB. One that the request leaves alone and that no permission can select has the rights of its
- * node's state, and decides nothing.
+ * Selects the histories that must be checked. Histories are most of a large CIB; one that the request does not touch
+ * and that no permission can select inherits the access of its node's status entry and cannot affect the result.
  */
 function judgedHistories(
   { configuration, status }: Cib,
@@ -100,7 +102,7 @@ function judgedHistories(
     ids.has(id) || ids.has(resourceIdOf(id)) || operations.some((record) => ids.has(record.id));
 }
 
-/** The names of all elements of histories begin with `lrm`; other steps that reach them name no element. */
+/** All history elements have names that start with `lrm`. Any other path that can reach them contains `*` or `..`. */
 const maySelectAnyHistory = ({ xpath, reference, objectType }: AclPermission): boolean =>
   /lrm|\*|\.\./.test(xpath ?? (reference === undefined ? (objectType ?? '*') : ''));
 
@@ -130,7 +132,7 @@ function refusedTo(
   }
 }
 
-/** Named after what operators call it: `target-role of meta_attributes of primitive web`. */
+/** Describes an element in operator terms: `target-role of meta_attributes of primitive web`. */
 function describe(chain: readonly Output[]): string {
   const inside = chain.length > 1 ? chain.slice(1) : chain;
   const named = inside.filter(({ attributes }) => Object.values(attributes).some((value) => value !== undefined));
@@ -141,7 +143,7 @@ function describe(chain: readonly Output[]): string {
   return words.join(' of ');
 }
 
-/** Containers that are there only for what is in them; besides the sections, which have no attributes. */
+/** Elements that exist only to hold their children. `sections` lists the others, which have no attributes. */
 const containers: ReadonlySet<string> = new Set([
   'cluster_property_set',
   'instance_attributes',
@@ -166,7 +168,10 @@ const hasOnly = ({ attributes, comments = [] }: Output, ...names: readonly strin
 const isScaffold = (element: Output): boolean =>
   sections.has(element.name) ? hasOnly(element) : containers.has(element.name) && hasOnly(element, 'id');
 
-/** Values that hold only for a while: who may write them for good may write them so. */
+/**
+ * Whether an element is an attribute set limited only by a date rule. A user who may set the values permanently may
+ * also set them temporarily.
+ */
 const isForAWhile = (element: Output): boolean =>
   (element.name === 'meta_attributes' || element.name === 'instance_attributes') &&
   hasOnly(element, 'id', 'score') &&
@@ -186,13 +191,13 @@ class Comparison {
     this.#refused = refused;
   }
 
-  /** `around` are the elements that hold these two, from the root. */
+  /** Compares two versions of an element. `around` lists their ancestors, starting at the root. */
   compare(before: Output, after: Output, around: readonly Output[]): void {
     const chain = [...around, before];
     const [old, present] = [keyed(before), keyed(after)];
     const kept = [...old.keys()].filter((key) => present.has(key));
     const isReordered = [...present.keys()].filter((key) => old.has(key)).some((key, index) => key !== kept[index]);
-    // The root's attributes are versions and the like, which every change moves.
+    // Ignore the root's attributes, such as the version, which every change modifies.
     const isOther = around.length > 0 && !isSame(before, after);
     const isTouched = isOther || isReordered || kept.length < old.size || kept.length < present.size;
     if (before.name === 'acls' && isDifferent(before, after) && !this.#mayWrite(before, after)) {
@@ -217,7 +222,7 @@ class Comparison {
     return this.#before.get(before)?.write === true && this.#after.get(after)?.write === true;
   }
 
-  /** All of an element that comes or goes. */
+  /** Checks an added or removed element and all its descendants. */
   #whole(element: Output, around: readonly Output[], rights: ReadonlyMap<Output, Rights>, verb: string): void {
     const chain = [...around, element];
     const isAcls = element.name === 'acls';
@@ -232,7 +237,7 @@ class Comparison {
   }
 }
 
-/** Children by what they are: name and id, or name and place among those without. */
+/** Indexes children by name and id or, for those without an id, by name and position. */
 function keyed({ children = [] }: Output): ReadonlyMap<string, Output> {
   const found = new Map<string, Output>();
   for (const child of children) {
@@ -251,7 +256,7 @@ const isSame = (a: Output, b: Output): boolean =>
 
 const isDifferent = (a: Output, b: Output): boolean => JSON.stringify(a) !== JSON.stringify(b);
 
-/** The document with values of those names on a node, for the sake of the question who may write them. */
+/** Adds transient attributes with these names to a node, so that write access to them can be checked. */
 function withAttributes(root: Output, node: string, names: readonly string[]): Output {
   const set: Output = {
     name: 'transient_attributes',
@@ -304,7 +309,7 @@ function refusedCleanUp(
   return [...new Set(refused.map(({ attributes }) => `clean up ${attributes['id'] ?? ''}`))];
 }
 
-/** The id itself, and those of what is inside the resource that has it. */
+/** The id of a resource and the ids of all resources inside it. */
 function idsWithin(resources: readonly Resource[], id: string): ReadonlySet<string> {
   const found = new Set([id]);
   const visit = (resource: Resource, isInside: boolean): void => {

@@ -1,16 +1,16 @@
 /**
- * Which values are secrets, and how they are removed. Data is masked by its structure before it is printed, so quoting and
- * escaping cannot hide a secret from the mask. Free text, such as an agent's output, is searched for the values found that way.
+ * Identifies and masks secrets. Structured data is masked before it is printed, so quoting and escaping cannot hide a
+ * secret from the mask. Free text, such as an agent's output, is searched for the values found in the structured data.
  */
 import { escapeXml } from '../xml/writer.ts';
 
-/** What is shown in place of a secret. */
+/** The text that replaces a secret. */
 export const hidden = '******';
 
-/** Source of a case-insensitive pattern: names that are recognized even in free text. */
+/** Source of a case-insensitive pattern for secret names that are recognized even in free text. */
 export const secretNamePattern = String.raw`[\w.-]*(?:(?:passw|passphrase|passcode|pwd|secret|token|community|private_?key|api_?key|access_?key|credential|authorization)[\w-]*|(?<!by|com|sur)pass|bindpw|psk|masterauth)`;
 
-/** `…key` is too common in free text, but a parameter of that name usually holds one. */
+/** Names ending in `key` are too common in free text, but a parameter with such a name usually holds a secret. */
 const secretName = new RegExp(`^(?:${secretNamePattern}|[\\w.-]+key|(?:.*[_.-])?(?:pass|pw|pin)(?:[_.-].*)?)$`, 'i');
 
 export const isSecretName = (name: string): boolean => secretName.test(name);
@@ -21,7 +21,10 @@ const option = /(?<![\w.-])([\w.-]+=)([^\s,;&]+)/g;
 
 type Replace = (secret: string) => string;
 
-/** The value of a parameter or attribute with its secrets replaced. `lrm://` only says that the secret is kept on the node. */
+/**
+ * Masks the secrets in a parameter or attribute value. `lrm://` is not masked, because it only refers to a secret
+ * stored on the node.
+ */
 export function maskValue(name: string, value: string, replace: Replace = () => hidden): string {
   if (value === '' || value.startsWith('lrm://')) return value;
   if (isSecretName(name)) return replace(value);
@@ -32,7 +35,7 @@ export function maskValue(name: string, value: string, replace: Replace = () => 
     );
 }
 
-/** Whoever knows the URL of a webhook can post to it. */
+/** Masks a webhook URL entirely, because anyone who knows it can post to it. */
 function maskRecipient(recipient: unknown, replace: Replace): unknown {
   if (!isRecord(recipient) || typeof recipient['value'] !== 'string') return recipient;
   const { value } = recipient;
@@ -42,7 +45,7 @@ function maskRecipient(recipient: unknown, replace: Replace): unknown {
 const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null;
 
-/** A CIB, or any part of one, with the secrets in its name-value pairs and alert recipients replaced. */
+/** Masks the secrets in the name-value pairs and alert recipients of a CIB or any part of one. */
 export function maskSecrets<T>(data: T, replace: Replace = () => hidden): T {
   if (Array.isArray(data)) return data.map((element: unknown) => maskSecrets(element, replace)) as T;
   if (!isRecord(data)) return data;
@@ -67,17 +70,20 @@ export function secretsIn(data: unknown): readonly string[] {
   return [...found];
 }
 
-/** The secrets among an agent's parameters. `isPrivate`: what its metadata or the configuration marks as one. */
+/**
+ * The secret values among an agent's parameters. `isPrivate` selects the parameters that the agent's metadata or the
+ * configuration marks as private.
+ */
 export const secretParameters = (
   parameters: Readonly<Record<string, string>>,
   isPrivate: (name: string) => boolean = () => false,
 ): readonly string[] =>
   Object.entries(parameters).flatMap(([name, value]) => (isPrivate(name) ? [value] : secretsIn({ name, value })));
 
-/** Shorter values occur in too many words. */
+/** Minimum length of a secret that is searched for in free text. Shorter values would match too many words. */
 const searchedLengthMin = 4;
 
-/** Replaces known secrets in free text, also where they are escaped for JSON, XML or a URL. */
+/** Masks known secrets in free text, including their JSON-, XML- and URL-escaped forms. */
 export function withoutValues(text: string, secrets: readonly string[]): string {
   const inJson = (value: string): string => JSON.stringify(value).slice(1, -1);
   const forms = secrets

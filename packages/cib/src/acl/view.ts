@@ -1,8 +1,9 @@
 /**
- * The CIB as a user may see it: what the user may not read is left out. An object that may not be read, but contains
- * something that may, is shown with kind, id, agent, and that part alone.
+ * Filters the CIB down to what a user may read. An unreadable object that contains something readable is shown with
+ * only its kind, id, agent and that part.
  *
- * A part that has no id of its own cannot be told apart from its neighbours; it is shown only if all of its object is.
+ * A part without its own id cannot be distinguished from its siblings, so it is shown only if its whole object is
+ * readable.
  */
 import type { AttributeSet } from '../model/attributes.ts';
 import type { Cib } from '../model/cib.ts';
@@ -13,7 +14,7 @@ import { treeOf } from '../xml/export.ts';
 import type { Output } from '../xml/writer.ts';
 import { type AclUser, mentions, permissionsOf, type Rights, rightsIn, rolesOf } from './rights.ts';
 
-/** `acls` are those in force, which are not those of an earlier configuration that is looked at. */
+/** Pass the current `acls` when filtering an earlier configuration, whose own ACLs no longer apply. */
 export function readableCib(cib: Cib, user: AclUser, acls = cib.configuration.acls): Cib {
   const root = treeOf(cib);
   const rights = rightsIn(root, permissionsOf(acls, rolesOf(acls, user)));
@@ -37,7 +38,7 @@ class View {
   readonly #rights: ReadonlyMap<Output, Rights>;
   readonly #configuration: Output | undefined;
   readonly #status: Output | undefined;
-  /** Elements of the configuration by their id; where an id is there twice both must be readable. */
+  /** Configuration elements by id. If an id is duplicated, all its elements must be readable. */
   readonly #byId = new Map<string, Output[]>();
 
   constructor(root: Output, rights: ReadonlyMap<Output, Rights>) {
@@ -134,7 +135,7 @@ class View {
   readonly #isWhole = (id: string | undefined): boolean => this.#test(id, (element) => this.#isAllReadable(element));
   readonly #holds = (id: string | undefined): boolean => this.#test(id, (element) => this.#hasReadable(element));
 
-  /** Objects that are shown as a whole or not at all. */
+  /** Filters objects that are shown either completely or not at all. */
   #wholes<T extends { readonly id: string }>(objects: readonly T[]): readonly T[] {
     return objects.filter(({ id }) => this.#isWhole(id));
   }

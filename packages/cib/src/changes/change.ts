@@ -1,11 +1,11 @@
 /**
- * A change of the CIB as data: it can be sent, reviewed, applied, taken back, and tried on a newer CIB.
+ * A change to the CIB as data, which can be sent, reviewed, applied, undone, and retried on a newer CIB.
  *
- * Each edit carries what it found and what it leaves. Applying checks the first, so two operators who change the same
- * thing meet a conflict with both values named, while changes of different things merge. Elements of lists are found
- * by their id, never by their place: another change may have added one above.
+ * Each edit records the value before and after it. Applying an edit checks the old value, so two operators who change
+ * the same thing get a conflict that shows both values, while changes to different things merge. List elements are
+ * addressed by id, never by index, because another change may have inserted an element before them.
  *
- * Rejected: JSON Patch (RFC 6902). It addresses list elements by index and cannot be taken back without a copy.
+ * JSON Patch (RFC 6902) was rejected because it addresses list elements by index and cannot be undone without a copy.
  */
 import { fail, ok, type Result } from '@systole/kernel';
 import type { Cib } from '../model/cib.ts';
@@ -13,32 +13,32 @@ import { afterConfigurationChange, afterStatusChange, type CibVersion } from '..
 
 export type Json = string | number | boolean | readonly Json[] | { readonly [key: string]: Json };
 
-/** From the CIB's root: a field's name, or an element of a list by its id. */
+/** A path from the CIB's root. Each step is a field name or the id of a list element. */
 export type Path = readonly (string | { readonly id: string })[];
 
 export type Edit =
-  /** A field gets, changes or (without `after`) loses its value. */
+  /** Adds or changes a field or, without `after`, removes it. */
   | { readonly type: 'set'; readonly path: Path; readonly before?: Json; readonly after?: Json }
-  /** An element joins the list at `path`, behind the element with the id `behind`, or at the front. */
+  /** Inserts an element into the list at `path`, after the element with the id `behind` or else at the front. */
   | { readonly type: 'insert'; readonly path: Path; readonly behind?: string; readonly value: Json }
-  /** An element leaves the list at `path`; `behind` tells where it stood. */
+  /** Removes an element from the list at `path`. `behind` records its predecessor, for undoing the removal. */
   | { readonly type: 'remove'; readonly path: Path; readonly behind?: string; readonly value: Json };
 
 export interface Change {
-  /** The version it was made from. */
+  /** The CIB version that the change was made against. */
   readonly base: CibVersion;
-  /** In the order in which they apply. */
+  /** The edits, in the order in which they are applied. */
   readonly edits: readonly Edit[];
 }
 
-/** Why an edit does not fit: somewhere it expected another value than it found. */
+/** An edit that cannot be applied, because the value at `path` is not the expected one. */
 export interface Conflict {
   readonly path: string;
   readonly expected: Json | undefined;
   readonly found: Json | undefined;
 }
 
-/** What leads from `before` to `after`, versions and header aside. Equal parts that are shared are not looked into. */
+/** The change from `before` to `after`, ignoring the version and header. Subtrees shared by reference are skipped. */
 export function diff(before: Cib, after: Cib): Change {
   const edits: Edit[] = [];
   for (const section of ['configuration', 'status'] as const) {
@@ -47,14 +47,14 @@ export function diff(before: Cib, after: Cib): Change {
   return { base: before.version, edits };
 }
 
-/** The change that takes `change` back. `base` is the version that applying `change` led to. */
+/** The change that undoes `change`. `base` is the version that resulted from applying `change`. */
 export function invertChange(change: Change, base: CibVersion): Change {
   return { base, edits: change.edits.toReversed().map(invertEdit) };
 }
 
 /**
- * Applies all edits or none. The version is not compared: an edit fits if what it expects is still there. The new
- * version has a higher epoch if the configuration changed, else a higher update count.
+ * Applies all edits atomically. Versions are not compared: an edit applies if its expected value is still present. The
+ * epoch is incremented if the configuration changed, and the update count otherwise.
  */
 export function applyChange(cib: Cib, change: Change): Result<Cib, readonly Conflict[]> {
   if (change.edits.length === 0) return ok(cib);
@@ -73,14 +73,14 @@ export function applyChange(cib: Cib, change: Change): Result<Cib, readonly Conf
 export const touchesConfiguration = (change: Change): boolean =>
   change.edits.some((edit) => edit.path[0] === 'configuration');
 
-/** `configuration.resources[web].meta`, as shown to people. */
+/** Formats a path for messages: `configuration.resources[web].meta`. */
 export const formatPath = (path: Path): string =>
   path
     .map((part) => (typeof part === 'string' ? part : `[${part.id}]`))
     .join('.')
     .replaceAll('.[', '[');
 
-// The model is plain JSON by construction; its interfaces only lack the index signature that would say so.
+// The model is plain JSON; its interfaces only lack the index signature that the type checker needs.
 const toJson = (value: unknown): Json => value as Json;
 
 function invertEdit(edit: Edit): Edit {
@@ -118,8 +118,8 @@ function compare(path: Path, before: Json | undefined, after: Json | undefined, 
 }
 
 /**
- * An agent's class, provider and type are one value: two operators who each choose another agent would else get one that neither
- * of them named.
+ * An agent's class, provider and type are compared as one value. Otherwise two concurrent changes of the agent could
+ * merge into one that neither operator chose.
  */
 const isWhole = (path: Path): boolean => path[0] === 'configuration' && path.at(-1) === 'agent';
 
@@ -128,7 +128,10 @@ interface ListsById {
   readonly after: ReadonlyMap<string, Json>;
 }
 
-/** The elements of both lists by id, if all have one of their own and those in both stand in the same order. */
+/**
+ * Indexes both lists by id. Returns undefined unless all elements have unique ids and the common ones are in the same
+ * order.
+ */
 function bothIds(before: Json | undefined, after: Json | undefined): ListsById | undefined {
   if (!Array.isArray(before) || !Array.isArray(after)) return undefined;
   const [left, right] = [byId(before as readonly Json[]), byId(after as readonly Json[])];
@@ -148,7 +151,7 @@ function byId(list: readonly Json[]): ReadonlyMap<string, Json> | undefined {
   return elements;
 }
 
-/** Removes from the end and inserts from the front, so that `behind` always names an element that is there. */
+/** Removes from the end and inserts from the front, so that `behind` always names an existing element. */
 function compareLists(path: Path, lists: ListsById, edits: Edit[]): void {
   const idsBefore = [...lists.before.keys()];
   for (const [index, id] of [...idsBefore.entries()].toReversed()) {
@@ -167,7 +170,7 @@ function compareLists(path: Path, lists: ListsById, edits: Edit[]): void {
 
 const behind = (id: string | undefined): { readonly behind?: string } => (id === undefined ? {} : { behind: id });
 
-/** `depth` counts the steps of the path already taken; what is not on the path is shared with the old document. */
+/** `depth` is the number of path steps already followed. Everything off the path is shared with the old document. */
 function applyEdit(node: Json | undefined, edit: Edit, depth: number): Result<Json, Conflict> {
   const part = edit.path[depth];
   if (part === undefined) return edit.type === 'set' ? set(node, edit) : applyToList(node, edit);
@@ -208,7 +211,7 @@ function applyToList(node: Json | undefined, edit: Exclude<Edit, { type: 'set' }
     return ok(elements.toSpliced(index, 1));
   }
   if (index >= 0) return fail(conflict(edit, undefined, elements[index]));
-  // The element it stood behind may be gone by now; then the end is as good a place as any.
+  // If the predecessor has since been removed, append the element.
   const before = edit.behind === undefined ? -1 : elements.findIndex((element) => idOf(element) === edit.behind);
   const place = edit.behind !== undefined && before < 0 ? elements.length : before + 1;
   return ok(elements.toSpliced(place, 0, edit.value));
@@ -227,7 +230,7 @@ function idOf(value: Json | undefined): string | undefined {
   return typeof id === 'string' ? id : undefined;
 }
 
-/** Deep equality; the order of an object's fields does not count, that of a list's elements does. */
+/** Deep equality. The order of list elements matters; the order of object fields does not. */
 export function isEqual(a: Json | undefined, b: Json | undefined): boolean {
   if (a === b) return true;
   if (Array.isArray(a) && Array.isArray(b)) {

@@ -1,10 +1,12 @@
-/** Fingerprints: of a CIB, to see whether two members hold the same; of parameters, to see whether they changed. */
+/** Hash functions: the CIB digest, for checking that two members have the same copy, and MD5 for parameter digests. */
 import { createHash, hash } from 'node:crypto';
 import { byCodeUnit } from '@systole/kernel';
 import type { Json } from './change.ts';
 import type { Cib } from '../model/cib.ts';
 
-/** SHA-256 of version, configuration and status, 16 hexadecimal digits of it. The order of fields does not count. */
+/**
+ * The first 16 hexadecimal digits of the SHA-256 of the version, configuration and status. Independent of field order.
+ */
 export function cibDigest(cib: Cib): string {
   const content = { version: cib.version, configuration: cib.configuration, status: cib.status };
   return createHash('sha256')
@@ -13,10 +15,13 @@ export function cibDigest(cib: Cib): string {
     .slice(0, 16);
 }
 
-/** MD5 as 32 hexadecimal digits: Pacemaker's digests of parameters use it, and nothing secret depends on it. */
+/** MD5 as 32 hexadecimal digits. Pacemaker's parameter digests use it; no security property depends on it. */
 export const md5 = (text: string): string => hash('md5', text);
 
-/** JSON with the fields of every object sorted. By hand: a replacer that copies every object takes three times as long. */
+/**
+ * JSON with sorted object fields. Written out because a `JSON.stringify` replacer that copies each object is three
+ * times slower.
+ */
 function canonical(value: Json): string {
   if (typeof value !== 'object' || value === null) return JSON.stringify(value);
   if (isList(value)) return `[${value.map((element) => canonical(element)).join(',')}]`;

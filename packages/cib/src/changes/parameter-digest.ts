@@ -1,14 +1,15 @@
 /**
- * Fingerprints of an operation's parameters, by which the policy engine sees that a running service was started with
- * others. They are Pacemaker's, to the byte, so that an imported status compares: an XML element `parameters` with the
- * parameters as attributes sorted by name, a blank before it and a newline after, in MD5.
+ * Digests of an operation's parameters, which the policy engine uses to detect that a running resource's parameters
+ * have changed. They match Pacemaker's byte for byte, so that an imported status can be compared. A digest is the MD5
+ * of an XML element `parameters` with the parameters as attributes sorted by name, preceded by a space and followed by
+ * a newline.
  *
- * Semantics: Pacemaker's lib/common/digest.c (v1 digests), lib/pengine/pe_digest.c.
+ * Semantics: Pacemaker's lib/common/digest.c (v1 digests) and lib/pengine/pe_digest.c.
  */
 import { byCodeUnit } from '@systole/kernel';
 import { md5 } from './digest.ts';
 
-/** Parameters that say where and for whom an operation runs, not how: their change needs nothing. */
+/** Parameters that identify the node or the operation rather than configure it. They are excluded from digests. */
 const notConfiguration: ReadonlySet<string> = new Set([
   'id',
   'crm_feature_set',
@@ -26,20 +27,20 @@ const special = /[<>&"\u0000-\u001f\u007f]/g;
 const escaped = (character: string): string =>
   escapes[character] ?? `&#x${character.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')};`;
 
-/** Looking is much quicker than replacing nothing. */
+/** Searching first is much faster than a replacement that matches nothing. */
 const escapeAttribute = (value: string): string =>
   value.search(special) === -1 ? value : value.replace(special, escaped);
 
 const fewNames = 16;
 
-/** MD5 over the given pairs as they are, in the order of their names; no pairs give the digest of an empty element. */
+/** The digest of the given pairs, unfiltered and sorted by name. No pairs give the digest of an empty element. */
 export function digestOfPairs(pairs: ReadonlyMap<string, string>): string {
   let attributes = '';
   for (const name of sortedNames(pairs)) attributes += ` ${name}="${escapeAttribute(pairs.get(name) ?? '')}"`;
   return md5(` <parameters${attributes}/>\n`);
 }
 
-/** By insertion: there are few, and the built-in sort begins by making a kilobyte of room. */
+/** Uses insertion sort for short lists, because the built-in sort allocates a kilobyte of scratch space. */
 function sortedNames(pairs: ReadonlyMap<string, string>): readonly string[] {
   if (pairs.size > fewNames) return [...pairs.keys()].toSorted(byCodeUnit);
   const names: string[] = [];
@@ -54,7 +55,7 @@ function sortedNames(pairs: ReadonlyMap<string, string>): readonly string[] {
 export const digestOf = (parameters: Readonly<Record<string, string>>): string =>
   digestOfPairs(new Map(Object.entries(parameters)));
 
-/** `op-digest`: all configured parameters; a recurring operation's timeout counts, as `CRM_meta_timeout`. */
+/** `op-digest`: all configured parameters, plus a recurring operation's timeout as `CRM_meta_timeout`. */
 export function operationDigest(
   parameters: Readonly<Record<string, string>>,
   recurring?: { readonly timeoutMs: number },
@@ -65,7 +66,7 @@ export function operationDigest(
   });
 }
 
-/** The digest of some of the configured parameters: those whose change needs a restart, or those that are no secret. */
+/** The digest of the configured parameters except `leftOut`. Used for the restart digest and the secure digest. */
 export function digestWithout(parameters: Readonly<Record<string, string>>, leftOut: ReadonlySet<string>): string {
   return digestOf(Object.fromEntries(Object.entries(configured(parameters)).filter(([name]) => !leftOut.has(name))));
 }

@@ -1,6 +1,7 @@
 /**
- * This node's copy of the CIB. All members apply the same changes in the same order, so all copies stay the same; a
- * node that was away takes a whole copy from one that was not. No I/O: the owner saves and sends.
+ * This node's copy of the CIB, with its recent configuration history. All members apply the same changes in the same
+ * order, so their copies stay identical; a node that rejoins installs a full copy from a member. This class does no
+ * I/O: its owner saves and sends the state.
  */
 import { fail, ok, type Epoch, type Result } from '@systole/kernel';
 import { applyChange, type Change, type Conflict, diff, invertChange, touchesConfiguration } from './change.ts';
@@ -10,21 +11,21 @@ import type { Cib } from '../model/cib.ts';
 import type { Configuration } from '../model/configuration.ts';
 import { compareVersions, type CibVersion, formatVersion } from '../model/version.ts';
 
-/** So many earlier configurations can be returned to. */
+/** Number of earlier configurations that can be restored. */
 export const earlierConfigurationsMax = 100;
 
-/** Who changed the configuration, when, and how to take it back. */
+/** A history entry: who changed the configuration, when, and the change that undoes it. */
 export interface ConfigurationRecord {
-  /** The version that the change led to. */
+  /** The version that resulted from the change. */
   readonly version: CibVersion;
   readonly at: Epoch;
   readonly user: string;
-  /** The command that was given, if one was. */
+  /** The command that made the change, if any. */
   readonly command?: string;
   readonly inverse: Change;
 }
 
-/** Everything of a replica that must survive. */
+/** The part of a replica that must be persisted. */
 export interface ReplicaState {
   readonly cib: Cib;
   /** Oldest first. */
@@ -32,8 +33,8 @@ export interface ReplicaState {
 }
 
 /**
- * Changes of `ours` that `theirs` has never had, oldest first, apart from those of `except`. Both may have gone on for a while
- * without the other.
+ * The changes in `ours` that `theirs` has never had, oldest first, excluding those made by the user `except`. The two
+ * replicas may have diverged.
  */
 export function changesMissingIn(
   theirs: ReplicaState,
@@ -42,7 +43,8 @@ export function changesMissingIn(
 ): readonly ConfigurationRecord[] {
   const textOf = (record: ConfigurationRecord): string => JSON.stringify(record);
   const known = new Set(theirs.records.map(textOf));
-  // What is older than their oldest record cannot be compared; a change that both made before they parted is there.
+  // If their history is full, changes older than its first record cannot be compared, so assume that both sides have
+  // them.
   const kept = theirs.records.length < earlierConfigurationsMax ? 0 : (theirs.records[0]?.version.epoch ?? 0);
   return ours.records.filter(
     (record) => record.user !== except && record.version.epoch >= kept && !known.has(textOf(record)),
@@ -70,12 +72,12 @@ export class Replica {
     return this.#state;
   }
 
-  /** Equal on two members exactly if their copies are. */
+  /** Equal on two members if and only if their copies are equal. */
   digest(): string {
     return cibDigest(this.cib);
   }
 
-  /** Applies a change in its turn. Fails, and changes nothing, where an edit meets something else than it expects. */
+  /** Applies the next change. If any edit conflicts, fails and changes nothing. */
   accept(change: Change, author: Author): Result<Cib, readonly Conflict[]> {
     const applied = applyChange(this.cib, change);
     if (!applied.ok) return applied;
@@ -90,21 +92,21 @@ export class Replica {
   }
 
   /**
-   * Takes over a whole copy. An older one than ours is refused unless `force` says that the quorate partition has
-   * decided for it: ours then was never acknowledged.
+   * Installs a full copy. An older copy is rejected unless `force` is set, which means that the quorate partition has
+   * chosen it and the local changes were never acknowledged.
    */
   install(state: ReplicaState, options: { readonly force: boolean }): Result<Cib, string> {
     const [theirs, ours] = [state.cib.version, this.cib.version];
     if (compareVersions(theirs, ours) < 0 && !options.force) {
-      return fail(`the offered CIB ${formatVersion(theirs)} is older than ours, ${formatVersion(ours)}`);
+      return fail(`the offered CIB ${formatVersion(theirs)} is older than the local one, ${formatVersion(ours)}`);
     }
     this.#state = state;
     return ok(state.cib);
   }
 
   /**
-   * Takes another configuration into the history without putting it in force: as a change to it, and one back. Fails where
-   * that is not possible, and changes nothing.
+   * Saves another configuration in the history without activating it, as a change to it followed by a change back. If
+   * that fails, nothing is changed.
    */
   keep(configuration: Configuration, to: Author, back: Author): Result<Cib, readonly Conflict[]> {
     const before = this.#state;
@@ -116,28 +118,28 @@ export class Replica {
     return returned;
   }
 
-  /** The change that leads from the present configuration back to the one that was in force at `epoch`. */
+  /** The change that rolls the current configuration back to the one at `epoch`. */
   changeBackTo(epoch: number): Result<Change, string> {
     const earlier = this.configurationAt(epoch);
     if (!earlier.ok) return earlier;
     return ok(diff(this.cib, { ...this.cib, configuration: earlier.value }));
   }
 
-  /** The configuration that was in force at `epoch`; fails if it is the future or too long ago. */
+  /** The configuration at `epoch`. Fails if that epoch is in the future or is no longer in the history. */
   configurationAt(epoch: number): Result<Configuration, string> {
     const present = this.cib.version.epoch;
-    if (epoch > present) return fail(`configuration ${epoch} is not there yet; the present one is ${present}`);
+    if (epoch > present) return fail(`configuration ${epoch} does not exist yet; the current one is ${present}`);
     let cib = this.cib;
     for (const record of this.#state.records.toReversed()) {
       if (record.version.epoch <= epoch) break;
       const undone = applyChange(cib, record.inverse);
       if (!undone.ok)
-        return fail(`configuration ${record.version.epoch} cannot be taken back: its record does not fit`);
+        return fail(`configuration ${record.version.epoch} cannot be rolled back: its history record does not apply`);
       cib = { ...undone.value, version: record.inverse.base };
     }
     const oldest = this.#state.records[0];
     if (epoch < present && (oldest === undefined || epoch < oldest.version.epoch - 1)) {
-      return fail(`configuration ${epoch} is no longer kept; the last ${this.#state.records.length} changes are`);
+      return fail(`configuration ${epoch} is no longer kept; the history has only the last ${this.#state.records.length} changes`);
     }
     return ok(cib.configuration);
   }

@@ -1,7 +1,6 @@
 /**
- * Nodes that are no members of the cluster, as the configuration names them: remote nodes (each `ocf:pacemaker:remote`
- * primitive is one), guest nodes (the meta attribute `remote-node` of a virtual machine), and containers of bundles that
- * have a primitive inside.
+ * The non-member nodes that a configuration defines: remote nodes (one per `ocf:pacemaker:remote` primitive), guest
+ * nodes (the `remote-node` meta attribute of a virtual machine), and the containers of bundles that have a primitive.
  */
 import type { AttributeSet } from '../model/attributes.ts';
 import type { Configuration } from '../model/configuration.ts';
@@ -13,13 +12,13 @@ export type ConnectionKind = 'remote' | 'guest' | 'bundle';
 
 export interface ConnectedNode {
   readonly kind: ConnectionKind;
-  /** The node's name; a bundle's, for all of its containers. */
+  /** The node's name or, for a bundle, the bundle's id, which represents all its containers. */
   readonly name: string;
-  /** What the connection belongs to: itself, the virtual machine, the bundle. */
+  /** The resource that defines the node: the connection itself, the virtual machine or the bundle. */
   readonly resource: string;
 }
 
-/** In any case. Asked of every history of every node, of which few have even the length. */
+/** Case-insensitive comparison. It runs for every history on every node, so the length is checked first. */
 const spells = (text: string | undefined, word: string): boolean =>
   text?.length === word.length && text.toLowerCase() === word;
 
@@ -31,21 +30,26 @@ export interface RemoteAddress {
   readonly port: number;
 }
 
-/** Where `systole-remote` listens unless its file says otherwise. */
+/** The default port of `systole-remote`. */
 export const remotePort = 5417;
 
-/** The executor in a replica of a bundle has no address in the network: its host reaches it by a Unix socket. */
+/** The executor in a bundle replica has no network address; its host reaches it through a Unix socket. */
 export const replicaAddress: RemoteAddress = { server: 'replica', port: 0 };
 
 export const isReplicaAddress = ({ port }: RemoteAddress): boolean => port === replicaAddress.port;
 
-/** The meta attribute by which operations of a replica's container and connection name its node. */
+/** The meta attribute that passes a replica's node name to the operations of its container and connection. */
 export const replicaMeta = 'systole_replica';
 
-/** Remote nodes, guest nodes and replicas together: each is a node in every decision, and a link of some member. */
+/**
+ * Maximum number of remote nodes, guest nodes and replicas together. Each adds a node to every decision and a
+ * connection to a member.
+ */
 export const connectedNodesMax = 1000;
 
-/** Where a remote node's executor listens, by the parameters of its connection, which is called as the node is. */
+/**
+ * The address of a remote node's executor, from the parameters of its connection. The host defaults to the node name.
+ */
 export function remoteAddress(node: string, parameters: Readonly<Record<string, string>>): RemoteAddress {
   const port = Number(parameters['port']);
   return {
@@ -54,13 +58,13 @@ export function remoteAddress(node: string, parameters: Readonly<Record<string, 
   };
 }
 
-/** What sets say outright; rules, templates and references are resolved by a plan alone. */
+/** The literal values in attribute sets. Rules, templates and references are resolved only by the policy engine. */
 const written = (sets: readonly AttributeSet[]): Readonly<Record<string, string>> =>
   Object.fromEntries(sets.flatMap(({ pairs }) => pairs.map(({ name = '', value = '' }) => [name, value])));
 
 export const writtenParameters = ({ parameters }: Primitive): Readonly<Record<string, string>> => written(parameters);
 
-/** Remote nodes whose address the configuration says outright: without a template or a rule, which only a plan resolves. */
+/** The remote nodes whose address is configured literally, without a template, rule or reference. */
 export const configuredRemotes = ({ resources }: Configuration): ReadonlyMap<string, RemoteAddress> =>
   new Map(
     allPrimitives(resources).flatMap((primitive) => {
@@ -71,7 +75,7 @@ export const configuredRemotes = ({ resources }: Configuration): ReadonlyMap<str
     }),
   );
 
-/** Where a guest node's executor listens, by the meta attributes of its machine; `node` is its name. */
+/** The address of the executor on the guest `node`, from the meta attributes of its virtual machine. */
 export function guestAddress(node: string, { meta }: Primitive): RemoteAddress {
   const { 'remote-addr': server, 'remote-port': port = '' } = written(meta);
   return remoteAddress(node, { port, ...(server === undefined ? {} : { server }) });
@@ -88,11 +92,14 @@ export function connectedNodes({ resources }: Configuration): readonly Connected
 
 export interface ReplicaNames {
   readonly node: string;
-  /** The resource that runs its container. */
+  /** The resource that runs the replica's container. */
   readonly container: string;
 }
 
-/** The replicas of a bundle that are nodes; of too many, one more than a cluster may have. */
+/**
+ * The replicas of a bundle that are nodes. The count is capped at one more than `connectedNodesMax`, enough to detect
+ * an excess.
+ */
 export function replicaNames({ id, containerType, container, primitive }: Bundle): readonly ReplicaNames[] {
   if (primitive === undefined) return [];
   const { replicas, masters, 'promoted-max': promoted = masters } = container;
@@ -103,7 +110,7 @@ export function replicaNames({ id, containerType, container, primitive }: Bundle
   }));
 }
 
-/** As `connectedNodes`, with each replica and its container in the place of a bundle. */
+/** Like `connectedNodes`, but lists each replica with its container instead of the bundle. */
 export const nodesOutside = ({ resources }: Configuration): readonly ConnectedNode[] => [
   ...allPrimitives(resources).flatMap(connectedBy),
   ...resources
@@ -117,7 +124,7 @@ function connectedBy({ id, agent, meta }: Primitive): readonly ConnectedNode[] {
   return guest === undefined || guest === '' ? [] : [{ kind: 'guest', name: guest, resource: id }];
 }
 
-/** Resources that a constraint wants on the node, by its name; whether a rule holds now does not count. */
+/** The resources that a location constraint prefers on the named node. Rules are not evaluated. */
 export function resourcesPreferring({ constraints, tags }: Configuration, node: string): readonly string[] {
   const isNode = (name: string | undefined): boolean => name?.toLowerCase() === node.toLowerCase();
   const wanted = constraints.flatMap((constraint): readonly string[] => {

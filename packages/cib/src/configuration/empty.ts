@@ -1,4 +1,4 @@
-/** The CIB of a cluster that has not been configured yet. */
+/** The configuration and CIB of a cluster that has not been configured yet. */
 import type { Cib } from '../model/cib.ts';
 import type { Configuration } from '../model/configuration.ts';
 
@@ -15,7 +15,7 @@ export const emptyConfiguration: Configuration = {
   alerts: [],
 };
 
-/** Older than every other: a node that has it takes that of any other. */
+/** Older than any other CIB, so a node that has it adopts any other node's copy. */
 export const emptyCib: Cib = {
   version: { adminEpoch: 0, epoch: 0, updates: 0 },
   header: {},

@@ -1,7 +1,7 @@
 /**
- * What a DC adds to the configuration when it asks the policy engine: facts about the cluster that Pacemaker's controller
- * keeps in the configuration itself, and what this release can carry out. They are in what is kept of a decision, and
- * belong into no configuration.
+ * *Facts* are options that the DC adds to the configuration before it runs the policy engine: cluster properties that
+ * Pacemaker's controller stores in the configuration itself, and the features that this release supports. They appear
+ * in stored policy engine inputs, but never in the cluster's configuration.
  */
 import type { Cib } from '../model/cib.ts';
 import type { Configuration } from '../model/configuration.ts';
@@ -17,7 +17,7 @@ export function withFact(configuration: Configuration, name: string, value: stri
   return { ...configuration, options: [...withoutFacts(configuration).options, facts] };
 }
 
-/** Only what a DC has added: a configuration cannot say it. */
+/** Reads a fact added by the DC. An ordinary option with the same name is ignored. */
 export const factOf = ({ options }: Configuration, name: string): string | undefined =>
   options.find(({ id }) => id === factsId)?.pairs.find((pair) => pair.name === name)?.value;
 
@@ -26,31 +26,31 @@ export const withoutFacts = (configuration: Configuration): Configuration => ({
   options: configuration.options.filter(({ id }) => id !== factsId),
 });
 
-/** Which connections to machines that are no members are carried out: any of `remote`, `guest`, `bundle`, or `none`. */
+/** The kinds of non-member nodes that the cluster connects to: any of `remote`, `guest` and `bundle`, or `none`. */
 export const connectionsFact = 'systole-connections';
 
-/** Noted of a remote node that has been connected by this cluster: its state has the term that it obeyed last. */
+/** A status attribute of a remote node that this cluster has connected to: the last term that the node accepted. */
 export const obeyedTerm = 'systole-obeyed';
 
-/** Whether an operator lets remote nodes be connected. */
+/** Whether connections to remote nodes are enabled. */
 export const connectsRemoteNodes = (configuration: Configuration): boolean =>
   clusterOption(configuration, 'systole-remote-nodes');
 
-/** Whether an operator lets bundles with a primitive inside run. */
+/** Whether bundles that contain a primitive are enabled. */
 export const runsBundles = (configuration: Configuration): boolean => clusterOption(configuration, 'systole-bundles');
 
-/** Whether a remote node has obeyed the cluster: services may run there. */
+/** Whether any remote node has ever accepted commands from this cluster, and may therefore be running resources. */
 export const hasBeenObeyed = ({ status }: Cib): boolean =>
   status.nodes.some(({ other }) => other?.[obeyedTerm] !== undefined);
 
-/** Whether an operator has asked for guest nodes. */
+/** Whether connections to guest nodes are enabled. */
 export const hasGuestNodes = (configuration: Configuration): boolean =>
   clusterOption(configuration, 'systole-guest-nodes');
 
 /**
- * A live cluster's CIB as its policy engine is to read it. Without this fact, as in a file of Pacemaker's, all connections
- * are planned for. Where watchdogs are relied on the cluster has fencing, also without a device. `ownWatchdogMs`: after so long
- * this node's resets it, which counts where the timeout is negative.
+ * Adds the facts that the policy engine needs in a live cluster. Without the connections fact, as in a Pacemaker file,
+ * all kinds of connections are planned. With watchdog fencing the cluster has fencing even without a device.
+ * `ownWatchdogMs` is this node's watchdog timeout, used if `fencing-watchdog-timeout` is negative.
  */
 export function withClusterFacts(cib: Cib, ownWatchdogMs = 0): Cib {
   const { configuration } = cib;
@@ -63,7 +63,8 @@ export function withClusterFacts(cib: Cib, ownWatchdogMs = 0): Cib {
 }
 
 /**
- * What runs on a node that was connected counts, also if its option forbids that by now: it would be started a second time.
+ * The kinds of connections to plan. A kind that has been connected stays included even if it is now disabled; otherwise
+ * the resources on its nodes would be started a second time.
  */
 function carriedOut({ configuration, status }: Cib): readonly ConnectionKind[] {
   const outside = nodesOutside(configuration);
@@ -78,9 +79,9 @@ function carriedOut({ configuration, status }: Cib): readonly ConnectionKind[] {
   return (['remote', 'guest', 'bundle'] as const).filter((kind) => isWanted[kind] || tried.has(kind));
 }
 
-/** Under this name Pacemaker's controller says it, too. */
+/** The same option name that Pacemaker's controller uses. */
 const watchdogFact = 'have-watchdog';
 
-/** `fencing-watchdog-timeout` is set, and nobody has said whether there are any. */
+/** Whether `fencing-watchdog-timeout` is set and `have-watchdog` is not configured explicitly. */
 const hasWatchdogs = (configuration: Configuration, ownWatchdogMs: number): boolean =>
   clusterOption(configuration, watchdogFact) === undefined && watchdogTimeoutMs(configuration, ownWatchdogMs) > 0;

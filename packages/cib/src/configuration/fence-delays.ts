@@ -1,13 +1,11 @@
-/**
- * How long a fence device waits before it acts, by its parameters: the fencer goes by them, and the check of two nodes
- * with it.
- */
+/** Reads a fence device's delay parameters. Shared by the fencer and the configuration check for two-node clusters. */
 import { fenceParameters } from '../options/fence-parameters.ts';
 import { optionValue } from '../options/read.ts';
 
 /**
- * The least and the most that off and reboot of a node wait: `pcmk_delay_base` (one for all, or `node:5s;other:0`, where
- * an unlisted node has none) and `pcmk_delay_max`. A base above the maximum is cut to it.
+ * The minimum and maximum delay before a node is powered off or rebooted, from `pcmk_delay_base` and `pcmk_delay_max`.
+ * The base is one value for all nodes, or a list such as `node:5s;other:0` in which unlisted nodes have no delay. A
+ * base above the maximum is reduced to it.
  */
 export function readFenceDelays(
   parameters: Readonly<Record<string, string>>,

@@ -1,16 +1,16 @@
-/** Which nodes a fence device names by its parameters: the fencer goes by them, and the policy engine with it. */
+/** Reads the nodes that a fence device lists in its parameters. Shared by the fencer and the policy engine. */
 
-/** `pcmk_host_list`: names between commas, semicolons and blanks. */
+/** Parses `pcmk_host_list`: names separated by commas, semicolons or spaces. */
 export const readHostList = (text = ''): readonly string[] => text.split(/[,;\s]+/).filter((name) => name !== '');
 
-/** Whether a device may be for the node: its list or map names it, or there is neither. */
+/** Whether a device may be able to fence the node: its host list or map names the node, or it has neither. */
 export function isFenceHost(parameters: Readonly<Record<string, string>>, node: string): boolean {
   const mapped = readHostMap(parameters['pcmk_host_map']).map(([name]) => name);
   const names = [...readHostList(parameters['pcmk_host_list']), ...mapped];
   return names.length === 0 || names.some((name) => name.toLowerCase() === node.toLowerCase());
 }
 
-/** `pcmk_host_map`: `node:port;node=port,port`. A port may be a list of its own, handed on whole. */
+/** Parses `pcmk_host_map`: `node:port;node=port,port`. A list of ports is passed on as one string. */
 export const readHostMap = (text = ''): readonly (readonly [node: string, port: string])[] =>
   text
     .split(/[;\s]+/)

@@ -1,22 +1,27 @@
 /**
- * Keeps a configuration error from fencing one node after another.
+ * Prevents a configuration error from getting one node after another fenced.
  *
- * Fencing cures a failed stop only if the node is at fault. When the fault is in the configuration, the next node fails in the same
- * way. Fencing erases a node's history, so the members record such failures in an attribute (`crm`, `fencing-failures.ts`), and the
- * policy engine asks here whether to block the resource instead of fencing.
+ * Fencing fixes a failed stop only if the node is at fault. If the configuration is at fault, the next node fails in
+ * the same way. Fencing erases a node's history, so the members record such failures in an attribute
+ * (`fencing-failures.ts` in `crm`). The policy engine then uses this module to decide whether to block the resource
+ * instead of fencing.
  */
 import type { Cib } from '../model/cib.ts';
 import type { NodeState } from '../model/status.ts';
 
-/** Every member has the same value, so it lasts as long as one of them stays. */
+/**
+ * The transient attribute that holds the failures. Every member has the same value, so it survives while any member
+ * stays up.
+ */
 export const fencingFailuresAttribute = '#fencing-failures';
 
-/** The name of the context among the other attributes of a failed operation's record. */
+/** The name of the `FailureContext` in the `other` attributes of a failed operation's record. */
 export const failureContextName = 'failure-context';
 
 /**
- * `not-started`: only probed on this node. `rejected`: the agent answered the probe or the start with a configuration error.
- * `changed`: the definition differs from the one that it was started with.
+ * The resource's state on the node when the operation failed. `not-started`: it was only probed there. `rejected`: the
+ * agent returned a configuration error from the probe or start. `changed`: its definition differs from the one it was
+ * started with.
  */
 export type FailureContext = 'rejected' | 'not-started' | 'start-failed' | 'changed' | 'unchanged';
 
@@ -32,21 +37,21 @@ const causes = {
 /** Why a failure is attributed to the configuration. */
 export type ConfigurationCause = keyof typeof causes;
 
-/** A failure that normally gets its node fenced: a failed stop, or another operation with `on-fail=fence`. */
+/** A failure that normally gets its node fenced: a failed stop, or any other operation with `on-fail=fence`. */
 export interface FencingFailure {
-  /** Its name in the history. */
+  /** The resource's name in the operation history. */
   readonly resource: string;
   readonly operation: string;
   readonly node: string;
-  /** Tells a failure after a reboot from the one that caused the reboot. */
+  /** The node's incarnation, which distinguishes a failure after a reboot from the one that caused the reboot. */
   readonly incarnation: number;
-  /** Seconds since 1970. */
+  /** Seconds since the Unix epoch. */
   readonly at: number;
-  /** Absent: nothing points to the configuration. */
+  /** Absent if nothing suggests that the configuration is at fault. */
   readonly cause?: ConfigurationCause;
 }
 
-/** Oldest first. */
+/** The recorded failures, oldest first. */
 export function fencingFailures({ status }: Cib): readonly FencingFailure[] {
   for (const state of status.nodes) {
     const text = state.isRemote === true ? undefined : attributeOf(state);
@@ -67,7 +72,7 @@ export const formatFencingFailures = (failures: readonly FencingFailure[]): stri
 
 const isCause = (text: string): text is ConfigurationCause => Object.hasOwn(causes, text);
 
-/** A CIB from a file may contain anything; what cannot be read counts as no failure. */
+/** A CIB from a file can contain anything, so a malformed entry is ignored. */
 function parseFailure(text: string): readonly FencingFailure[] {
   if (!/^(?:[^,]+,){3}\d+,\d+,[a-z-]*$/.test(text)) return [];
   const [resource = '', operation = '', node = '', incarnation, at, cause = ''] = text.split(',').map(decoded);
@@ -83,27 +88,29 @@ function decoded(text: string): string {
   }
 }
 
-/** Instances of a clone, and the containers of a bundle, share one definition. */
+/**
+ * The configured resource behind a history name. Clone instances, and the containers of a bundle, share one definition.
+ */
 export const definitionOf = (resource: string): string => resource.replace(/:\d+$|-(?:podman|docker)-\d+$/, '');
 
 const hourSeconds = 3600;
 const daySeconds = 24 * hourSeconds;
 
-/** Whether two failures are taken to have the same cause in the configuration. */
+/** Whether two failures are assumed to have the same cause in the configuration. */
 function areRelated(a: FencingFailure, b: FencingFailure): boolean {
   if (a.node === b.node && a.incarnation === b.incarnation) return false;
   const withCause = [a, b].filter(({ cause }) => cause !== undefined).length;
   const apart = Math.abs(a.at - b.at);
   if (definitionOf(a.resource) === definitionOf(b.resource))
     return withCause === 2 || (withCause === 1 && apart <= daySeconds);
-  // One change can break several resources: an operation default, or a replaced configuration.
+  // One change, such as an operation default or a replaced configuration, can break several resources.
   return withCause === 2 && apart <= hourSeconds;
 }
 
-/** Why the node must not be fenced for the failure of this resource there; undefined if it may be. */
+/** Why the node must not be fenced for this resource's failure; undefined if it may be fenced. */
 export function whyNotFenced(failures: readonly FencingFailure[], resource: string, node: string): string | undefined {
   const ofDefinition = failures.filter((one) => definitionOf(one.resource) === definitionOf(resource));
-  // The list is bounded: with very many instances the node's own entry may be gone.
+  // The list is bounded, so with very many instances the node's own entry may have been dropped.
   const own = ofDefinition.findLast((one) => one.node === node) ?? ofDefinition.at(-1);
   if (own === undefined) return undefined;
   if (own.cause === 'rejected') return causes.rejected;

@@ -1,7 +1,7 @@
-/** Which resources a constraint names: for checking references, and for following them when something is renamed. */
+/** Lists the resources that a constraint refers to, for checking references and for updating them after a rename. */
 import type { Constraint } from '../model/constraints.ts';
 
-/** All resources that a constraint names, in its order. */
+/** All resources that a constraint refers to, in order. */
 export function namedResources(constraint: Constraint): readonly string[] {
   const inSets = (constraint.sets ?? []).flatMap((set) => set.members);
   switch (constraint.kind) {

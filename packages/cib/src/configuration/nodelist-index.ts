@@ -11,7 +11,7 @@ export function nodelistIndexOf({ attributes }: ConfiguredNode): number | undefi
   return value !== undefined && /^\d+$/.test(value) ? Number(value) : undefined;
 }
 
-/** `nodelist`: node names in Corosync's order. */
+/** `nodelist` holds the node names in Corosync's order. */
 export function withNodelistIndexes(configuration: Configuration, nodelist: readonly string[]): Configuration {
   const nodes = configuration.nodes.map((node): ConfiguredNode => {
     const index = nodelist.indexOf(node.name);

@@ -1,7 +1,9 @@
-/** What is in a resource, and the primitives in resources, whatever holds them. Templates run nothing and are none. */
+/**
+ * Lists the children of a resource and the primitives at any depth. Templates never run and do not count as primitives.
+ */
 import type { Primitive, Resource } from '../model/resources.ts';
 
-/** What a group, a clone or a bundle holds directly. */
+/** The direct children of a group, clone or bundle. */
 export function membersOf(resource: Resource): readonly Resource[] {
   switch (resource.kind) {
     case 'group':
@@ -16,6 +18,6 @@ export function membersOf(resource: Resource): readonly Resource[] {
   }
 }
 
-/** In the order of the configuration; an instance of a clone is its primitive once. */
+/** All primitives in configuration order. A cloned primitive is listed once. */
 export const allPrimitives = (resources: readonly Resource[]): readonly Primitive[] =>
   resources.flatMap((resource) => (resource.kind === 'primitive' ? [resource] : allPrimitives(membersOf(resource))));

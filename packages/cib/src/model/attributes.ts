@@ -1,37 +1,42 @@
-/** Named values in sets, and the rules that say when a set applies. Used by everything that is configured. */
+/**
+ * Attribute sets (name-value pairs) and the rules that control when a set applies. Used throughout the configuration.
+ */
 import type { Score } from './score.ts';
 
-/** One name and value. `value` is absent only when a pair was written without one, or refers to another pair by `idRef`. */
+/**
+ * A name and value. `value` is absent if the pair was configured without one, or refers to another pair through
+ * `idRef`.
+ */
 export interface Pair {
   readonly id?: string;
   readonly name?: string;
   readonly value?: string;
-  /** The id of a pair elsewhere whose name and value count here; `name`, if present, replaces its name. */
+  /** The id of another pair whose name and value are used here. `name`, if present, overrides its name. */
   readonly idRef?: string;
 }
 
-/** Pairs that apply together. Of several sets the one with the higher score wins for a name; ties go to the later. */
+/** Pairs that apply together. If several sets define a name, the higher score wins; ties go to the later set. */
 export interface AttributeSet {
   readonly id?: string;
-  /** The id of a set elsewhere that stands here; then nothing else is present. */
+  /** The id of another set to use instead. No other field is then present. */
   readonly idRef?: string;
   readonly score?: Score;
   readonly rule?: Rule;
   readonly pairs: readonly Pair[];
-  /** Comments of the configuration text that stand before this set; only for options and defaults. */
+  /** The comments that precede this set in the configuration text. Only for options and defaults. */
   readonly comments?: readonly string[];
 }
 
-/** True or false at an instant for a node; in a location constraint it carries the score as well. */
+/** A condition evaluated for a node at a point in time. In a location constraint it also carries the score. */
 export interface Rule {
   readonly id?: string;
-  /** The id of a rule elsewhere that stands here. */
+  /** The id of another rule to use instead. */
   readonly idRef?: string;
   readonly score?: Score;
   /** The node attribute whose value is the score. */
   readonly scoreAttribute?: string;
   readonly role?: Role;
-  /** How the expressions combine; `and` unless said otherwise. */
+  /** How the expressions are combined. Default: `and`. */
   readonly booleanOp?: 'and' | 'or';
   readonly expressions: readonly Expression[];
 }
@@ -60,13 +65,13 @@ export interface DateExpression {
   /** ISO 8601. */
   readonly start?: string;
   readonly end?: string;
-  /** Amounts by unit as written: `hours`, `months`, … */
+  /** Amounts by unit, as configured: `hours`, `months`, … */
   readonly duration?: Readonly<Record<string, string>>;
-  /** Ranges by unit as written: `hours: '9-16'`, `weekdays: '1-5'`, … */
+  /** Ranges by unit, as configured: `hours: '9-16'`, `weekdays: '1-5'`, … */
   readonly dateSpec?: Readonly<Record<string, string>>;
 }
 
-/** Applies to resources of an agent; only in the defaults of resources and operations. */
+/** Matches resources by agent. Valid only in resource and operation defaults. */
 export interface ResourceExpression {
   readonly type: 'resource';
   readonly id?: string;
@@ -75,7 +80,7 @@ export interface ResourceExpression {
   readonly agentType?: string;
 }
 
-/** Applies to operations of a name, and of an interval if one is given; only in the defaults of operations. */
+/** Matches operations by name and, optionally, by interval. Valid only in operation defaults. */
 export interface OperationExpression {
   readonly type: 'operation';
   readonly id?: string;
@@ -83,8 +88,8 @@ export interface OperationExpression {
   readonly interval?: string;
 }
 
-/** What an instance is, or is wanted to be. */
+/** The current or desired role of an instance. */
 export type Role = 'Stopped' | 'Started' | 'Promoted' | 'Unpromoted';
 
-/** Maximum number of characters in a value or description. Scripts have been seen in parameters. */
+/** Maximum number of characters in a value or description. Generous, because some parameters contain whole scripts. */
 export const valueLengthMax = 65_536;

@@ -1,11 +1,11 @@
-/** The part of the CIB that operators write. Lists keep the order in which things were written. */
+/** The part of the CIB that operators write. Lists preserve the configured order. */
 import type { Score } from './score.ts';
 import type { AttributeSet } from './attributes.ts';
 import type { Constraint } from './constraints.ts';
 import type { Resource } from './resources.ts';
 
 export interface Configuration {
-  /** Cluster options, one or several sets. */
+  /** Cluster options, in one or more sets. */
   readonly options: readonly AttributeSet[];
   readonly resourceDefaults: readonly AttributeSet[];
   readonly operationDefaults: readonly AttributeSet[];
@@ -16,24 +16,24 @@ export interface Configuration {
   readonly fencingLevels: readonly FencingLevel[];
   readonly acls: Acls;
   readonly alerts: readonly Alert[];
-  /** Comments of the configuration text that belong to no object. */
+  /** Comments in the configuration text that belong to no object. */
   readonly comments?: readonly string[];
 }
 
 export interface ConfiguredNode {
   readonly id: string;
   readonly name: string;
-  /** `member` if absent; a `ping` node is kept for old configurations and never used. */
+  /** Default: `member`. A `ping` node is accepted from old configurations but never used. */
   readonly type?: 'member' | 'remote' | 'ping';
   readonly description?: string;
   readonly score?: Score;
   readonly comments?: readonly string[];
-  /** Permanent attributes: `standby`, `maintenance`, and the operator's own. */
+  /** Permanent attributes: `standby`, `maintenance` and user-defined ones. */
   readonly attributes: readonly AttributeSet[];
   readonly utilization: readonly AttributeSet[];
 }
 
-/** A name for several objects, usable in constraints. */
+/** A name for a list of objects, which constraints can refer to. */
 export interface Tag {
   readonly id: string;
   readonly description?: string;
@@ -41,7 +41,7 @@ export interface Tag {
   readonly members: readonly string[];
 }
 
-/** Devices that together fence a target; levels are tried in the order of their index until one succeeds. */
+/** Devices that must all succeed to fence a target. Levels are tried in index order until one succeeds. */
 export interface FencingLevel {
   readonly id: string;
   /** 1 to 9. */
@@ -69,7 +69,10 @@ export interface AclRole {
   readonly permissions: readonly AclPermission[];
 }
 
-/** Applies to what `xpath` selects, or to the object with the id `reference`, or to all of `objectType` (and `attribute`). */
+/**
+ * A permission on the elements that `xpath` selects, on the object with the id `reference`, or on all elements of
+ * `objectType` (optionally only those with `attribute`).
+ */
 export interface AclPermission {
   readonly id?: string;
   readonly kind: 'read' | 'write' | 'deny';
@@ -80,7 +83,7 @@ export interface AclPermission {
   readonly attribute?: string;
 }
 
-/** A user or group and its roles. `name` is what the system calls it, if that is not the id. */
+/** A user or group and its roles. `name` is the system's user or group name, if it differs from the id. */
 export interface AclSubject {
   readonly id: string;
   readonly name?: string;
@@ -88,13 +91,13 @@ export interface AclSubject {
   readonly comments?: readonly string[];
 }
 
-/** A program that is run when something happens. */
+/** A program that is run when a cluster event occurs. */
 export interface Alert {
   readonly id: string;
   readonly description?: string;
   readonly path: string;
   readonly comments?: readonly string[];
-  /** Which events; absent means all but attribute changes. */
+  /** The events to report. Default: all except attribute changes. */
   readonly select?: AlertSelection;
   readonly meta: readonly AttributeSet[];
   readonly parameters: readonly AttributeSet[];
@@ -105,7 +108,7 @@ export interface AlertSelection {
   readonly nodes: boolean;
   readonly fencing: boolean;
   readonly resources: boolean;
-  /** Present if attribute changes are wanted; the names (an empty list means all). */
+  /** If present, changes to these attributes are reported. An empty list means all attributes. */
   readonly attributes?: readonly { readonly id?: string; readonly name: string }[];
 }
 

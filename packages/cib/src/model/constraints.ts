@@ -1,16 +1,16 @@
-/** Where resources may run, beside what, after what, and with which ticket. */
+/** Location, colocation, ordering and ticket constraints, as configured. */
 import type { Score } from './score.ts';
 import type { Role, Rule } from './attributes.ts';
 
 /** Resources that take part in a constraint together. */
 export interface ResourceSet {
   readonly id?: string;
-  /** The id of a set elsewhere that stands here. */
+  /** The id of another set to use instead. */
   readonly idRef?: string;
   readonly members: readonly string[];
-  /** Ordered (or colocated) among themselves; true unless said otherwise. */
+  /** Whether the members are ordered (or colocated) among themselves. Default: true. */
   readonly sequential?: boolean;
-  /** All members are needed; true unless said otherwise. */
+  /** Whether all members are required. Default: true. */
   readonly requireAll?: boolean;
   readonly ordering?: string;
   readonly action?: Action;
@@ -22,11 +22,11 @@ export interface ResourceSet {
 interface ConstraintCommon {
   readonly id: string;
   readonly comments?: readonly string[];
-  /** When the constraint applies; older configurations only. */
+  /** Rules that limit when the constraint applies. Found only in old configurations. */
   readonly lifetime?: readonly Rule[];
 }
 
-/** Prefers (or, negative, avoids) nodes for a resource. It names a node and a score, or has rules. */
+/** Makes a resource prefer nodes or, with a negative score, avoid them. Has either a node and a score, or rules. */
 export interface Location extends ConstraintCommon {
   readonly kind: 'location';
   /** Exactly one of `resource`, `pattern` (a POSIX extended regular expression) and `sets` is present. */
@@ -37,11 +37,11 @@ export interface Location extends ConstraintCommon {
   readonly score?: Score;
   readonly rules: readonly Rule[];
   readonly role?: Role;
-  /** Whether the node is probed for the resource: `always` unless said otherwise. */
+  /** Whether the resource is probed on the node. Default: `always`. */
   readonly discovery?: 'always' | 'never' | 'exclusive';
 }
 
-/** Puts `dependent` where `primary` is (or, negative, is not). The primary is placed first. */
+/** Places `dependent` with `primary` or, with a negative score, away from it. The primary is placed first. */
 export interface Colocation extends ConstraintCommon {
   readonly kind: 'colocation';
   readonly score?: Score;
@@ -51,22 +51,24 @@ export interface Colocation extends ConstraintCommon {
   readonly primary?: string;
   readonly primaryRole?: Role;
   readonly primaryInstance?: string;
-  /** In place of dependent and primary. */
+  /** An alternative to `dependent` and `primary`. */
   readonly sets?: readonly ResourceSet[];
-  /** Nodes with the same value of this attribute count as the same place; `#uname` unless said otherwise. */
+  /** Nodes with the same value of this attribute count as one location. Default: `#uname`. */
   readonly nodeAttribute?: string;
-  /** Whether the dependent's preferences move the primary: the `critical` meta attribute unless said otherwise. */
+  /** Whether the dependent's preferences can move the primary. Default: the dependent's `critical` meta attribute. */
   readonly influence?: boolean;
 }
 
 export type OrderKind = 'Mandatory' | 'Optional' | 'Serialize';
 export type Action = 'start' | 'stop' | 'promote' | 'demote';
 
-/** Does `first` before `then`, and undoes them in the opposite order unless it is asymmetrical. */
+/**
+ * Runs the `first` action before the `then` action, and their inverses in reverse order unless `symmetrical` is false.
+ */
 export interface Order extends ConstraintCommon {
   readonly kind: 'order';
   readonly orderKind?: OrderKind;
-  /** The older way to say the kind: 0 is Optional, anything else Mandatory. */
+  /** The legacy form of the kind: 0 is Optional, anything else is Mandatory. */
   readonly score?: Score;
   readonly first?: string;
   readonly firstAction?: Action;
@@ -74,13 +76,13 @@ export interface Order extends ConstraintCommon {
   readonly then?: string;
   readonly thenAction?: Action;
   readonly thenInstance?: string;
-  /** In place of first and then. */
+  /** An alternative to `first` and `then`. */
   readonly sets?: readonly ResourceSet[];
   readonly symmetrical?: boolean;
   readonly requireAll?: boolean;
 }
 
-/** Lets a resource run only while the cluster (of several sites) holds a ticket. */
+/** Lets a resource run only while this site of a multi-site cluster holds a ticket. */
 export interface TicketDependency extends ConstraintCommon {
   readonly kind: 'ticket';
   readonly ticket: string;

@@ -1,20 +1,26 @@
-/** What the cluster keeps running: primitives, and what is made of them. */
+/** The resources that the cluster manages: primitives, and the groups, clones and bundles built from them. */
 import type { AttributeSet, Role } from './attributes.ts';
 
-/** `ocf:heartbeat:IPaddr2`, `lsb:nginx`, `systemd:mariadb`, `stonith:fence_ipmilan`. Only OCF has a provider. */
+/**
+ * An agent such as `ocf:heartbeat:IPaddr2`, `lsb:nginx`, `systemd:mariadb` or `stonith:fence_ipmilan`. Only OCF agents
+ * have a provider.
+ */
 export interface AgentName {
   readonly class: string;
   readonly provider?: string;
   readonly type: string;
 }
 
-/** How an agent's action is to be run. Durations are as configured (`10s`, `PT1M`); absent means the default. */
+/**
+ * The settings for one action of an agent. Durations are kept as configured (`10s`, `PT1M`); an absent field means the
+ * default.
+ */
 export interface Operation {
   readonly id?: string;
-  /** The id of an operation elsewhere that stands here. */
+  /** The id of another operation to use instead. */
   readonly idRef?: string;
   readonly name: string;
-  /** `0` or absent: once, when the cluster needs it; else a recurring operation. */
+  /** `0` or absent for an operation that runs on demand; any other value makes it recurring. */
   readonly interval?: string;
   readonly timeout?: string;
   readonly startDelay?: string;
@@ -29,10 +35,10 @@ export interface Operation {
   readonly meta: readonly AttributeSet[];
 }
 
-/** The operations of a primitive or template. A set of operations has an id of its own, which others may refer to. */
+/** The operations of a primitive or template. The list has its own id, so that other resources can refer to it. */
 export interface Operations {
   readonly id?: string;
-  /** The id of another's operations (or of the resource that has them) that stand here as well. */
+  /** The id of another operation list, or of the resource that has it, to use here too. */
   readonly idRef?: string;
   readonly list: readonly Operation[];
 }
@@ -40,7 +46,7 @@ export interface Operations {
 interface ResourceCommon {
   readonly id: string;
   readonly description?: string;
-  /** Comments of the configuration text that stand before this object, without their `#`. */
+  /** The comments that precede this object in the configuration text, without their `#`. */
   readonly comments?: readonly string[];
   readonly meta: readonly AttributeSet[];
   readonly parameters: readonly AttributeSet[];
@@ -50,13 +56,13 @@ export interface Primitive extends ResourceCommon {
   readonly kind: 'primitive';
   /** Exactly one of `agent` and `template` is present. */
   readonly agent?: AgentName;
-  /** The id of the template that this primitive is made from. */
+  /** The id of the template that this primitive is based on. */
   readonly template?: string;
   readonly operations: Operations;
   readonly utilization: readonly AttributeSet[];
 }
 
-/** Like a primitive, but only to be made from: it never runs. */
+/** A definition that primitives can be based on. A template never runs. */
 export interface Template extends ResourceCommon {
   readonly kind: 'template';
   readonly agent: AgentName;
@@ -64,26 +70,31 @@ export interface Template extends ResourceCommon {
   readonly utilization: readonly AttributeSet[];
 }
 
-/** Primitives that run on one node, started in order and stopped in the opposite order. */
+/** Primitives that run on one node, start in order and stop in reverse order. */
 export interface Group extends ResourceCommon {
   readonly kind: 'group';
   readonly members: readonly Primitive[];
 }
 
-/** Several copies of a primitive or group. Promotable if its meta attributes say `promotable=true`. */
+/**
+ * Several instances of a primitive or group. The clone is promotable if it has the meta attribute `promotable=true`.
+ */
 export interface Clone extends ResourceCommon {
   readonly kind: 'clone';
   readonly member: Primitive | Group;
-  /** Written `<master>` in older configurations: promotable whatever its meta attributes say. */
+  /** Configured with the legacy `<master>` element, and therefore promotable regardless of its meta attributes. */
   readonly isLegacyMaster?: boolean;
 }
 
-/** Replicas of a container, each with an address of its own and at most one primitive inside. */
+/** Replicas of a container, each with its own IP address and at most one primitive inside. */
 export interface Bundle extends ResourceCommon {
   readonly kind: 'bundle';
   /** `docker`, `podman` or `rkt`. */
   readonly containerType: string;
-  /** Attributes of the container element as written: image, replicas, replicas-per-host, promoted-max, run-command, … */
+  /**
+   * Attributes of the container element, as configured: image, replicas, replicas-per-host, promoted-max, run-command,
+   * …
+   */
   readonly container: Readonly<Record<string, string>>;
   /** Attributes of the network element: ip-range-start, control-port, host-interface, host-netmask, add-host. */
   readonly network?: Readonly<Record<string, string>>;

@@ -1,12 +1,16 @@
-/** Scores: preferences as whole numbers, with an infinity that no sum of finite scores reaches from below zero. */
+/** Scores: integer preferences, with ±INFINITY for mandatory ones. */
 
-/** A whole number from -INFINITY to INFINITY. */
+/** An integer from -INFINITY to INFINITY. */
 export type Score = number;
 
-/** 1 000 000 and all above: must. Its negative: must not. Source: Pacemaker Explained, "Score". */
+/**
+ * A score of 1,000,000 or more means "must", and its negative means "must not". Source: Pacemaker Explained, "Score".
+ */
 export const INFINITY: Score = 1_000_000;
 
-/** Adds as Pacemaker does: -INFINITY wins over everything, then INFINITY; finite sums stay within the two. */
+/**
+ * Adds scores as Pacemaker does: -INFINITY takes precedence over INFINITY, and finite sums are clamped to ±INFINITY.
+ */
 export function addScores(a: Score, b: Score): Score {
   if (a <= -INFINITY || b <= -INFINITY) return -INFINITY;
   if (a >= INFINITY || b >= INFINITY) return INFINITY;
@@ -15,7 +19,10 @@ export function addScores(a: Score, b: Score): Score {
 
 const words: Readonly<Record<string, Score>> = { red: -INFINITY, yellow: 0, green: 0 };
 
-/** Reads `INFINITY`, `inf`, `+INFINITY`, `-inf`, numbers (a fraction is cut off); undefined for anything else. */
+/**
+ * Parses `INFINITY`, `inf`, `+INFINITY`, `-inf`, a health colour or a number (fractions are truncated). Returns
+ * undefined for anything else.
+ */
 export function parseScore(text: string): Score | undefined {
   const trimmed = text.trim();
   const infinite = /^([+-]?)(?:infinity|inf)$/i.exec(trimmed);

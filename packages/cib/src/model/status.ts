@@ -1,4 +1,4 @@
-/** The part of the CIB that the cluster writes: what is known of nodes, of operations that ran, and of tickets. */
+/** The part of the CIB that the cluster writes: the state of nodes, the operation history, and tickets. */
 import type { AttributeSet } from './attributes.ts';
 import type { AgentName } from './resources.ts';
 
@@ -8,48 +8,54 @@ export interface Status {
 }
 
 /**
- * A node as the cluster last saw it. `inCluster`, `controller`, `join` and `expected` are kept as written, because
- * older and newer Pacemakers write them differently (`true`, or seconds since 1970) and only their reader knows.
+ * The last known state of a node. `inCluster`, `controller`, `join` and `expected` are kept as text, because Pacemaker
+ * versions write them differently (`true`, or a Unix timestamp) and the reader interprets them.
  */
 export interface NodeState {
-  /** Empty if an imported document did not say; such a state counts for no node. */
+  /** Empty if an imported document had no id. Such an entry belongs to no node. */
   readonly id: string;
   readonly name?: string;
-  /** `in_ccm`: a member of the membership. */
+  /** `in_ccm`: the node is in the cluster membership. */
   readonly inCluster?: string;
-  /** `crmd`: its controller answers. */
+  /** `crmd`: the node's controller is online. */
   readonly controller?: string;
-  /** `join`: how far it has joined the DC: `down`, `pending`, `member`, `banned`. */
+  /** `join`: the node's join state with the DC: `down`, `pending`, `member` or `banned`. */
   readonly join?: string;
-  /** What it should be: `member`, or `down` after a clean leave. */
+  /** The expected join state: `member`, or `down` after a clean shutdown. */
   readonly expected?: string;
   /** A remote or guest node. */
   readonly isRemote?: boolean;
-  /** Remote nodes: fenced since it was last connected (an epoch in seconds, or `1`). */
+  /** For a remote node: it has been fenced since it was last connected (a Unix timestamp, or `1`). */
   readonly wasFenced?: string;
-  /** Remote nodes: is in maintenance. */
+  /** For a remote node: it is in maintenance. */
   readonly inMaintenance?: string;
-  /** All other attributes of the element, by their XML name, kept for export. */
+  /** All other attributes of the element, by their XML names. Kept for export. */
   readonly other?: Readonly<Record<string, string>>;
-  /** Attributes that last until the node leaves. */
+  /** Attributes that last until the node leaves the cluster. */
   readonly transientAttributes: readonly AttributeSet[];
-  /** Capacities that last until the node leaves; Pacemaker has none, but documents may hold some. */
+  /**
+   * Capacities that last until the node leaves the cluster. Pacemaker does not write them, but documents can contain
+   * them.
+   */
   readonly transientUtilization?: readonly AttributeSet[];
   readonly history: readonly ResourceHistory[];
 }
 
-/** The operations of one resource (or instance) that ran on one node; the newest of each kind. */
+/** The latest operation of each kind for one resource or instance on one node. */
 export interface ResourceHistory {
   readonly id: string;
   readonly agent: Partial<AgentName>;
   /** The resource that this one runs inside. */
   readonly container?: string;
-  /** `shutdown-lock`: when the node went down with it, in seconds since 1970. */
+  /** `shutdown-lock`: when the resource was locked to the node, in seconds since the Unix epoch. */
   readonly shutdownLock?: string;
   readonly operations: readonly OperationRecord[];
 }
 
-/** One operation that ran or runs. Names are Pacemaker's, written out; digests are hexadecimal MD5. */
+/**
+ * A completed or pending operation. Fields correspond to Pacemaker's `lrm_rsc_op` attributes; digests are hexadecimal
+ * MD5.
+ */
 export interface OperationRecord {
   /** `RESOURCE_last_0`, `RESOURCE_last_failure_0`, `RESOURCE_monitor_10000`, … */
   readonly id: string;
@@ -57,18 +63,18 @@ export interface OperationRecord {
   readonly key?: string;
   readonly operation: string;
   readonly intervalMs: number;
-  /** The order of results on one node; -1 while pending. */
+  /** The sequence number of the result on its node; -1 while pending. */
   readonly callId: number;
   /** OCF exit code; 193 (unknown) while pending. */
   readonly exitCode: number;
-  /** What became of the attempt: -1 pending, 0 done, 1 cancelled, 2 timed out, … (agents guide). */
+  /** The execution status: -1 pending, 0 done, 1 cancelled, 2 timed out, and so on. */
   readonly status: number;
   readonly exitReason?: string;
-  /** `ACTION:TRANSITION:EXPECTED:ID` and `STATUS:EXIT;KEY`. */
+  /** The transition key is `ACTION:TRANSITION:EXPECTED:ID`; the transition magic is `STATUS:EXIT;KEY`. */
   readonly transitionKey?: string;
   readonly transitionMagic?: string;
   readonly onNode?: string;
-  /** Seconds since 1970. */
+  /** Seconds since the Unix epoch. */
   readonly lastChange?: number;
   readonly lastRun?: number;
   readonly execMs?: number;
@@ -76,49 +82,55 @@ export interface OperationRecord {
   readonly featureSet?: string;
   readonly digest?: string;
   readonly restartDigest?: string;
-  /** Names of parameters whose change needs a restart, blank-separated with blanks at both ends. */
+  /** The parameters that require a restart when changed, separated by spaces and with a space at each end. */
   readonly forceRestart?: string;
   readonly secureDigest?: string;
   readonly secureParameters?: string;
   readonly migrateSource?: string;
   readonly migrateTarget?: string;
-  /** Of `migrate_to`: its target has told since how the resource is there. Not exported. */
+  /** On a `migrate_to` record: the target has since reported the resource's state. Not exported. */
   readonly isClosed?: true;
   readonly reportedBy?: string;
-  /** All other attributes of the element, by their XML name, kept for export. */
+  /** All other attributes of the element, by their XML names. Kept for export. */
   readonly other?: Readonly<Record<string, string>>;
 }
 
-/** An operation that ended on a node, and what that changes in the node's history. */
+/** The result of an operation on a node, with the changes that it makes to the node's history. */
 export interface OperationResult {
-  /** As the operation was asked for. */
+  /** The id under which the operation was requested. */
   readonly operationId: string;
-  /** Its name in the history. */
+  /** The resource's name in the operation history. */
   readonly resource: string;
   readonly agent: AgentName;
-  /** What belongs into the status. Cancelled and notify operations have a record but are not kept in the history. */
+  /** The record for the status section. Cancelled and notify operations have one too, but it is not stored. */
   readonly record: OperationRecord;
   /** Further records that this result changes, such as `RESOURCE_last_failure_0`. */
   readonly alsoChanged: readonly OperationRecord[];
-  /** Ids of records that this result makes void (the monitors that a stop has cancelled). */
+  /** Ids of the records that this result removes, such as the monitors cancelled by a stop. */
   readonly removed: readonly string[];
-  /** False if the exit code is not the expected one or the attempt itself failed. */
+  /** False if the exit code is not the expected one or the agent could not be run to completion. */
   readonly hasSucceeded: boolean;
   readonly expectedExitCode: number;
 }
 
 /**
- * Among a record's other attributes: in how many milliseconds the resource may be stopped, as configured at its start.
+ * A key in a record's `other` attributes: the stop timeout in milliseconds, as configured when the resource started.
  */
 export const stopTimeoutName = 'stop-timeout';
 
-/** The same of its start: its own call id, and the highest on the node when it had ended, as `5-9`. */
+/**
+ * A key in a start record's `other` attributes: its call id and the node's highest call id when it completed, such as
+ * `5-9`.
+ */
 export const startCallsName = 'start-calls';
 
-/** The same of the connection to a guest node: the resource that the node runs in. */
+/** A key in the `other` attributes of a guest connection's record: the resource that the guest node runs in. */
 export const machineName = 'guest-machine';
 
-/** A ticket of this site. `granted`, `standby` and `lastGranted` (seconds since 1970) are named; the rest is free. */
+/**
+ * The state of a ticket at this site. `lastGranted` is in seconds since the Unix epoch; `other` holds all further
+ * attributes.
+ */
 export interface TicketState {
   readonly id: string;
   readonly isGranted?: boolean;

@@ -1,26 +1,26 @@
-/** What the status says of a ticket beside yes and no: who lends it, and until when. */
+/** Ticket attributes beyond the granted flag: which ticket manager controls the ticket, and when it expires. */
 import type { TicketState } from './status.ts';
 
-/** Among a ticket's other attributes: `off` where it counts as granted after its time, too. */
+/** A ticket attribute. With the value `off`, the ticket counts as granted even after it expires. */
 export const ticketGuardName = 'systole-guard';
 
-/** booth writes these at each renewal. */
+/** booth writes these two attributes at each renewal. */
 const ownerName = 'owner';
 const expiryName = 'expires';
 
-/** What is written beside a ticket that the sites lend among themselves. */
+/** The attributes of a ticket that Systole sites manage among themselves. */
 export const siteTicketNames = {
-  /** Of the loan that it was granted with last. */
+  /** The term of the lease under which the ticket was last granted. */
   term: 'systole-term',
-  /** What an operator has asked for and has not come about yet: `grant`, `seize`, `revoke`, `move SITE`. */
+  /** A pending operator command: `grant`, `seize`, `revoke` or `move SITE`. */
   order: 'systole-order',
   /** This site's own vote. */
   loan: 'systole-loan',
-  /** The pin of that vote: `TERM NUMBER`. */
+  /** The pin on that vote, as `TERM NUMBER`. */
   loanPin: 'systole-loan-pin',
-  /** `true` while a majority of the voters keeps the ticket for this site even if its lease ends. */
+  /** `true` while a majority of the voters reserves the ticket for this site even after its lease ends. */
   pinned: 'systole-pinned',
-  /** What became of the last order, or of the ticket. */
+  /** The outcome of the last command, or the last event of the ticket. */
   note: 'systole-note',
   expires: expiryName,
 } as const;
@@ -28,8 +28,8 @@ export const siteTicketNames = {
 export const isBoothTicket = ({ other }: TicketState): boolean => other?.[ownerName] !== undefined;
 
 /**
- * Seconds since 1970: after them the ticket may be granted to another site. Nothing where it is granted for good (booth
- * writes 0 then), or an operator has ended the guard.
+ * The time after which the ticket may be granted to another site, in seconds since the Unix epoch. Undefined if it is
+ * granted permanently (booth then writes 0) or an operator has disabled the guard.
  */
 export function ticketExpiry({ other = {} }: TicketState): number | undefined {
   if (other[ticketGuardName] === 'off') return undefined;
@@ -38,18 +38,18 @@ export function ticketExpiry({ other = {} }: TicketState): number | undefined {
   return at === 0 ? undefined : at;
 }
 
-/** Whether this site may act on the ticket at `now` (seconds since 1970), standby aside. */
+/** Whether this site holds the ticket at `now` (seconds since the Unix epoch). Standby is not considered. */
 export const isTicketHeld = (ticket: TicketState, now: number): boolean =>
   ticket.isGranted === true && (ticketExpiry(ticket) ?? Number.POSITIVE_INFINITY) > now;
 
-/** Granted for good, by an operator: what its manager had said of its time does not count any more. */
+/** Removes the expiry that a ticket manager set, for a ticket that an operator grants permanently. */
 export function withoutTicketExpiry(ticket: TicketState): TicketState {
   const { other, ...rest } = ticket;
   const { [expiryName]: _expiry, ...kept } = other ?? {};
   return Object.keys(kept).length === 0 ? rest : { ...rest, other: kept };
 }
 
-/** The lease of this site has ended, and its own vote has not gone to another site since. */
+/** Whether this site's lease has expired and its own vote has not gone to another site since. */
 export function isLapsed({ isGranted, other = {} }: TicketState): boolean {
   const [state, _site, term] = other[siteTicketNames.loan]?.split(' ') ?? [];
   return isGranted !== true && state === 'lent' && term === other[siteTicketNames.term];

@@ -1,12 +1,12 @@
-/** Versions of the CIB: which of two is newer, and what a change does to them. */
+/** CIB versions: how they are compared, and how a change increments them. */
 
-/** Compared in the order of the fields. */
+/** Versions are compared field by field, in this order. */
 export interface CibVersion {
-  /** Raised by an operator's hand only, to make one copy win over all others. */
+  /** Incremented only manually, to make one copy take precedence over all others. */
   readonly adminEpoch: number;
-  /** Raised by every change of the configuration; `updates` starts again from 0. */
+  /** Incremented by every configuration change, which also resets `updates` to 0. */
   readonly epoch: number;
-  /** Raised by every change of the status. */
+  /** Incremented by every status change. */
   readonly updates: number;
 }
 
@@ -14,7 +14,7 @@ export interface CibVersion {
 export const compareVersions = (a: CibVersion, b: CibVersion): number =>
   a.adminEpoch - b.adminEpoch || a.epoch - b.epoch || a.updates - b.updates;
 
-/** `0.12.3`, as people say it. */
+/** Formats a version as `0.12.3`. */
 export const formatVersion = (version: CibVersion): string =>
   `${version.adminEpoch}.${version.epoch}.${version.updates}`;
 

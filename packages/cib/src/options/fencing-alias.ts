@@ -20,7 +20,9 @@ export function withFencingAlias(cib: Cib): Cib {
   return { ...cib, configuration: { ...configuration, options } };
 }
 
-/** For XML that comes back. A program that has changed the alias means to change the option. */
+/**
+ * Removes the alias from XML that a program submits. If the program changed the alias, the option is changed instead.
+ */
 export function withoutFencingAlias(configuration: Configuration): Configuration {
   const found = configuration.options.flatMap(({ pairs }) => pairs).find(({ id }) => id === alias.id);
   if (found === undefined) return configuration;

@@ -20,7 +20,7 @@ export function fencingGraceMs(configuration: Configuration): number {
   return graceMs === 0 || graceObstacle(configuration) !== undefined ? 0 : graceMs;
 }
 
-/** Any value counts, also 0: it is the operator's decision. */
+/** Whether the operator has set `fencing-grace` to any value, including 0. */
 export const hasGraceSetting = (configuration: Configuration): boolean =>
   readClusterOptions(configuration).written('fencing-grace') !== undefined;
 

@@ -17,7 +17,9 @@ export interface OptionProblem {
   readonly kind: 'value' | 'name' | 'unsupported' | 'date-rule' | 'overridden';
   /** The id of the resource, alert or node; absent for cluster options and defaults. */
   readonly id?: string;
-  /** Where the value is, in the words of the shell: `property`, `rsc_defaults`, `web`, `web op monitor`, `alert mail`. */
+  /**
+   * Where the value is set, in the shell's terms: `property`, `rsc_defaults`, `web`, `web op monitor`, `alert mail`.
+   */
   readonly owner: string;
   /** The name as it is written. */
   readonly name: string;

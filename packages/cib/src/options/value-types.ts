@@ -74,7 +74,7 @@ function within(value: number, min: number, max: number, format: (bound: number)
   return value > max ? { ...invalid('is too large', `use at most ${format(max)}`), value: max } : { value };
 }
 
-/** Larger numbers are cut to this. No limit or count makes a difference beyond it. */
+/** Larger numbers are clamped to this value, beyond which no limit or count makes a difference. */
 const integerMax = 2 ** 31 - 1;
 
 export const integer = (min: number, max = integerMax): ValueType<number> => ({
@@ -97,7 +97,7 @@ export const score = (min = -INFINITY): ValueType<number> => ({
   },
 });
 
-/** About 49 days. Longer durations are cut to this, as in Pacemaker, where they must fit into 32 bits. */
+/** About 49 days. Longer durations are clamped to this value, as in Pacemaker, where they must fit into 32 bits. */
 const durationMaxMs = 2 ** 32 - 1;
 
 function parseMs(written: string): Parsed<number> {

@@ -1,7 +1,7 @@
 /**
- * Dates in rules: ISO 8601 as Pacemaker reads it (calendar, ordinal and week dates, `T` or a blank before the time, an
- * offset that may be apart), points in time as whole seconds since 1970, and the fields that a date specification asks
- * for. The calendar itself is Temporal's.
+ * Parses and computes the dates in rules. Accepts ISO 8601 as Pacemaker does: calendar, ordinal and week dates, `T` or
+ * a space before the time, and an optional space before the offset. Times are whole seconds since the Unix epoch.
+ * Calendar arithmetic uses Temporal.
  */
 import { Temporal } from 'temporal-polyfill';
 
@@ -12,7 +12,7 @@ const dateForms: readonly {
   {
     form: /^(\d{4})-?W(\d{2})(?:-?([1-7]))?(?=$|[T ])/,
     read: ([, year, week, day]) => {
-      // The fourth of January is always in the first week.
+      // January 4 is always in ISO week 1.
       const first = Temporal.PlainDate.from({ year: Number(year), month: 1, day: 4 });
       const monday = first.subtract({ days: first.dayOfWeek - 1 });
       return monday.add({ weeks: Number(week) - 1, days: Number(day ?? 1) - 1 });
@@ -37,7 +37,10 @@ const dateForms: readonly {
 
 const timeForm = /^(\d{1,2})(?::?(\d{2}))?(?::?(\d{2})(?:[.,]\d+)?)?\s*(Z|[+-]?\d{1,2}(?::?\d{2})?)?$/;
 
-/** Seconds since 1970; undefined if `text` is no date. Without an offset the time is that of `timeZone`. */
+/**
+ * Parses a date into seconds since the Unix epoch; undefined if it is invalid. A time without an offset is in
+ * `timeZone`.
+ */
 export function parseDateTime(text: string, timeZone: string): number | undefined {
   const trimmed = text.trim();
   if (/^epoch(?:\s|$)/i.test(trimmed)) return 0;
@@ -47,7 +50,7 @@ export function parseDateTime(text: string, timeZone: string): number | undefine
     try {
       return withTime(read(match), trimmed.slice(match[0].length).replace(/^[T ]/, ''), timeZone);
     } catch (error) {
-      if (error instanceof RangeError) return undefined; // the 31st of February
+      if (error instanceof RangeError) return undefined; // such as February 31
       throw error;
     }
   }
@@ -77,7 +80,7 @@ function offsetSeconds(text: string | undefined): number {
 
 const durationUnits = ['years', 'months', 'weeks', 'days', 'hours', 'minutes', 'seconds'] as const;
 
-/** `start` and a duration later; undefined if an amount is no whole number. The units are added from years down. */
+/** Adds a duration to `start`, from years down to seconds. Returns undefined if an amount is not an integer. */
 export function addDuration(
   start: number,
   duration: Readonly<Record<string, string>>,
@@ -96,10 +99,10 @@ export function addDuration(
 const atZone = (seconds: number, timeZone: string): Temporal.ZonedDateTime =>
   Temporal.Instant.fromEpochMilliseconds(seconds * 1000).toZonedDateTimeISO(timeZone);
 
-/** When the next hour or day begins. */
+/** The start of the next hour or day. */
 export function nextTurn(seconds: number, unit: 'hours' | 'days', timeZone: string): number {
   const at = atZone(seconds, timeZone);
-  // The clock may be put forward or back in between: an hour later by the calendar is never the same hour.
+  // Use calendar arithmetic, because daylight saving time can change in between.
   const next =
     unit === 'days'
       ? at.startOfDay().add({ days: 1 })
@@ -107,7 +110,7 @@ export function nextTurn(seconds: number, unit: 'hours' | 'days', timeZone: stri
   return Math.floor(next.epochMilliseconds / 1000);
 }
 
-/** What each unit of a date specification is at that time. */
+/** The value of each date specification unit at the given time. */
 export function dateFields(seconds: number, timeZone: string): Readonly<Record<string, number>> {
   const at = atZone(seconds, timeZone);
   return {

@@ -1,8 +1,11 @@
-/** How a rule compares the values of attributes: as text, whole numbers, numbers, or versions. */
+/** Compares attribute values in rules as strings, integers, numbers or versions. */
 
 export type ValueType = 'string' | 'integer' | 'number' | 'version';
 
-/** Negative if `a` is less, 0 if they are equal. What is no number compares as text; an absent value is the least. */
+/**
+ * Negative if `a` is less than `b`, 0 if they are equal. Invalid numbers are compared as strings, and an undefined
+ * value sorts first.
+ */
 export function compareValues(a: string | undefined, b: string | undefined, type: ValueType): number {
   if (a === undefined || b === undefined) return Number(a !== undefined) - Number(b !== undefined);
   switch (type) {
@@ -26,7 +29,7 @@ const ignoringCase = (a: string, b: string): number => {
 const numbersOrText = (a: string, b: string, form: RegExp): number =>
   form.test(a) && form.test(b) ? Math.sign(Number(a) - Number(b)) : ignoringCase(a, b);
 
-/** Compares the leading dotted numbers, missing ones as 0: `1.2` is before `1.10`. */
+/** Compares the leading dotted numbers, treating missing parts as 0: `1.2` is less than `1.10`. */
 export function compareVersionTexts(a: string, b: string): number {
   const segments = (text: string): readonly number[] =>
     (/^\s*(\d+(?:\.\d+)*)/.exec(text)?.[1] ?? '').split('.').map(Number);

@@ -1,7 +1,7 @@
 /**
- * Date specifications of rules: numbers and ranges for each unit of a date. A range may be open (`20-`), may go over the end
- * of its unit (`hours=22-6`, `weekdays=6-1`), and there may be several (`weekdays=1,3,5`). Pacemaker reads only one range,
- * from the lesser number to the greater; what else is written never holds there.
+ * Date specifications in rules: numbers and ranges for each date unit. A range can be open (`20-`) or wrap around
+ * (`hours=22-6`, `weekdays=6-1`), and a unit can have several (`weekdays=1,3,5`). Pacemaker supports only a single
+ * ascending range; any other form never matches there.
  */
 import { dateFields, nextTurn } from './calendar.ts';
 
@@ -12,7 +12,7 @@ interface Range {
   readonly high: number;
 }
 
-/** What a unit counts; years have no end and begin nowhere anew. */
+/** The valid values of each cyclic unit. Years are unbounded and do not wrap around. */
 const limits: Readonly<Record<string, Range>> = {
   seconds: { low: 0, high: 59 },
   minutes: { low: 0, high: 59 },
@@ -26,7 +26,7 @@ const limits: Readonly<Record<string, Range>> = {
 
 const rangeForm = /^\s*(?:(\d+)\s*(?:(-)\s*(\d+)?)?|-\s*(\d+))\s*$/;
 
-/** Undefined if one of them is neither a number nor a range. */
+/** Parses a comma-separated list; undefined if any part is neither a number nor a range. */
 function readRanges(text: string): readonly Range[] | undefined {
   const ranges = text.split(',').map((part): Range | undefined => {
     const match = rangeForm.exec(part);
@@ -47,11 +47,11 @@ const holdsFor = (unit: string, value: number, text: string): boolean =>
 
 export interface SpecificationOutcome {
   readonly holds: boolean;
-  /** Seconds since 1970: it changes no earlier than this, and is to be looked at again then. */
+  /** The earliest time at which the outcome can change, in seconds since the Unix epoch. */
   readonly changeAt: number;
 }
 
-/** One rule is asked for every node and resource: the answer is worked out once for an instant. */
+/** The last outcome of each specification. A rule is evaluated for every node and resource with the same time. */
 const known = new WeakMap<
   DateSpecification,
   { readonly now: number; readonly timeZone: string; readonly outcome: SpecificationOutcome }
@@ -70,9 +70,9 @@ export function evaluateSpecification(
 }
 
 /**
- * From days down to seconds. Where a larger unit does not hold, the smaller ones do not matter before it turns. Days
- * and hours are looked at when they turn, which is seldom; the clock is never put forward or back within an hour, so
- * that minutes and seconds are counted on to where they change.
+ * Evaluates from days down to seconds. If a larger unit does not match, the smaller ones are irrelevant until it
+ * changes. Days and hours are rechecked at each boundary, which is rare. Minutes and seconds are counted forward to the
+ * next change, which is safe because daylight saving time never changes within an hour.
  */
 function evaluate(specification: DateSpecification, now: number, timeZone: string): SpecificationOutcome {
   const fields = dateFields(now, timeZone);
@@ -97,7 +97,7 @@ function evaluate(specification: DateSpecification, now: number, timeZone: strin
   return { holds: holdsFor('seconds', second, seconds), changeAt };
 }
 
-/** Of minutes or seconds: how many until the range begins or ends, or until they begin anew. */
+/** How many minutes or seconds remain until the outcome changes or the unit wraps around. */
 function turnsUntilChange(unit: string, from: number, text: string): number {
   const holds = holdsFor(unit, from, text);
   let turns = 1;
@@ -105,7 +105,7 @@ function turnsUntilChange(unit: string, from: number, text: string): number {
   return turns;
 }
 
-/** What is wrong with one unit of a specification, and whether it keeps the rule from ever holding. */
+/** Describes what is wrong with one unit of a specification, and whether the rule can therefore never match. */
 export function specificationProblem(
   unit: string,
   text: string,
@@ -120,7 +120,7 @@ export function specificationProblem(
     return isNever ? { text: `${unit}=${text} ends before it begins`, isNever } : undefined;
   }
   const isOutside = (value: number): boolean => Number.isFinite(value) && (value < limit.low || value > limit.high);
-  // The end of the last hour is often called 24.
+  // Accept 24 as the end of the last hour, which is a common way to write it.
   const isLoose = ({ low, high }: Range): boolean =>
     isOutside(low) || (isOutside(high) && !(unit === 'hours' && high === 24 && low < 24));
   if (!ranges.some(isLoose)) return undefined;

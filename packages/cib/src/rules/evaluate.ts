@@ -1,8 +1,8 @@
 /**
- * Whether a rule holds, at an instant, for a node, a resource or an operation. What a rule cannot know of (a node's
- * attributes where there is no node) makes its expression false, as Pacemaker has it; a malformed expression is false.
+ * Evaluates a rule at a given time for a node, resource or operation. As in Pacemaker, an expression is false if it is
+ * malformed or if its input is unavailable, such as node attributes without a node.
  *
- * Semantics: Pacemaker Explained, "Rules"; details from its lib/common/rules.c.
+ * Semantics: Pacemaker Explained, "Rules"; details from Pacemaker's lib/common/rules.c.
  */
 import type {
   AttributeExpression,
@@ -20,25 +20,27 @@ import { evaluateSpecification } from './date-specification.ts';
 import type { References } from './references.ts';
 
 export interface RuleContext {
-  /** Seconds since 1970. */
+  /** Seconds since the Unix epoch. */
   readonly now: number;
-  /** For dates without an offset and for date specifications; UTC unless said otherwise. */
+  /** Time zone for date specifications and for dates without an offset. Default: UTC. */
   readonly timeZone?: string;
   readonly references: References;
-  /** The node's, where the rule is asked for a node. */
+  /** The node's attributes, if the rule is evaluated for a node. */
   readonly nodeAttributes?: ReadonlyMap<string, string>;
-  /** The resource's, for `value-source` param and meta. */
+  /** The resource's parameters and meta attributes, for `value-source=param` and `value-source=meta`. */
   readonly parameters?: ReadonlyMap<string, string>;
   readonly meta?: ReadonlyMap<string, string>;
   readonly agent?: Partial<AgentName>;
   readonly operation?: { readonly name: string; readonly intervalMs: number };
-  /** What a pattern matched, for `%0` to `%9` in attribute names. */
+  /** The match and capture groups of a resource pattern, for `%0` to `%9` in attribute names. */
   readonly submatches?: readonly (string | undefined)[];
-  /** Told each time (seconds since 1970) at which an expression that was looked at changes its mind. */
+  /**
+   * Called with each future time (seconds since the Unix epoch) at which an evaluated expression may change its result.
+   */
   readonly noteChange?: (at: number) => void;
 }
 
-/** True if `rule` holds. A rule without expressions holds; a reference to nothing does not. */
+/** Evaluates `rule`. A rule without expressions is true; a dangling reference is false. */
 export function evaluateRule(rule: Rule, context: RuleContext): boolean {
   const resolved = rule.idRef === undefined ? rule : context.references.rule(rule.idRef);
   if (resolved === undefined) return false;

@@ -1,16 +1,16 @@
-/** Attribute sets → values: which set applies by its rule, and which of several wins for a name. */
+/** Merges attribute sets into values, applying their rules and their precedence. */
 import type { AttributeSet } from '../model/attributes.ts';
 import { evaluateRule, type RuleContext } from './evaluate.ts';
 
 export interface MergeOptions {
-  /** The set with this id wins over all others whatever their scores. */
+  /** The set with this id takes precedence over all others, regardless of scores. */
   readonly firstId?: string;
 }
 
 /**
- * Adds the values of the sets whose rules hold to `into`, from the highest score down; of sets with equal scores
- * the later wins (as Pacemaker 3 has it, so that a primitive's own sets win over its template's). A name that has a
- * value already keeps it, except that the old value `#default` takes it away.
+ * Adds the values of the sets whose rules are true to `into`, highest score first. Among sets with equal scores the
+ * later one wins, as in Pacemaker 3, so that a primitive's sets override its template's. An existing value is kept,
+ * except that the legacy value `#default` removes it.
  */
 export function mergeSets(
   sets: readonly AttributeSet[],
@@ -38,14 +38,14 @@ function inOrder(sets: readonly AttributeSet[], context: RuleContext, firstId?: 
   return byPrecedence(resolved, firstId);
 }
 
-/** The set whose values win comes first. */
+/** Sorts sets by descending precedence. */
 export function byPrecedence(sets: readonly AttributeSet[], firstId?: string): readonly AttributeSet[] {
   if (sets.length === 1) return sets;
   const isFirst = (set: AttributeSet): number => (firstId !== undefined && set.id === firstId ? 0 : 1);
   return sets.toReversed().toSorted((a, b) => isFirst(a) - isFirst(b) || (b.score ?? 0) - (a.score ?? 0));
 }
 
-/** The values of the sets whose rules hold. */
+/** The merged values of the sets whose rules are true. */
 export function valuesOf(
   sets: readonly AttributeSet[],
   context: RuleContext,

@@ -1,7 +1,4 @@
-/**
- * `id-ref`: an object that stands for another of that id. The index is made at the first use, because most
- * configurations have no references.
- */
+/** Resolves `id-ref` references. The index is built on first use, because most configurations have no references. */
 import type { AttributeSet, Pair, Rule } from '../model/attributes.ts';
 import type { Configuration } from '../model/configuration.ts';
 import type { ResourceSet } from '../model/constraints.ts';
@@ -13,7 +10,7 @@ export interface References {
   readonly rule: (id: string) => Rule | undefined;
   readonly resourceSet: (id: string) => ResourceSet | undefined;
   readonly operation: (id: string) => Operation | undefined;
-  /** By the id of the operations, or of the resource that has them. */
+  /** Looks up an operation list by its own id or by the id of its resource. */
   readonly operations: (id: string) => Operations | undefined;
 }
 
@@ -41,7 +38,7 @@ export function references(configuration: Configuration): References {
   };
 }
 
-/** Walks the plain data; of two objects with one id the first counts. An object that only refers has no id of its own. */
+/** Indexes every object that has an id and is not itself a reference. If an id is duplicated, the first object wins. */
 function indexById(configuration: Configuration): ReadonlyMap<string, object> {
   const index = new Map<string, object>();
   const waiting: unknown[] = [configuration];

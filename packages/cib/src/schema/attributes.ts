@@ -1,4 +1,4 @@
-/** Schemas of pairs, sets of them, and rules. */
+/** Schemas of name-value pairs, attribute sets and rules. */
 import { Type } from 'typebox';
 import type { Rule } from '../model/attributes.ts';
 import { list, name, object, optional, reference, score, text, texts, word, words } from './values.ts';
@@ -7,7 +7,7 @@ export const role = words('Stopped', 'Started', 'Promoted', 'Unpromoted');
 
 const pair = object({ id: optional(word), name: optional(word), value: optional(text), idRef: optional(word) });
 
-/** Rules hold rules, so the schema names itself. */
+/** Rules nest, so the schema refers to itself by name. */
 const ruleId = 'rule';
 export const ruleReference = reference<Rule>(ruleId);
 
@@ -70,5 +70,5 @@ const attributeSet = object({
 
 export const attributeSets = name('attributeSets', list(attributeSet));
 
-/** Comments of the configuration text. */
+/** Comments from the configuration text. */
 export const comments = optional(list(text));

@@ -1,4 +1,4 @@
-/** Checks a CIB that comes from outside: first its form, then whether its ids are unique and its references hold. */
+/** Validates a CIB from an untrusted source: first against the schema, then for unique ids and valid references. */
 import { clusterMembersMax, fail, ok, type Result } from '@systole/kernel';
 import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv';
 import { changedElements } from '../changes/changed-elements.ts';
@@ -15,22 +15,22 @@ import { configuration as configurationSchema } from './configuration.ts';
 
 export type { Problem };
 
-/** So many problems are told at once; the rest show when these are mended. */
+/** Maximum number of problems reported at a time. The rest appear once these are fixed. */
 const problemsMax = 20;
 
-/** Accepts `value` as a CIB, or says everything that is wrong with it. */
+/** Validates `value` as a CIB. Returns it, or the problems found. */
 export const checkCib = (value: unknown): Result<Cib, readonly Problem[]> => {
   const form = checkForm<Cib>('cib', value);
   return form.ok ? withReferences(form.value, form.value.configuration, 'configuration.') : form;
 };
 
 /**
- * Accepts `after` as what a change makes of `before`. A member of a later release may have set what this one does not know:
- * that is not this change's doing, and no reason against it.
+ * Validates `after` as the result of a change to `before`, reporting only new problems. A member running a later
+ * release may have set fields that this release does not know, and those must not block unrelated changes.
  */
 export function checkChangedCib(before: Cib, after: Cib): Result<Cib, readonly Problem[]> {
   const malformed = newFormProblems(before, after);
-  // References can be followed only in what has the right form.
+  // References can be checked only if the document matches the schema.
   const problems =
     malformed.length > 0 || before.configuration === after.configuration ? malformed : newProblems(before, after);
   return problems.length === 0 ? ok(after) : fail(problems.slice(0, problemsMax));
@@ -52,7 +52,7 @@ export function newFormProblems(before: Cib, after: Cib): readonly Problem[] {
   );
 }
 
-/** Whether `path` is in the object that holds, or is, what `other` names. */
+/** Whether `path` is inside the object that `other` names or whose `kind` or `type` it names. */
 const isNear = (path: string, other: string): boolean =>
   path.startsWith(other.replace(/\.(?:kind|type)$/, '')) && !/\.(?:kind|type)$/.test(path);
 
@@ -66,7 +66,7 @@ function newProblems(before: Cib, after: Cib): readonly Problem[] {
   const members = membersOf(after);
   if (members.length > clusterMembersMax && members.length > membersOf(before).length) {
     const path = `configuration.nodes[${members.at(-1)?.id ?? ''}]`;
-    const message = `a cluster has at most ${clusterMembersMax} nodes, and this makes ${members.length}`;
+    const message = `a cluster has at most ${clusterMembersMax} nodes; this change would make ${members.length}`;
     return [{ path, message, advice: 'add further machines as remote nodes' }];
   }
   const broken = touchesIds(before.configuration, after.configuration)
@@ -111,7 +111,7 @@ function formProblems(cib: Cib): readonly Problem[] {
   return validate(cib) ? [] : (validate.errors ?? []).map((error) => toProblem(error, cib));
 }
 
-/** The same for a configuration without status. */
+/** Validates a configuration without a status section. */
 export const checkConfiguration = (value: unknown): Result<Configuration, readonly Problem[]> => {
   const form = checkForm<Configuration>('configuration', value);
   return form.ok ? withReferences(form.value, form.value, '') : form;
@@ -125,7 +125,7 @@ function withReferences<T>(value: T, configuration: Configuration, prefix: strin
 const referenceProblems = (configuration: Configuration, prefix: string): readonly Problem[] =>
   checkReferences(configuration).map((problem) => ({ ...problem, path: prefix + problem.path }));
 
-// Compiling takes some tens of milliseconds, so it waits until a first document comes.
+// Compiling a schema takes tens of milliseconds, so it is deferred until the first document is validated.
 const validators = new Map<string, ValidateFunction>();
 
 function validatorOf(name: 'cib' | 'configuration', isThorough = false): ValidateFunction {
@@ -138,10 +138,11 @@ function validatorOf(name: 'cib' | 'configuration', isThorough = false): Validat
     strict: true,
     strictRequired: false,
     strictTypes: false,
-    // The schemas are part of this program and tested; having them checked against JSON Schema's own would double the time.
+    // The schemas are part of this program and are tested. Validating them against the meta-schema would double the
+    // compile time.
     meta: false,
     validateSchema: false,
-    // Smaller and quicker to compile; documents are checked rarely, and in microseconds either way.
+    // These options make compilation faster. Documents are validated rarely, and in microseconds either way.
     inlineRefs: false,
     code: { optimize: false },
   });
@@ -164,12 +165,15 @@ function toProblem(error: ErrorObject, value: unknown): Problem {
     error.keyword === 'maxLength' ? { advice: 'shorten it; store large content in a file and configure its path' } : {};
   return {
     path: readablePath(error.instancePath, value),
-    message: `${error.message ?? 'is wrong'}${extra}${choices}`,
+    message: `${error.message ?? 'is invalid'}${extra}${choices}`,
     ...advice,
   };
 }
 
-/** `/configuration/resources/3/id` with an element's id in place of its index where it has one. */
+/**
+ * Converts a JSON pointer such as `/configuration/resources/3/id` into a path that uses element ids instead of indexes
+ * where possible.
+ */
 function readablePath(pointer: string, value: unknown): string {
   let current: unknown = value;
   let path = '';

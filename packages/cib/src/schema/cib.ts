@@ -1,4 +1,4 @@
-/** Schema of the whole CIB, status included. */
+/** Schema of the whole CIB, including the status section. */
 import { Type } from 'typebox';
 import { attributeSets } from './attributes.ts';
 import { configuration } from './configuration.ts';

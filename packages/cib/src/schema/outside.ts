@@ -1,4 +1,7 @@
-/** What no change may bring about for nodes that are no members. What is stored already is not held to it. */
+/**
+ * Validates the remote, guest and bundle nodes that a change adds. Problems already in the stored configuration are not
+ * reported.
+ */
 import { connectedNodesMax, nodesOutside, configuredRemotes } from '../configuration/connections.ts';
 import type { Configuration } from '../model/configuration.ts';
 import type { Problem } from './references.ts';
@@ -28,7 +31,7 @@ function namesOfMembers(configuration: Configuration): readonly Problem[] {
     .filter(({ name }) => members.has(name))
     .map(({ name, resource }) => ({
       path: `configuration.resources[${resource}]`,
-      message: `${resource} makes a node ${name}, and a member has that name: choose another`,
+      message: `${resource} defines a node ${name}, but a member already has that name: choose another`,
     }));
 }
 
@@ -38,7 +41,7 @@ function sharedAddresses(configuration: Configuration): readonly Problem[] {
     const [first, ...others] = remotes.map(([name]) => name).toSorted();
     return others.map((name) => ({
       path: `configuration.resources[${name}]`,
-      message: `${first} and ${name} are both at ${address}: give each the server of its own machine`,
+      message: `${first} and ${name} are both at ${address}: set each one's server to its own machine`,
     }));
   });
 }

@@ -1,10 +1,10 @@
-/** Rules between the parts of a configuration: ids are unique, and what is referred to exists. */
+/** Referential integrity of a configuration: ids are unique, and every reference has a target. */
 import type { Configuration } from '../model/configuration.ts';
 import type { Resource } from '../model/resources.ts';
 import { membersOf } from '../configuration/primitives.ts';
 import { namedResources } from '../configuration/named-resources.ts';
 
-/** What is wrong, and where: `configuration.resources[3].agent`. */
+/** A validation problem and its location, such as `configuration.resources[3].agent`. */
 export interface Problem {
   readonly path: string;
   readonly message: string;
@@ -20,7 +20,7 @@ export function checkReferences(configuration: Configuration): readonly Problem[
 
   const claim = (id: string, path: string): void => {
     const owner = owners.get(id);
-    if (owner !== undefined) problems.push({ path, message: `the id "${id}" is taken by ${owner}; ids are unique` });
+    if (owner !== undefined) problems.push({ path, message: `the id "${id}" is already used by ${owner}; ids must be unique` });
     else owners.set(id, path);
   };
 
@@ -56,17 +56,17 @@ export function checkReferences(configuration: Configuration): readonly Problem[
   return problems;
 }
 
-/** A node may have the id of a resource (a guest node does), but not that of another node. */
+/** A node may share its id with a resource, as a guest node does, but not with another node. */
 function claimNode(id: string, problems: Problem[], owners: Map<string, string>): void {
   const key = `node ${id}`;
-  if (owners.has(key)) problems.push({ path: `nodes[${id}]`, message: `the id "${id}" is taken by another node` });
+  if (owners.has(key)) problems.push({ path: `nodes[${id}]`, message: `the id "${id}" is already used by another node` });
   owners.set(key, `nodes[${id}]`);
 }
 
 function checkMaking(resource: Resource, path: string, templates: ReadonlySet<string>): readonly Problem[] {
   if (resource.kind !== 'primitive') return [];
   if ((resource.agent === undefined) === (resource.template === undefined)) {
-    return [{ path, message: 'a primitive has either an agent or a template' }];
+    return [{ path, message: 'a primitive needs either an agent or a template, but not both' }];
   }
   if (resource.template !== undefined && !templates.has(resource.template)) {
     return [{ path, message: `there is no template "${resource.template}"` }];
@@ -74,7 +74,7 @@ function checkMaking(resource: Resource, path: string, templates: ReadonlySet<st
   return [];
 }
 
-/** All resources, each with the place where it stands. */
+/** All resources at any depth, each with its path. */
 function* walk(resources: readonly Resource[], prefix = 'resources'): Generator<{ path: string; resource: Resource }> {
   for (const resource of resources) {
     const path = `${prefix}[${resource.id}]`;

@@ -1,26 +1,29 @@
-/** An element of XML, as everything here reads it. */
+/** The parsed XML element type shared by all readers, and a helper for line numbers. */
 
-/** No CIB nests deeper: rules inside rules are the only recursion, of which a configuration has a handful of levels at most. */
+/**
+ * Maximum nesting depth. Nested rules are the only recursion in a CIB, and real configurations have a few levels at
+ * most.
+ */
 export const MAX_XML_DEPTH = 100;
 
 export interface Element {
   readonly name: string;
-  /** In the order as written. They inherit nothing, so that any name may be asked for. */
+  /** Attributes in document order. The object inherits no properties, so any name is safe to look up. */
   attributes: Record<string, string>;
   children: Element[];
-  /** The text of the comments directly inside, trimmed. */
+  /** The trimmed text of the comments directly inside the element. */
   readonly comments: readonly string[];
-  /** Text other than white space directly inside; no CIB has any. */
+  /** Non-whitespace text directly inside the element. A valid CIB has none. */
   readonly text: string;
-  /** The line on which the element begins, from 1; 0 if it was made here. */
+  /** The 1-based line on which the element starts; 0 for an element created in code. */
   readonly line: number;
 }
 
-/** Tells the lines of offsets that come in rising order. */
+/** Converts offsets into line numbers. Offsets must be passed in ascending order. */
 export class Lines {
   readonly #text: string;
   #line = 1;
-  /** Where the present line ends; looked for once, because a whole CIB may be on one line. */
+  /** The end of the current line. Cached, because a whole CIB can be on one line. */
   #end: number;
 
   constructor(text: string) {

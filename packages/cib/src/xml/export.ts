@@ -1,18 +1,18 @@
-/** A CIB to Pacemaker's XML: what `importCib` reads comes out again with the same meaning. */
+/** Exports a CIB as Pacemaker XML. Whatever `importCib` reads is exported with the same meaning. */
 import type { Cib } from '../model/cib.ts';
 import type { Configuration } from '../model/configuration.ts';
 import { writeConfiguration } from './write-configuration.ts';
 import { writeStatus } from './write-status.ts';
 import { type Output, writeXml } from './writer.ts';
 
-/** The newest schema of Pacemaker 2.1 and 3.0 that has everything that is exported. */
+/** The newest schema common to Pacemaker 2.1 and 3.0 that covers everything that is exported. */
 export const schemaWritten = 'pacemaker-3.9';
 const FEATURE_SET = '3.19.0';
 
-/** The whole document. Attributes of the header that are not known are written as Pacemaker's tools require them. */
+/** Exports the whole document. Missing header attributes get the values that Pacemaker's tools require. */
 export const exportCib = (cib: Cib): string => writeXml(treeOf(cib));
 
-/** The document as a tree: what permissions point into. */
+/** The document as an element tree, which is also what ACL permissions select from. */
 export function treeOf(cib: Cib): Output {
   const { version, header } = cib;
   return {
@@ -36,10 +36,10 @@ export function treeOf(cib: Cib): Output {
   };
 }
 
-/** Only the `<configuration>`. */
+/** Exports only the `<configuration>` element. */
 export const exportConfiguration = (configuration: Configuration): string =>
   writeXml(writeConfiguration(configuration));
 
-/** Imported documents keep their schema, unless it is older than what upgrades make of them. */
+/** An imported document keeps its schema version, unless the import has upgraded it to a newer one. */
 const schemaOf = (schema: string | undefined): string =>
   schema !== undefined && /^pacemaker-3\.(?:9|10)$/.test(schema) ? schema : schemaWritten;

@@ -1,8 +1,8 @@
 /**
- * Pacemaker's XML to a CIB.
+ * Imports a CIB from Pacemaker XML.
  *
- * Documents of all schemas from 1.0 on are read; what newer schemas say differently is rewritten (`upgrade.ts`) and
- * told in the notes. What nothing in systole reads is told as well, with its line, and left out.
+ * All schema versions from 1.0 onwards are accepted. Obsolete syntax is rewritten (`upgrade.ts`) and reported in the
+ * notes. Anything that Systole does not use is dropped and also reported, with its line number.
  */
 import { fail, ok, type Result } from '@systole/kernel';
 import { emptyCib } from '../configuration/empty.ts';
@@ -16,17 +16,17 @@ import type { Element } from './element.ts';
 import { parseTree, type XmlProblem } from './tree.ts';
 import { upgrade } from './upgrade.ts';
 
-/** Why a document cannot be imported; `line` and `column` count from 1. */
+/** Why a document cannot be imported. `line` and `column` are 1-based. */
 export type ImportProblem = XmlProblem;
 
 export interface Imported {
   readonly cib: Cib;
   readonly notes: readonly Note[];
-  /** The notes that an edit of a CIB is refused for. */
+  /** The notes that cause an edit of the CIB to be rejected. */
   readonly mistakes: readonly Mistake[];
 }
 
-/** Reads a whole `<cib>`, or a `<configuration>` alone. Never throws for bad input. */
+/** Imports a whole `<cib>` or only a `<configuration>`. Never throws on bad input. */
 export function importCib(text: string): Result<Imported, ImportProblem> {
   const tree = parseTree(text);
   if (!tree.ok) return tree;
@@ -91,9 +91,9 @@ function readHeader(reading: Reading, root: Element): CibHeader {
   };
 }
 
-/** What an edited document loses in its import that the original did not. */
+/** What is dropped when an edited document is imported, beyond what was dropped from the original. */
 export interface Losses {
-  /** The reason to refuse the edit, if there is one. */
+  /** The reason to reject the edit, if any. */
   readonly refusal?: string;
   readonly warnings: readonly string[];
 }

@@ -1,19 +1,19 @@
 /**
- * Reads XML as programs write CIBs: elements with names in ASCII, attributes in double quotes, comments, and nothing else.
- * Regular expressions go through the characters, and are machine code from the start; a parser that looks at each one
- * itself takes several times as long, most of all in a process that has just begun.
+ * A fast parser for the plain XML that programs write: ASCII element names, double-quoted attributes, comments and
+ * nothing else. It scans with regular expressions, which run as machine code immediately. A character-by-character
+ * parser is several times slower, especially in a process that has just started.
  *
- * It judges nothing. Whatever else a text has, well-formed or not, it leaves the whole of it to the full parser (`tree.ts`).
+ * It reports no errors. Any other text, well-formed or not, is left entirely to the full parser (`tree.ts`).
  */
 import { type Element, Lines, MAX_XML_DEPTH } from './element.ts';
 
 const space = String.raw`[ \t\n]`;
 const name = String.raw`[A-Za-z_][\w.-]*`;
-/** What XML forbids, and halves of characters, which it allows only in pairs. */
+/** Characters that XML forbids, and surrogates, which it allows only in pairs. */
 const unusual = String.raw`\0-\x08\x0b-\x1f\ud800-\udfff\ufffe\uffff`;
-/** With a tab or the end of a line in it, a value is not what is written. */
+/** Values with tabs or line breaks are excluded, because XML normalizes those to spaces. */
 const value = String.raw`"[^"<\t\n${unusual}]*"`;
-/** Each attribute takes room on the stack of the expression. No element of a CIB has half as many. */
+/** Each attribute uses stack space in the regular expression. No CIB element has even half this many. */
 const attributesMax = 100;
 
 const declaration = /^<\?xml version="1\.0"(?: encoding="(?:UTF|utf)-8")? ?\?>/;
@@ -31,18 +31,21 @@ const entities: ReadonlyMap<string, string> = new Map([
 const entity = /&\w+;/g;
 const otherReference = /&(?!(?:amp|lt|gt|quot|apos);)/;
 
-/** An object without any prototype is a hash table; those that have this one have a shape, and are smaller and quicker. */
+/**
+ * The prototype of attribute objects. V8 stores an object with a null prototype as a hash table; with this empty
+ * prototype it gets a shape, which is smaller and faster.
+ */
 const nothing = Object.freeze(Object.create(null) as object);
 
 type OpenElement = Element & { readonly comments: string[] };
 
-/** The root element, as the full parser would have it; undefined if the text is not plain. */
+/** The root element, identical to the full parser's result; undefined if the text is not plain XML. */
 export const parsePlain = (text: string): Element | undefined => new PlainReader(text).read();
 
 class PlainReader {
   readonly #text: string;
   readonly #lines: Lines;
-  /** The names of attributes, by what stands before their values: ` id=`. */
+  /** Interned attribute names, keyed by the text before the value, such as ` id=`. */
   readonly #names = new Map<string, string>();
   readonly #open: OpenElement[] = [];
   #root: Element | undefined;

@@ -27,9 +27,9 @@ export function readSet(reading: Reading, element: Element): AttributeSet {
   };
 }
 
-/** The oldest schemas put an `<attributes>` around the pairs. */
+/** The oldest schemas wrap the pairs in an `<attributes>` element. */
 function readWrappedPairs(reading: Reading, element: Element): Pair[] {
-  reading.note('upgraded', element, 'pairs are written without <attributes> around them');
+  reading.note('upgraded', element, 'the obsolete <attributes> wrapper was removed');
   const pairs: Pair[] = [];
   for (const child of element.children) {
     if (child.name === 'nvpair') pairs.push(readPair(reading, child));
@@ -38,10 +38,10 @@ function readWrappedPairs(reading: Reading, element: Element): Pair[] {
   return pairs;
 }
 
-/** Several rules of one set mean that any of them is enough. */
+/** Several rules in one set are combined with `or`. */
 function asOneRule(reading: Reading, element: Element, rules: readonly Rule[]): Rule | undefined {
   if (rules.length <= 1) return rules[0];
-  reading.note('upgraded', element, 'several rules became one rule of which any part is enough');
+  reading.note('upgraded', element, 'several rules were combined into one rule with boolean-op="or"');
   return {
     id: `${element.attributes['id'] ?? 'set'}-rule-any`,
     booleanOp: 'or',
@@ -127,7 +127,8 @@ function readAttributeExpression(reading: Reading, element: Element): Expression
     type: 'attribute',
     ...maybe('id', id),
     attribute: reading.required(element, 'attribute'),
-    // What compares in no known way is never true, as in Pacemaker: nothing is less than nothing.
+    // An unknown operation has been noted as a mistake and falls back to `lt`. In Pacemaker such an expression is
+    // false.
     operation: operation ?? 'lt',
     ...maybe('value', value),
     ...maybe('valueType', reading.word(element, 'type', ['string', 'integer', 'number', 'version'])),

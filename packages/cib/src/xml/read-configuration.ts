@@ -1,4 +1,4 @@
-/** Reads the configuration section: options, nodes, tags, fencing levels, permissions, alerts. */
+/** Reads the configuration section: options, nodes, tags, fencing levels, ACLs and alerts. */
 import type { AttributeSet } from '../model/attributes.ts';
 import type {
   AclPermission,
@@ -86,7 +86,7 @@ export function readConfiguration(reading: Reading, element: Element): Configura
   };
 }
 
-/** Reads the children of a section by their name. */
+/** Reads the children of a section, dispatching on their element names. */
 function readEach<T>(
   reading: Reading,
   section: Element,
@@ -101,7 +101,10 @@ function readEach<T>(
   return result;
 }
 
-/** Sets of a section; older defaults may hold instance attributes, which nothing ever read. */
+/**
+ * Reads a section's sets with the given element name. Old defaults can also hold instance attributes, which never had
+ * an effect.
+ */
 const readSets = (reading: Reading, section: Element, name: string): AttributeSet[] =>
   readEach(reading, section, { [name]: readSet });
 
@@ -131,7 +134,7 @@ function readNode(reading: Reading, element: Element): ConfiguredNode {
 
 function readNodeType(reading: Reading, element: Element): ConfiguredNode['type'] {
   if (element.attributes['type'] === 'normal') {
-    reading.note('upgraded', element, 'type="normal" is called "member" now');
+    reading.note('upgraded', element, 'type="normal" is now called "member"');
     return 'member';
   }
   return reading.word(element, 'type', ['member', 'remote', 'ping']);
@@ -168,9 +171,9 @@ function readFencingLevel(reading: Reading, element: Element): FencingLevel | un
   if (index === undefined || index < 1 || index > 9) {
     reading.invalid(
       element,
-      'a level has an index from 1 to 9',
+      'a fencing level needs an index from 1 to 9',
       'correct index',
-      '; this one was never used and is left out',
+      '; this level was never used and is ignored',
     );
     return undefined;
   }
@@ -192,7 +195,7 @@ function readFencingTarget(element: Element): FencingTarget {
   if (target !== undefined) return { type: 'node', name: target };
   if (pattern !== undefined) return { type: 'pattern', pattern };
   if (name !== undefined) return { type: 'attribute', name, value: value ?? '' };
-  throw new Unreadable(`${describe(element)} names no target`, element.line);
+  throw new Unreadable(`${describe(element)} has no target`, element.line);
 }
 
 function readAcls(reading: Reading, section: Element, before: Acls): Acls {
@@ -228,7 +231,7 @@ function readPermission(reading: Reading, element: Element): AclPermission {
   const { id, description, xpath, reference, 'object-type': objectType, attribute } = element.attributes;
   const kind = reading.word(element, 'kind', ['read', 'write', 'deny']);
   if (kind === undefined)
-    throw new Unreadable(`${describe(element)}: its kind is not read, write or deny`, element.line);
+    throw new Unreadable(`${describe(element)}: kind must be read, write or deny`, element.line);
   return {
     ...maybe('id', id),
     kind,

@@ -49,7 +49,7 @@ interface Parts {
   readonly parameters: readonly AttributeSet[];
   readonly utilization: readonly AttributeSet[];
   readonly operations: Operations;
-  /** What is none of these. */
+  /** All other child elements. */
   readonly rest: readonly Element[];
 }
 
@@ -197,11 +197,11 @@ function readClone(reading: Reading, element: Element): Clone {
     else reading.unknownChild(element, child);
   }
   if (member === undefined)
-    throw new Unreadable(`${describe(element)} contains no primitive and no group`, element.line);
+    throw new Unreadable(`${describe(element)} must contain a primitive or a group`, element.line);
   return { kind: 'clone', ...common(reading, element), ...commentsOf(element), meta, parameters, member };
 }
 
-/** `<master>` is what a promotable clone was called up to Pacemaker 1.1. */
+/** Up to Pacemaker 1.1, a promotable clone was written as `<master>`. */
 function readMaster(reading: Reading, element: Element): Clone {
   reading.note('upgraded', element, 'became <clone> with the meta attribute promotable=true');
   const clone = readClone(reading, element);
@@ -236,7 +236,7 @@ function readBundle(reading: Reading, element: Element): Bundle {
     else if (child.name === 'primitive' && primitive === undefined) primitive = readPrimitive(reading, child);
     else reading.unknownChild(element, child);
   }
-  if (container === undefined) throw new Unreadable(`${describe(element)} names no container`, element.line);
+  if (container === undefined) throw new Unreadable(`${describe(element)} has no container element`, element.line);
   for (const child of container.children) reading.unknownChild(container, child);
   return {
     kind: 'bundle',

@@ -1,4 +1,4 @@
-/** Reads the status section: what Pacemaker's nodes reported. Old spellings of attributes are understood. */
+/** Reads the status section of a Pacemaker CIB. Legacy attribute names are accepted. */
 import type { AttributeSet } from '../model/attributes.ts';
 import type { NodeState, OperationRecord, ResourceHistory, Status, TicketState } from '../model/status.ts';
 import { readSet } from './read-attributes.ts';
@@ -8,8 +8,8 @@ import type { Element } from './element.ts';
 type HistoryHead = Pick<ResourceHistory, 'id' | 'agent'>;
 
 /**
- * By id. Each node has a history of each resource, with the same name and agent. They share one copy of these, which stays in
- * the processor's cache while the policy engine goes through all histories.
+ * Interned history ids and agents. Every node has a history for every resource; sharing one copy keeps it in the CPU
+ * cache while the policy engine scans all histories.
  */
 type KnownResources = Map<string, HistoryHead>;
 
@@ -52,7 +52,7 @@ function readNodeState(reading: Reading, element: Element, known: KnownResources
     } else if (child.name === 'lrm') history.push(...readHistory(reading, child, known));
     else reading.unknownChild(element, child);
   }
-  if (given['id'] === undefined) reading.note('ignored', element, 'a node state without an id counts for no node');
+  if (given['id'] === undefined) reading.note('ignored', element, 'a node state without an id belongs to no node');
   return {
     id: given['id'] ?? '',
     ...maybe('name', given['uname']),
@@ -112,7 +112,7 @@ function readHead(reading: Reading, element: Element, known: KnownResources): Hi
   return head;
 }
 
-/** Attributes that are text in the model, by their XML name. */
+/** The model's text fields, by their XML attribute names. */
 const textNames: ReadonlyMap<string, keyof OperationRecord> = new Map([
   ['id', 'id'],
   ['operation_key', 'key'],
@@ -132,7 +132,7 @@ const textNames: ReadonlyMap<string, keyof OperationRecord> = new Map([
   ['crm-debug-origin', 'reportedBy'],
 ]);
 
-/** Attributes that are whole numbers in the model, by their present and older XML names. */
+/** The model's integer fields, by their current and legacy XML attribute names. */
 const numberNames: ReadonlyMap<string, keyof OperationRecord> = new Map([
   ['interval', 'intervalMs'],
   ['call-id', 'callId'],

@@ -1,7 +1,7 @@
 /**
- * What every part of the importer shares: reading attributes with their types, noting what is not understood, and
- * giving up with a place. Nothing is dropped without a note; nothing that has no meaning stops an import, except
- * where leaving it out would change what the cluster does (a resource without an id, a constraint without one).
+ * Helpers shared by the importer: reading typed attributes, noting what is not understood, and failing with a line
+ * number. Nothing is dropped without a note. Unknown content fails an import only if dropping it would change what the
+ * cluster does, as with a resource or constraint without an id.
  */
 import { nearest } from '@systole/kernel';
 import type { Role } from '../model/attributes.ts';
@@ -9,18 +9,21 @@ import { parseBoolean } from '../model/boolean.ts';
 import { parseScore, type Score } from '../model/score.ts';
 import type { Element } from './element.ts';
 
-/** Something that the operator should know about an import. */
+/** A remark about an import that the operator should see. */
 export interface Note {
-  /** `upgraded`: written in an older way, and rewritten; `ignored`: not understood, or without effect, and left out. */
+  /**
+   * `upgraded`: obsolete syntax that was rewritten. `ignored`: content that is unknown or has no effect, and was
+   * dropped.
+   */
   readonly kind: 'upgraded' | 'ignored';
-  /** From 1; 0 if the place is not known. */
+  /** The 1-based line number; 0 if it is unknown. */
   readonly line: number;
-  /** `<primitive id="web">` */
+  /** The element, such as `<primitive id="web">`. */
   readonly element: string;
   readonly message: string;
 }
 
-/** Thrown inside the importer only; `importCib` turns it into a result. */
+/** Thrown only inside the importer; `importCib` converts it into a result. */
 export class Unreadable extends Error {
   readonly line: number;
   constructor(message: string, line: number) {
@@ -38,13 +41,13 @@ const roles: Readonly<Record<string, Role>> = {
   slave: 'Unpromoted',
 };
 
-/** Reads a role, in any case, by its present or older name (Master, Slave). */
+/** Parses a role case-insensitively, accepting the legacy names Master and Slave. */
 export const parseRole = (text: string): Role | undefined => roles[text.trim().toLowerCase()];
 
 const integerForm = /^\s*[+-]?\d{1,15}\s*$/;
 const parseInteger = (text: string): number | undefined => (integerForm.test(text) ? Number(text) : undefined);
 
-/** Something that was left out of an import, and that Pacemaker's schema would have refused. */
+/** Content that was dropped from an import and that Pacemaker's schema would have rejected. */
 export interface Mistake {
   readonly text: string;
   readonly advice: string;
@@ -52,10 +55,10 @@ export interface Mistake {
 
 export class Reading {
   readonly notes: Note[] = [];
-  /** Each has a note as well. An import tolerates them; an edit of a CIB does not. */
+  /** Each mistake also has a note. An import tolerates mistakes; an edit of the CIB does not. */
   readonly mistakes: Mistake[] = [];
 
-  /** Notes a value that is left out because it is invalid. */
+  /** Notes a value that is dropped because it is invalid. */
   invalid(element: Element, message: string, advice: string, outcome = ''): void {
     this.note('ignored', element, message + outcome);
     this.mistakes.push({ text: `${describe(element)}: ${message}`, advice });
@@ -65,33 +68,33 @@ export class Reading {
     this.notes.push({ kind, line: element.line, element: describe(element), message });
   }
 
-  /** Notes attributes and text of an element that this importer has no place for. */
+  /** Notes an element's text content and any attributes that are not in `names`. */
   known(element: Element, names: ReadonlySet<string>): void {
     for (const name in element.attributes) {
       if (names.has(name)) continue;
       const message = `attribute ${name}="${element.attributes[name]}" is not known here`;
-      // Later schemas of Pacemaker have more attributes, so only a near miss is certain to be a mistake.
+      // Later Pacemaker schemas have more attributes, so only a near miss is certain to be a mistake.
       const near = nearest(name, names);
       if (near === undefined) this.note('ignored', element, message);
       else this.invalid(element, message, `did you mean ${near}?`);
     }
-    if (element.text !== '') this.note('ignored', element, `text has no meaning here: "${element.text.slice(0, 40)}"`);
+    if (element.text !== '') this.note('ignored', element, `unexpected text: "${element.text.slice(0, 40)}"`);
   }
 
   unknownChild(parent: Element, child: Element): void {
-    const message = `<${child.name}> has no meaning inside <${parent.name}>`;
+    const message = `<${child.name}> is not allowed inside <${parent.name}>`;
     this.invalid(child, message, 'check its spelling and where it belongs');
   }
 
   /** @throws Unreadable if the attribute is missing or empty. */
   required(element: Element, name: string): string {
     const value = element.attributes[name];
-    if (value === undefined || value === '') throw new Unreadable(`${describe(element)} lacks "${name}"`, element.line);
+    if (value === undefined || value === '') throw new Unreadable(`${describe(element)} is missing the attribute "${name}"`, element.line);
     return value;
   }
 
   score(element: Element, name = 'score'): Score | undefined {
-    return this.#parsed(element, name, parseScore, 'a score (a whole number, INFINITY or -INFINITY)');
+    return this.#parsed(element, name, parseScore, 'a score (an integer, INFINITY or -INFINITY)');
   }
 
   boolean(element: Element, name: string): boolean | undefined {
@@ -102,9 +105,9 @@ export class Reading {
     return this.#parsed(element, name, parseRole, 'a role (Started, Stopped, Promoted or Unpromoted)');
   }
 
-  /** A whole number, or undefined (with a note, if there was something else). */
+  /** Parses an integer attribute. Returns undefined if it is absent or, with a note, if it is invalid. */
   integer(element: Element, name: string): number | undefined {
-    return this.#parsed(element, name, parseInteger, 'a whole number');
+    return this.#parsed(element, name, parseInteger, 'an integer');
   }
 
   word<const Word extends string>(element: Element, name: string, words: readonly Word[]): Word | undefined {
@@ -120,12 +123,12 @@ export class Reading {
     if (text === undefined) return undefined;
     const value = parse(text);
     if (value === undefined)
-      this.invalid(element, `${name}="${text}" is not ${wanted}`, `correct ${name}`, '; left out');
+      this.invalid(element, `${name}="${text}" is not ${wanted}`, `correct ${name}`, '; ignored');
     return value;
   }
 }
 
-/** `<primitive id="web">`, for messages. */
+/** Describes an element for messages, such as `<primitive id="web">`. */
 export function describe(element: Element): string {
   for (const name of ['id', 'id-ref', 'uname', 'name']) {
     const value = element.attributes[name];
@@ -134,17 +137,17 @@ export function describe(element: Element): string {
   return `<${element.name}>`;
 }
 
-/** `{ [key]: value }`, or nothing if there is no value: for optional properties. */
+/** `{ [key]: value }`, or an empty object if the value is undefined. For spreading optional properties. */
 export const maybe = <Key extends string, Value>(key: Key, value: Value | undefined): { readonly [K in Key]?: Value } =>
   value === undefined ? {} : ({ [key]: value } as { readonly [K in Key]?: Value });
 
-/** Comments of the shell begin with `#`; what other programs wrote into a document is kept the same way. */
+/** An element's comments, without the leading `#` that the shell writes. Comments from other programs are kept too. */
 export function commentsOf(element: Element): { comments?: readonly string[] } {
   if (element.comments.length === 0) return {};
   return { comments: element.comments.map((text) => text.replace(/^#\s?/, '')) };
 }
 
-/** All attributes but the named ones, or nothing. */
+/** All attributes except the named ones, as an optional `other` property. */
 export function otherAttributes(
   element: Element,
   named: ReadonlySet<string>,

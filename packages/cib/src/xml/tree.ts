@@ -1,26 +1,28 @@
 /**
- * XML as a small tree: elements, attributes, comments, and where each stood. What is plain is read by `plain.ts`, all else
- * by the full parser, which alone says what is wrong with a text.
+ * Parses XML into a small tree of elements with their attributes, comments and line numbers. `plain.ts` handles plain
+ * documents; everything else goes to the full parser, which is the only source of error messages.
  *
- * The parser is strict and expands no entities of a document's own, so an "entity bomb" is an error and not a
- * gigabyte. Size and depth are bounded here, because everything after this walks the tree by recursion.
+ * The parser is strict and does not expand custom entities, so an entity bomb is an error rather than a gigabyte of
+ * memory. Size and depth are limited here, because all later code walks the tree recursively.
  */
 import { fail, ok, type Result } from '@systole/kernel';
 import { parseXml, XmlComment, XmlElement, XmlError, XmlText } from '@rgrove/parse-xml';
 import { type Element, Lines, MAX_XML_DEPTH } from './element.ts';
 import { parsePlain } from './plain.ts';
 
-/** No CIB is larger: one of 10 000 resources on 32 nodes, with its whole status, has some 60 million characters. */
+/**
+ * Maximum document size. A CIB with 10,000 resources on 32 nodes and its full status has about 60 million characters.
+ */
 const MAX_XML_CHARACTERS = 128 * 1024 * 1024;
 
-/** Why a text is not a document that can be read. */
+/** Why a text cannot be parsed as XML. */
 export interface XmlProblem {
   readonly message: string;
   readonly line?: number;
   readonly column?: number;
 }
 
-/** The root element, or one sentence about what is wrong and where. */
+/** Returns the root element, or a one-sentence error with its position. */
 export function parseTree(text: string): Result<Element, XmlProblem> {
   if (text.length > MAX_XML_CHARACTERS) {
     const limit = `${MAX_XML_CHARACTERS / 1024 / 1024} million`;
@@ -45,7 +47,7 @@ export function parseFully(text: string): Result<Element, XmlProblem> {
   }
 }
 
-/** An element made here, for upgrades. */
+/** Creates an element that has no source position. */
 export const makeElement = (
   name: string,
   attributes: Readonly<Record<string, string>>,
@@ -69,7 +71,7 @@ class TooDeep extends Error {
 
 const lineIn = (error: Error): { line?: number } => (error instanceof TooDeep ? { line: error.line } : {});
 
-/** The first line of the parser's message is the sentence; the rest shows the place in the text. */
+/** Keeps the first line of the parser's message; the rest is an excerpt of the text. */
 function explain(error: XmlError): XmlProblem {
   const sentence = (error.message.split('\n')[0] ?? '').replace(/ \(line \d+, column \d+\)$/, '');
   return { message: `not well-formed XML: ${sentence}`, line: error.line, column: error.column };

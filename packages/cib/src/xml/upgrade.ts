@@ -1,9 +1,9 @@
 /**
- * What older schemas said differently, rewritten in the tree before it is read.
+ * Rewrites the syntax of older Pacemaker schemas in the XML tree before it is read. Each rewrite is reported in a note.
+ * Doing this in the model was rejected, because the model would have to know every name that was ever valid.
  *
- * Semantics: Pacemaker's own upgrade transformations (1.3 to 2.0 for permissions, 2.10 to 3.0 for options, resources and
- * operations, 3.10 to 4.0 for names of options). Each rewriting is told in a note. Rejected: doing it in the model,
- * which would have to know every word that was ever valid.
+ * Semantics: Pacemaker's upgrade transformations (1.3 to 2.0 for ACLs; 2.10 to 3.0 for options, resources and
+ * operations; 3.10 to 4.0 for option names).
  */
 import { describe, type Reading } from './reading.ts';
 import type { Element } from './element.ts';
@@ -32,7 +32,7 @@ const isBefore3 = (root: Element): boolean =>
 
 // --- cluster options -------------------------------------------------------------------------------------------
 
-/** Where an option went: another name, another section, or nowhere (with the reason). */
+/** What became of an obsolete option: it was renamed, moved to another section, or dropped for a given reason. */
 type Fate =
   | { readonly type: 'renamed'; readonly name: string }
   | { readonly type: 'moved'; readonly section: 'rsc_defaults' | 'op_defaults'; readonly name: string }
@@ -42,7 +42,7 @@ const renamed = (name: string): Fate => ({ type: 'renamed', name });
 const useThreshold: Fate = { type: 'dropped', why: 'use the resource default migration-threshold' };
 const useAlerts: Fate = { type: 'dropped', why: 'use alerts' };
 
-/** Options by their name with hyphens; each could be written with underscores as well. */
+/** Obsolete options by their hyphenated names. Each could also be written with underscores. */
 const optionFates: ReadonlyMap<string, Fate> = new Map<string, Fate>([
   ['default-action-timeout', { type: 'moved', section: 'op_defaults', name: 'timeout' }],
   ['default-resource-stickiness', { type: 'moved', section: 'rsc_defaults', name: 'resource-stickiness' }],
@@ -79,13 +79,13 @@ function fateOf(name: string): Fate | undefined {
   return optionFates.get(name.replaceAll('_', '-'));
 }
 
-/** The name that the cluster reads, of an option that has an older name. */
+/** The current name of a renamed option; undefined for any other option. */
 export function presentOptionName(name: string): string | undefined {
   const fate = fateOf(name);
   return fate?.type === 'renamed' ? fate.name : undefined;
 }
 
-/** What to do instead, of an option that has no effect any more. */
+/** What to use instead of an option that no longer has an effect. */
 export function insteadOfOption(name: string): string | undefined {
   const fate = fateOf(name);
   return fate === undefined || fate.type === 'renamed' ? undefined : insteadOf(fate);
@@ -97,7 +97,7 @@ const insteadOf = (fate: Useless): string => (fate.type === 'moved' ? `set ${fat
 
 const optionSections = new Set(['crm_config', 'rsc_defaults', 'op_defaults']);
 
-/** An option without a value is as good as none, and could not be written as text. */
+/** Drops options without a value. They have no effect and cannot be written in the configuration language. */
 function dropValueless(reading: Reading, configuration: Element): void {
   for (const section of configuration.children) {
     if (!optionSections.has(section.name)) continue;
@@ -105,7 +105,7 @@ function dropValueless(reading: Reading, configuration: Element): void {
       set.children = set.children.filter((pair) => {
         const { name, value, 'id-ref': idRef } = pair.attributes;
         if (pair.name !== 'nvpair' || value !== undefined || idRef !== undefined) return true;
-        reading.note('ignored', pair, `${name ?? 'an option'} has no value, so that its default counts`);
+        reading.note('ignored', pair, `${name ?? 'an option'} has no value, so its default applies`);
         return false;
       });
     }
@@ -120,7 +120,7 @@ function upgradeOptions(reading: Reading, configuration: Element, isOld: boolean
       set.children = set.children.filter((pair) => {
         const fate = pair.name === 'nvpair' ? fateOf(pair.attributes['name'] ?? '') : undefined;
         if (fate === undefined) return true;
-        // Since schema 3.0 such an option has no effect, and must not get one by being read here.
+        // Since schema 3.0 such an option has no effect, and importing it must not give it one.
         if (fate.type === 'moved' && !isOld) return noteUseless(reading, pair, fate);
         return upgradeOption(reading, pair, fate, moved);
       });
@@ -135,12 +135,12 @@ function noteUseless(reading: Reading, pair: Element, fate: Useless): false {
   return false;
 }
 
-/** Whether the pair stays where it is. */
+/** Upgrades one option. Returns whether the pair stays in its set. */
 function upgradeOption(reading: Reading, pair: Element, fate: Fate, moved: Map<string, Element[]>): boolean {
   const before = pair.attributes['name'] ?? '';
   switch (fate.type) {
     case 'renamed':
-      reading.note('upgraded', pair, `the option ${before} is called ${fate.name} now`);
+      reading.note('upgraded', pair, `the option ${before} is now called ${fate.name}`);
       pair.attributes['name'] = fate.name;
       return true;
     case 'moved':
@@ -153,7 +153,7 @@ function upgradeOption(reading: Reading, pair: Element, fate: Fate, moved: Map<s
   }
 }
 
-/** What was set there already wins over what came from an option: a set of its own, behind the others. */
+/** Adds the moved options as a separate set, after the section's existing sets. */
 function addDefaults(configuration: Element, name: string, pairs: Element[]): void {
   let section = child(configuration, name);
   if (section === undefined) {
@@ -163,11 +163,14 @@ function addDefaults(configuration: Element, name: string, pairs: Element[]): vo
   section.children.push(makeElement('meta_attributes', { id: `${name}-from-options` }, pairs));
 }
 
-// --- permissions -----------------------------------------------------------------------------------------------
+// --- ACLs ------------------------------------------------------------------------------------------------------
 
 const permissionKinds = new Set(['read', 'write', 'deny']);
 
-/** `<acl_user>` with permissions of its own gets a role; `<role_ref>` is `<role>`; `<read …>` is `<acl_permission>`. */
+/**
+ * Converts `<acl_user>` to `<acl_target>`, with a new role for its own permissions; `<role_ref>` to `<role>`; and
+ * `<read>`, `<write>` and `<deny>` to `<acl_permission>`.
+ */
 function upgradeAcls(reading: Reading, acls: Element): void {
   const result: Element[] = [];
   for (const element of acls.children) {
@@ -204,7 +207,7 @@ function upgradePermission(reading: Reading, element: Element): Element {
   const attributes: Record<string, string> = { ...(id === undefined ? {} : { id }), kind: element.name };
   if (ref !== undefined) {
     attributes['reference'] = ref;
-    if (attribute !== undefined) reading.note('ignored', element, `"attribute" has no effect beside "ref"`);
+    if (attribute !== undefined) reading.note('ignored', element, '"attribute" has no effect together with "ref"');
   } else if (tag !== undefined) {
     attributes['object-type'] = tag;
     if (attribute !== undefined) attributes['attribute'] = attribute;
@@ -228,7 +231,7 @@ const fenceCommands: ReadonlyMap<string, string> = new Map(
   ['list', 'monitor', 'off', 'on', 'reboot', 'status'].map((name) => [`pcmk_${name}_cmd`, `pcmk_${name}_action`]),
 );
 
-/** Settings of an operation that could be written as if they were parameters of the agent. */
+/** Operation settings that old schemas allowed among the agent's parameters. */
 const operationSettings = new Set([
   'interval-origin',
   'start-delay',
@@ -253,7 +256,7 @@ function upgradePrimitive(reading: Reading, primitive: Element): void {
 function renameFenceCommand(reading: Reading, pair: Element): void {
   const name = fenceCommands.get(pair.attributes['name'] ?? '');
   if (name === undefined) return;
-  reading.note('upgraded', pair, `the parameter is called ${name} now`);
+  reading.note('upgraded', pair, `the parameter is now called ${name}`);
   pair.attributes['name'] = name;
 }
 
@@ -272,7 +275,10 @@ function upgradeResourceMeta(reading: Reading, set: Element): void {
   });
 }
 
-/** `requires` of a start or promote becomes that of the resource; settings leave the parameters. */
+/**
+ * Moves `requires` from a start or promote operation to the resource, and operation settings from the parameters to
+ * meta attributes.
+ */
 function upgradeOperation(reading: Reading, primitive: Element, operation: Element): void {
   const { requires } = operation.attributes;
   if (requires !== undefined) {

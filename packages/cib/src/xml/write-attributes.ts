@@ -1,9 +1,9 @@
-/** Writes attribute sets and rules. What was made here without an id gets one derived from its place: XML requires ids. */
+/** Writes attribute sets and rules. XML requires ids, so an object without one gets an id derived from its position. */
 import type { AttributeSet, Expression, Pair, Rule } from '../model/attributes.ts';
 import { formatScore } from '../model/score.ts';
 import type { Output } from './writer.ts';
 
-/** Ids of XML are names: letters, digits, `.`, `_`, `-`; anything else becomes a dot. */
+/** Builds a valid XML id. Any character other than a letter, a digit, `.`, `_` or `-` becomes a dot. */
 export const idOf = (...parts: readonly string[]): string => parts.join('-').replace(/[^\p{L}\p{N}._-]/gu, '.');
 
 export const optionalScore = (score: number | undefined): string | undefined =>
@@ -15,7 +15,7 @@ export const optionalBoolean = (value: boolean | undefined): string | undefined 
 export const withComments = (comments: readonly string[] | undefined): { comments?: readonly string[] } =>
   comments === undefined ? {} : { comments: comments.map((text) => `# ${text}`) };
 
-/** `owner` is the id of what the sets belong to. */
+/** `owner` is the id of the object that the sets belong to. */
 export const writeSets = (sets: readonly AttributeSet[], name: string, owner: string): Output[] =>
   sets.map((set, index) => writeSet(set, name, index === 0 ? idOf(owner, name) : idOf(owner, name, String(index))));
 

@@ -1,4 +1,6 @@
-/** Writes the configuration section. Sections that every schema has are always there, the others if they hold something. */
+/**
+ * Writes the configuration section. Mandatory sections are always written, optional ones only if they are not empty.
+ */
 import type {
   Acls,
   AclSubject,

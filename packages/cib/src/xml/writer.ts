@@ -1,12 +1,12 @@
-/** Writes XML: an element a line, two blanks a level, attributes in the order given. */
+/** Serializes XML with one element per line, two spaces of indentation, and attributes in the given order. */
 
-/** An element to be written. Attributes that are `undefined` are left out; comments come before the children. */
+/** An element to serialize. Undefined attributes are omitted; comments precede the children. */
 export interface Output {
   readonly name: string;
   readonly attributes: Readonly<Record<string, string | undefined>>;
   readonly children?: readonly Output[];
   readonly comments?: readonly string[];
-  /** Text in place of children. */
+  /** Text content, instead of children. */
   readonly content?: string;
 }
 
@@ -20,17 +20,17 @@ const escapes: Readonly<Record<string, string>> = {
   '\t': '&#9;',
 };
 
-/** Characters that XML cannot hold, not even escaped, are written as the replacement character. */
+/** Characters that XML cannot represent even when escaped. They are written as the replacement character. */
 // eslint-disable-next-line no-control-regex
 const forbidden = /[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]|\p{Surrogate}/gu;
 
 export const escapeXml = (text: string): string =>
   text.replace(forbidden, '\ufffd').replace(/[&<>"\n\r\t]/g, (character) => escapes[character] ?? character);
 
-/** A comment may not contain two hyphens in a row, nor end in one. */
+/** An XML comment must not contain two consecutive hyphens or end with one. */
 const comment = (text: string): string => `<!--${text.replace(/-(?=-|$)/g, '- ').replace(forbidden, '\ufffd')}-->`;
 
-/** The whole document, ending in a line break. */
+/** Serializes a document, with a trailing newline. */
 export function writeXml(root: Output): string {
   const lines: string[] = [];
   const write = (element: Output, indent: string): void => {
