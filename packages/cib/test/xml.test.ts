@@ -21,7 +21,7 @@ const configuration = (inside: string, schema = 'pacemaker-3.9'): string =>
 describe('XML import', () => {
   test.each([
     ['broken', '<cib>\n  <configuration>\n</cib>', 3],
-    ['an entity of its own', '<!DOCTYPE cib [<!ENTITY a "x">]>\n<cib>&a;</cib>', 2],
+    ['a custom entity', '<!DOCTYPE cib [<!ENTITY a "x">]>\n<cib>&a;</cib>', 2],
     ['another root', '\n<html/>', 2],
     ['a primitive without an id', configuration('<resources>\n<primitive class="ocf" type="x"/></resources>'), 2],
     ['an empty clone', configuration('<resources>\n\n<clone id="c"/></resources>'), 3],

@@ -69,13 +69,13 @@ interface Trees {
 }
 
 function treesOf(cib: Cib, accessRequest: AccessRequest): Trees {
-  const isJudged = judgedHistories(cib, accessRequest);
-  const judgedTree = ({ status, ...rest }: Cib): Output => {
-    const nodes = status.nodes.map((node) => ({ ...node, history: node.history.filter(isJudged) }));
+  const isChecked = historiesToCheck(cib, accessRequest);
+  const treeToCheck = ({ status, ...rest }: Cib): Output => {
+    const nodes = status.nodes.map((node) => ({ ...node, history: node.history.filter(isChecked) }));
     return treeOf({ ...rest, status: { ...status, nodes } });
   };
-  const before = judgedTree(cib);
-  if (accessRequest.type === 'change') return { before, after: judgedTree(accessRequest.after) };
+  const before = treeToCheck(cib);
+  if (accessRequest.type === 'change') return { before, after: treeToCheck(accessRequest.after) };
   if (accessRequest.type === 'attributes')
     return { before, after: withAttributes(before, accessRequest.node, accessRequest.names) };
   return { before, after: before };
@@ -85,7 +85,7 @@ function treesOf(cib: Cib, accessRequest: AccessRequest): Trees {
  * Selects the histories that must be checked. Histories are most of a large CIB; one that the request does not touch
  * and that no permission can select inherits the access of its node's status entry and cannot affect the result.
  */
-function judgedHistories(
+function historiesToCheck(
   { configuration, status }: Cib,
   request: AccessRequest,
 ): (history: ResourceHistory) => boolean {
@@ -172,7 +172,7 @@ const isScaffold = (element: Output): boolean =>
  * Whether an element is an attribute set limited only by a date rule. A user who may set the values permanently may
  * also set them temporarily.
  */
-const isForAWhile = (element: Output): boolean =>
+const isTemporarySet = (element: Output): boolean =>
   (element.name === 'meta_attributes' || element.name === 'instance_attributes') &&
   hasOnly(element, 'id', 'score') &&
   (element.children ?? []).every((child) => child.name === 'nvpair' || isDated(child));
@@ -192,20 +192,20 @@ class Comparison {
   }
 
   /** Compares two versions of an element. `around` lists their ancestors, starting at the root. */
-  compare(before: Output, after: Output, around: readonly Output[]): void {
-    const chain = [...around, before];
+  compare(before: Output, after: Output, ancestors: readonly Output[]): void {
+    const chain = [...ancestors, before];
     const [old, present] = [keyed(before), keyed(after)];
     const kept = [...old.keys()].filter((key) => present.has(key));
     const isReordered = [...present.keys()].filter((key) => old.has(key)).some((key, index) => key !== kept[index]);
     // Ignore the root's attributes, such as the version, which every change modifies.
-    const isOther = around.length > 0 && !isSame(before, after);
+    const isOther = ancestors.length > 0 && !isSame(before, after);
     const isTouched = isOther || isReordered || kept.length < old.size || kept.length < present.size;
     if (before.name === 'acls' && isDifferent(before, after) && !this.#mayWrite(before, after)) {
       this.#refused.push('write acls');
       return;
     }
     if ((isOther || isReordered) && !this.#mayWrite(before, after)) {
-      this.#refused.push(`write ${describe([...around, after])}`);
+      this.#refused.push(`write ${describe([...ancestors, after])}`);
       return;
     }
     for (const [key, child] of isTouched ? old : []) {
@@ -223,11 +223,11 @@ class Comparison {
   }
 
   /** Checks an added or removed element and all its descendants. */
-  #whole(element: Output, around: readonly Output[], rights: ReadonlyMap<Output, Rights>, verb: string): void {
-    const chain = [...around, element];
+  #whole(element: Output, ancestors: readonly Output[], rights: ReadonlyMap<Output, Rights>, verb: string): void {
+    const chain = [...ancestors, element];
     const isAcls = element.name === 'acls';
     const mayWrite = rights.get(element)?.write === true;
-    const isTemporary = !mayWrite && isForAWhile(element);
+    const isTemporary = !mayWrite && isTemporarySet(element);
     if (!mayWrite && !isTemporary && (isAcls || !isScaffold(element))) {
       this.#refused.push(`${verb} ${describe(chain)}`);
       return;
@@ -278,11 +278,11 @@ function withAttributes(root: Output, node: string, names: readonly string[]): O
     children: (root.children ?? []).map((section) => {
       if (section.name !== 'status') return section;
       const states = section.children ?? [];
-      const isThere = states.some(({ attributes }) => attributes['uname'] === node);
+      const hasState = states.some(({ attributes }) => attributes['uname'] === node);
       const fresh: Output = { name: 'node_state', attributes: { uname: node } };
       return {
         ...section,
-        children: (isThere ? states : [...states, fresh]).map((state) =>
+        children: (hasState ? states : [...states, fresh]).map((state) =>
           state.attributes['uname'] === node ? added(state) : state,
         ),
       };
@@ -313,8 +313,8 @@ function refusedCleanUp(
 function idsWithin(resources: readonly Resource[], id: string): ReadonlySet<string> {
   const found = new Set([id]);
   const visit = (resource: Resource, isInside: boolean): void => {
-    const isMeant = isInside || resource.id === id;
-    if (isMeant) found.add(resource.id);
+    const isIncluded = isInside || resource.id === id;
+    if (isIncluded) found.add(resource.id);
     const inner =
       resource.kind === 'group'
         ? resource.members
@@ -323,7 +323,7 @@ function idsWithin(resources: readonly Resource[], id: string): ReadonlySet<stri
           : resource.kind === 'bundle' && resource.primitive !== undefined
             ? [resource.primitive]
             : [];
-    for (const each of inner) visit(each, isMeant);
+    for (const each of inner) visit(each, isIncluded);
   };
   for (const resource of resources) visit(resource, false);
   return found;

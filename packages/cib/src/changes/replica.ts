@@ -139,7 +139,9 @@ export class Replica {
     }
     const oldest = this.#state.records[0];
     if (epoch < present && (oldest === undefined || epoch < oldest.version.epoch - 1)) {
-      return fail(`configuration ${epoch} is no longer kept; the history has only the last ${this.#state.records.length} changes`);
+      return fail(
+        `configuration ${epoch} is no longer kept; the history has only the last ${this.#state.records.length} changes`,
+      );
     }
     return ok(cib.configuration);
   }

@@ -19,11 +19,13 @@ export interface ConnectedNode {
 }
 
 /** Case-insensitive comparison. It runs for every history on every node, so the length is checked first. */
-const spells = (text: string | undefined, word: string): boolean =>
+const equalsIgnoringCase = (text: string | undefined, word: string): boolean =>
   text?.length === word.length && text.toLowerCase() === word;
 
 export const isRemoteAgent = (agent: Partial<AgentName>): boolean =>
-  spells(agent.type, 'remote') && spells(agent.class, 'ocf') && spells(agent.provider, 'pacemaker');
+  equalsIgnoringCase(agent.type, 'remote') &&
+  equalsIgnoringCase(agent.class, 'ocf') &&
+  equalsIgnoringCase(agent.provider, 'pacemaker');
 
 export interface RemoteAddress {
   readonly server: string;

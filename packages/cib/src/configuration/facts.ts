@@ -54,7 +54,7 @@ export const hasGuestNodes = (configuration: Configuration): boolean =>
  */
 export function withClusterFacts(cib: Cib, ownWatchdogMs = 0): Cib {
   const { configuration } = cib;
-  const kinds = carriedOut(cib);
+  const kinds = enabledConnections(cib);
   const known = withFact(configuration, connectionsFact, kinds.length === 0 ? 'none' : kinds.join(' '));
   return {
     ...cib,
@@ -66,7 +66,7 @@ export function withClusterFacts(cib: Cib, ownWatchdogMs = 0): Cib {
  * The kinds of connections to plan. A kind that has been connected stays included even if it is now disabled; otherwise
  * the resources on its nodes would be started a second time.
  */
-function carriedOut({ configuration, status }: Cib): readonly ConnectionKind[] {
+function enabledConnections({ configuration, status }: Cib): readonly ConnectionKind[] {
   const outside = nodesOutside(configuration);
   const kinds = new Map(outside.map(({ name, kind }) => [name, kind]));
   const obeyed = status.nodes.filter(({ other }) => other?.[obeyedTerm] !== undefined);

@@ -13,14 +13,14 @@ export interface Assignment {
 /** Changes every pair of the option in the sets without a rule. It adds nothing, and keeps sets that become empty. */
 export function withPairsChanged(sets: readonly AttributeSet[], assignment: Assignment): readonly AttributeSet[] {
   const { value } = assignment;
-  const isMeant = matcher(assignment);
+  const matches = matcher(assignment);
   const changed = (pair: Pair): readonly Pair[] => {
-    if (!isMeant(pair)) return [pair];
+    if (!matches(pair)) return [pair];
     const { idRef: _replaced, ...own } = pair;
     return value === undefined ? [] : [{ ...own, value }];
   };
   return sets.map((set) =>
-    set.rule === undefined && set.pairs.some(isMeant) ? { ...set, pairs: set.pairs.flatMap(changed) } : set,
+    set.rule === undefined && set.pairs.some(matches) ? { ...set, pairs: set.pairs.flatMap(changed) } : set,
   );
 }
 

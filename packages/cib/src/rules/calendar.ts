@@ -100,7 +100,7 @@ const atZone = (seconds: number, timeZone: string): Temporal.ZonedDateTime =>
   Temporal.Instant.fromEpochMilliseconds(seconds * 1000).toZonedDateTimeISO(timeZone);
 
 /** The start of the next hour or day. */
-export function nextTurn(seconds: number, unit: 'hours' | 'days', timeZone: string): number {
+export function nextBoundary(seconds: number, unit: 'hours' | 'days', timeZone: string): number {
   const at = atZone(seconds, timeZone);
   // Use calendar arithmetic, because daylight saving time can change in between.
   const next =

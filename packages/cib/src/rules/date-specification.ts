@@ -3,7 +3,7 @@
  * (`hours=22-6`, `weekdays=6-1`), and a unit can have several (`weekdays=1,3,5`). Pacemaker supports only a single
  * ascending range; any other form never matches there.
  */
-import { dateFields, nextTurn } from './calendar.ts';
+import { dateFields, nextBoundary } from './calendar.ts';
 
 export type DateSpecification = Readonly<Record<string, string>>;
 
@@ -81,28 +81,28 @@ function evaluate(specification: DateSpecification, now: number, timeZone: strin
   const { minutes: minute = 0, seconds: second = 0, hours: hour = 0 } = fields;
   let changeAt = Infinity;
   if (ofDay.length > 0) {
-    changeAt = nextTurn(now, 'days', timeZone);
+    changeAt = nextBoundary(now, 'days', timeZone);
     if (!ofDay.every(([unit, text]) => holdsFor(unit, fields[unit] ?? 0, text))) return { holds: false, changeAt };
   }
   if (hours !== undefined) {
-    changeAt = Math.min(changeAt, nextTurn(now, 'hours', timeZone));
+    changeAt = Math.min(changeAt, nextBoundary(now, 'hours', timeZone));
     if (!holdsFor('hours', hour, hours)) return { holds: false, changeAt };
   }
   if (minutes !== undefined) {
-    changeAt = Math.min(changeAt, now - second + 60 * turnsUntilChange('minutes', minute, minutes));
+    changeAt = Math.min(changeAt, now - second + 60 * stepsUntilChange('minutes', minute, minutes));
     if (!holdsFor('minutes', minute, minutes)) return { holds: false, changeAt };
   }
   if (seconds === undefined) return { holds: true, changeAt };
-  changeAt = Math.min(changeAt, now + turnsUntilChange('seconds', second, seconds));
+  changeAt = Math.min(changeAt, now + stepsUntilChange('seconds', second, seconds));
   return { holds: holdsFor('seconds', second, seconds), changeAt };
 }
 
 /** How many minutes or seconds remain until the outcome changes or the unit wraps around. */
-function turnsUntilChange(unit: string, from: number, text: string): number {
+function stepsUntilChange(unit: string, from: number, text: string): number {
   const holds = holdsFor(unit, from, text);
-  let turns = 1;
-  while (from + turns < 60 && holdsFor(unit, from + turns, text) === holds) turns += 1;
-  return turns;
+  let steps = 1;
+  while (from + steps < 60 && holdsFor(unit, from + steps, text) === holds) steps += 1;
+  return steps;
 }
 
 /** Describes what is wrong with one unit of a specification, and whether the rule can therefore never match. */

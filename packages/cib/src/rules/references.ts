@@ -19,11 +19,11 @@ export function references(configuration: Configuration): References {
   const find = <T extends object>(
     id: string,
     has: keyof T & string,
-    isIt: (value: unknown) => boolean,
+    hasExpectedType: (value: unknown) => boolean,
   ): T | undefined => {
     index ??= indexById(configuration);
     const found = index.get(id) as (T & Readonly<Record<string, unknown>>) | undefined;
-    return found !== undefined && isIt(found[has]) ? found : undefined;
+    return found !== undefined && hasExpectedType(found[has]) ? found : undefined;
   };
   const isText = (value: unknown): boolean => typeof value === 'string';
   return {

@@ -20,7 +20,8 @@ export function checkReferences(configuration: Configuration): readonly Problem[
 
   const claim = (id: string, path: string): void => {
     const owner = owners.get(id);
-    if (owner !== undefined) problems.push({ path, message: `the id "${id}" is already used by ${owner}; ids must be unique` });
+    if (owner !== undefined)
+      problems.push({ path, message: `the id "${id}" is already used by ${owner}; ids must be unique` });
     else owners.set(id, path);
   };
 
@@ -34,7 +35,7 @@ export function checkReferences(configuration: Configuration): readonly Problem[
   for (const alert of configuration.alerts) claim(alert.id, `alerts[${alert.id}]`);
 
   for (const { path, resource } of walk(configuration.resources)) {
-    problems.push(...checkMaking(resource, path, templates));
+    problems.push(...checkAgentOrTemplate(resource, path, templates));
   }
   const tags = new Set(configuration.tags.map((tag) => tag.id));
   for (const constraint of configuration.constraints) {
@@ -59,11 +60,12 @@ export function checkReferences(configuration: Configuration): readonly Problem[
 /** A node may share its id with a resource, as a guest node does, but not with another node. */
 function claimNode(id: string, problems: Problem[], owners: Map<string, string>): void {
   const key = `node ${id}`;
-  if (owners.has(key)) problems.push({ path: `nodes[${id}]`, message: `the id "${id}" is already used by another node` });
+  if (owners.has(key))
+    problems.push({ path: `nodes[${id}]`, message: `the id "${id}" is already used by another node` });
   owners.set(key, `nodes[${id}]`);
 }
 
-function checkMaking(resource: Resource, path: string, templates: ReadonlySet<string>): readonly Problem[] {
+function checkAgentOrTemplate(resource: Resource, path: string, templates: ReadonlySet<string>): readonly Problem[] {
   if (resource.kind !== 'primitive') return [];
   if ((resource.agent === undefined) === (resource.template === undefined)) {
     return [{ path, message: 'a primitive needs either an agent or a template, but not both' }];

@@ -11,7 +11,7 @@ import type { CibVersion } from '../model/version.ts';
 import { withoutFencingAlias } from '../options/fencing-alias.ts';
 import { readConfiguration } from './read-configuration.ts';
 import { readStatus } from './read-status.ts';
-import { maybe, type Mistake, type Note, otherAttributes, Reading, Unreadable } from './reading.ts';
+import { maybe, type Mistake, type Note, otherAttributes, Reading, ImportError } from './reading.ts';
 import type { Element } from './element.ts';
 import { parseTree, type XmlProblem } from './tree.ts';
 import { upgrade } from './upgrade.ts';
@@ -35,7 +35,7 @@ export function importCib(text: string): Result<Imported, ImportProblem> {
     upgrade(reading, tree.value);
     return ok({ cib: readCib(reading, tree.value), notes: reading.notes, mistakes: reading.mistakes });
   } catch (error) {
-    if (error instanceof Unreadable) return fail({ message: error.message, line: error.line });
+    if (error instanceof ImportError) return fail({ message: error.message, line: error.line });
     throw error;
   }
 }
@@ -44,7 +44,7 @@ function readCib(reading: Reading, root: Element): Cib {
   if (root.name === 'configuration') {
     return { ...emptyCib, configuration: withoutFencingAlias(readConfiguration(reading, root)) };
   }
-  if (root.name !== 'cib') throw new Unreadable(`expected <cib> or <configuration>, found <${root.name}>`, root.line);
+  if (root.name !== 'cib') throw new ImportError(`expected <cib> or <configuration>, found <${root.name}>`, root.line);
   let { configuration, status } = emptyCib;
   for (const section of root.children) {
     if (section.name === 'configuration') configuration = withoutFencingAlias(readConfiguration(reading, section));

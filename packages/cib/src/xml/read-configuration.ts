@@ -19,7 +19,7 @@ import type { Resource } from '../model/resources.ts';
 import { readSet } from './read-attributes.ts';
 import { readConstraints } from './read-constraints.ts';
 import { readResources } from './read-resources.ts';
-import { commentsOf, describe, maybe, type Reading, Unreadable } from './reading.ts';
+import { commentsOf, describe, maybe, type Reading, ImportError } from './reading.ts';
 import type { Element } from './element.ts';
 
 export function readConfiguration(reading: Reading, element: Element): Configuration {
@@ -195,7 +195,7 @@ function readFencingTarget(element: Element): FencingTarget {
   if (target !== undefined) return { type: 'node', name: target };
   if (pattern !== undefined) return { type: 'pattern', pattern };
   if (name !== undefined) return { type: 'attribute', name, value: value ?? '' };
-  throw new Unreadable(`${describe(element)} has no target`, element.line);
+  throw new ImportError(`${describe(element)} has no target`, element.line);
 }
 
 function readAcls(reading: Reading, section: Element, before: Acls): Acls {
@@ -230,8 +230,7 @@ function readPermission(reading: Reading, element: Element): AclPermission {
   reading.known(element, permissionNames);
   const { id, description, xpath, reference, 'object-type': objectType, attribute } = element.attributes;
   const kind = reading.word(element, 'kind', ['read', 'write', 'deny']);
-  if (kind === undefined)
-    throw new Unreadable(`${describe(element)}: kind must be read, write or deny`, element.line);
+  if (kind === undefined) throw new ImportError(`${describe(element)}: kind must be read, write or deny`, element.line);
   return {
     ...maybe('id', id),
     kind,

@@ -12,7 +12,7 @@ import type {
   Template,
 } from '../model/resources.ts';
 import { readSet } from './read-attributes.ts';
-import { commentsOf, describe, maybe, type Reading, Unreadable } from './reading.ts';
+import { commentsOf, describe, maybe, type Reading, ImportError } from './reading.ts';
 import type { Element } from './element.ts';
 
 export function readResources(reading: Reading, section: Element): Resource[] {
@@ -197,7 +197,7 @@ function readClone(reading: Reading, element: Element): Clone {
     else reading.unknownChild(element, child);
   }
   if (member === undefined)
-    throw new Unreadable(`${describe(element)} must contain a primitive or a group`, element.line);
+    throw new ImportError(`${describe(element)} must contain a primitive or a group`, element.line);
   return { kind: 'clone', ...common(reading, element), ...commentsOf(element), meta, parameters, member };
 }
 
@@ -236,7 +236,7 @@ function readBundle(reading: Reading, element: Element): Bundle {
     else if (child.name === 'primitive' && primitive === undefined) primitive = readPrimitive(reading, child);
     else reading.unknownChild(element, child);
   }
-  if (container === undefined) throw new Unreadable(`${describe(element)} has no container element`, element.line);
+  if (container === undefined) throw new ImportError(`${describe(element)} has no container element`, element.line);
   for (const child of container.children) reading.unknownChild(container, child);
   return {
     kind: 'bundle',

@@ -24,7 +24,7 @@ export interface Note {
 }
 
 /** Thrown only inside the importer; `importCib` converts it into a result. */
-export class Unreadable extends Error {
+export class ImportError extends Error {
   readonly line: number;
   constructor(message: string, line: number) {
     super(message);
@@ -86,10 +86,11 @@ export class Reading {
     this.invalid(child, message, 'check its spelling and where it belongs');
   }
 
-  /** @throws Unreadable if the attribute is missing or empty. */
+  /** @throws ImportError if the attribute is missing or empty. */
   required(element: Element, name: string): string {
     const value = element.attributes[name];
-    if (value === undefined || value === '') throw new Unreadable(`${describe(element)} is missing the attribute "${name}"`, element.line);
+    if (value === undefined || value === '')
+      throw new ImportError(`${describe(element)} is missing the attribute "${name}"`, element.line);
     return value;
   }
 

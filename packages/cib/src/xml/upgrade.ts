@@ -33,17 +33,17 @@ const isBefore3 = (root: Element): boolean =>
 // --- cluster options -------------------------------------------------------------------------------------------
 
 /** What became of an obsolete option: it was renamed, moved to another section, or dropped for a given reason. */
-type Fate =
+type OptionUpgrade =
   | { readonly type: 'renamed'; readonly name: string }
   | { readonly type: 'moved'; readonly section: 'rsc_defaults' | 'op_defaults'; readonly name: string }
   | { readonly type: 'dropped'; readonly why: string };
 
-const renamed = (name: string): Fate => ({ type: 'renamed', name });
-const useThreshold: Fate = { type: 'dropped', why: 'use the resource default migration-threshold' };
-const useAlerts: Fate = { type: 'dropped', why: 'use alerts' };
+const renamed = (name: string): OptionUpgrade => ({ type: 'renamed', name });
+const useThreshold: OptionUpgrade = { type: 'dropped', why: 'use the resource default migration-threshold' };
+const useAlerts: OptionUpgrade = { type: 'dropped', why: 'use alerts' };
 
 /** Obsolete options by their hyphenated names. Each could also be written with underscores. */
-const optionFates: ReadonlyMap<string, Fate> = new Map<string, Fate>([
+const optionUpgrades: ReadonlyMap<string, OptionUpgrade> = new Map<string, OptionUpgrade>([
   ['default-action-timeout', { type: 'moved', section: 'op_defaults', name: 'timeout' }],
   ['default-resource-stickiness', { type: 'moved', section: 'rsc_defaults', name: 'resource-stickiness' }],
   ['is-managed-default', { type: 'moved', section: 'rsc_defaults', name: 'is-managed' }],
@@ -74,26 +74,27 @@ const underscored = new Set([
   'symmetric_cluster',
 ]);
 
-function fateOf(name: string): Fate | undefined {
+function upgradeRuleOf(name: string): OptionUpgrade | undefined {
   if (underscored.has(name)) return renamed(name.replaceAll('_', '-'));
-  return optionFates.get(name.replaceAll('_', '-'));
+  return optionUpgrades.get(name.replaceAll('_', '-'));
 }
 
 /** The current name of a renamed option; undefined for any other option. */
 export function presentOptionName(name: string): string | undefined {
-  const fate = fateOf(name);
-  return fate?.type === 'renamed' ? fate.name : undefined;
+  const upgradeRule = upgradeRuleOf(name);
+  return upgradeRule?.type === 'renamed' ? upgradeRule.name : undefined;
 }
 
 /** What to use instead of an option that no longer has an effect. */
 export function insteadOfOption(name: string): string | undefined {
-  const fate = fateOf(name);
-  return fate === undefined || fate.type === 'renamed' ? undefined : insteadOf(fate);
+  const upgradeRule = upgradeRuleOf(name);
+  return upgradeRule === undefined || upgradeRule.type === 'renamed' ? undefined : insteadOf(upgradeRule);
 }
 
-type Useless = Exclude<Fate, { readonly type: 'renamed' }>;
+type ObsoleteOption = Exclude<OptionUpgrade, { readonly type: 'renamed' }>;
 
-const insteadOf = (fate: Useless): string => (fate.type === 'moved' ? `set ${fate.name} in ${fate.section}` : fate.why);
+const insteadOf = (upgradeRule: ObsoleteOption): string =>
+  upgradeRule.type === 'moved' ? `set ${upgradeRule.name} in ${upgradeRule.section}` : upgradeRule.why;
 
 const optionSections = new Set(['crm_config', 'rsc_defaults', 'op_defaults']);
 
@@ -118,38 +119,43 @@ function upgradeOptions(reading: Reading, configuration: Element, isOld: boolean
     if (section.name !== 'crm_config') continue;
     for (const set of section.children) {
       set.children = set.children.filter((pair) => {
-        const fate = pair.name === 'nvpair' ? fateOf(pair.attributes['name'] ?? '') : undefined;
-        if (fate === undefined) return true;
+        const upgradeRule = pair.name === 'nvpair' ? upgradeRuleOf(pair.attributes['name'] ?? '') : undefined;
+        if (upgradeRule === undefined) return true;
         // Since schema 3.0 such an option has no effect, and importing it must not give it one.
-        if (fate.type === 'moved' && !isOld) return noteUseless(reading, pair, fate);
-        return upgradeOption(reading, pair, fate, moved);
+        if (upgradeRule.type === 'moved' && !isOld) return noteObsolete(reading, pair, upgradeRule);
+        return upgradeOption(reading, pair, upgradeRule, moved);
       });
     }
   }
   for (const [name, pairs] of moved) addDefaults(configuration, name, pairs);
 }
 
-function noteUseless(reading: Reading, pair: Element, fate: Useless): false {
+function noteObsolete(reading: Reading, pair: Element, upgradeRule: ObsoleteOption): false {
   const { name, value } = pair.attributes;
-  reading.note('ignored', pair, `the option ${name}=${value ?? ''} has no effect: ${insteadOf(fate)}`);
+  reading.note('ignored', pair, `the option ${name}=${value ?? ''} has no effect: ${insteadOf(upgradeRule)}`);
   return false;
 }
 
 /** Upgrades one option. Returns whether the pair stays in its set. */
-function upgradeOption(reading: Reading, pair: Element, fate: Fate, moved: Map<string, Element[]>): boolean {
+function upgradeOption(
+  reading: Reading,
+  pair: Element,
+  upgradeRule: OptionUpgrade,
+  moved: Map<string, Element[]>,
+): boolean {
   const before = pair.attributes['name'] ?? '';
-  switch (fate.type) {
+  switch (upgradeRule.type) {
     case 'renamed':
-      reading.note('upgraded', pair, `the option ${before} is now called ${fate.name}`);
-      pair.attributes['name'] = fate.name;
+      reading.note('upgraded', pair, `the option ${before} is now called ${upgradeRule.name}`);
+      pair.attributes['name'] = upgradeRule.name;
       return true;
     case 'moved':
-      reading.note('upgraded', pair, `the option ${before} became ${fate.name} in ${fate.section}`);
-      pair.attributes['name'] = fate.name;
-      moved.set(fate.section, [...(moved.get(fate.section) ?? []), pair]);
+      reading.note('upgraded', pair, `the option ${before} became ${upgradeRule.name} in ${upgradeRule.section}`);
+      pair.attributes['name'] = upgradeRule.name;
+      moved.set(upgradeRule.section, [...(moved.get(upgradeRule.section) ?? []), pair]);
       return false;
     case 'dropped':
-      return noteUseless(reading, pair, fate);
+      return noteObsolete(reading, pair, upgradeRule);
   }
 }
 

@@ -108,7 +108,7 @@ describe('a draft', () => {
     [{ lines: ['configure primitive web ocf:systole:dummy', 'configure group g nosuch'] }, 404, /nosuch/],
     [{ lines: [] }, 400, /request/],
     [{ lines: ['node standby n1'], more: 1 }, 400, /request/],
-    [{ undo: 99 }, 404, /not there yet/],
+    [{ undo: 99 }, 404, /does not exist yet/],
   ] as const)('%j is refused with what is wrong', async ([draft, status, message]) => {
     const page = new Page();
     const before = page.one.node.cib.configuration;

@@ -60,7 +60,7 @@ test('the options of tickets are taken as the manual writes them', () => {
 
 test.for([
   [remote('r1') + remote('r2', 'r1'), 'r1 and r2 are both at r1 port 5417'],
-  [`node web-1\n${bundle(2)}`, 'makes a node web-1, and a member has that name'],
+  [`node web-1\n${bundle(2)}`, 'defines a node web-1, but a member already has that name'],
   [bundle(1000) + remote('r1'), 'at most 1000'],
 ])('a change is refused for what it brings, and not for what was there: %s', ([text = '', told = '']) => {
   const cib = { ...emptyCib, configuration: configured(text) };
