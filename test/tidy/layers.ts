@@ -20,7 +20,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   diagnostics: ['kernel', 'cib', 'ra', 'pe', 'api', 'language'], // shared by the shell and the console
   takeover: ['kernel', 'cib', 'ra', 'pe', 'api', 'diagnostics'],
   node: [...core, 'api', 'dlm', 'alerts', 'remote', 'diagnostics'],
-  status: ['kernel', 'cib', 'messaging', 'quorum', 'pe', 'crm', 'api', 'alerts', 'diagnostics', 'node'],
+  status: ['kernel', 'cib', 'messaging', 'quorum', 'pe', 'stonith', 'crm', 'api', 'alerts', 'diagnostics', 'node'],
   compat: ['kernel', 'cib', 'pe', 'crm', 'api', 'language', 'diagnostics', 'node', 'status'],
   linux: ['kernel', 'messaging', 'lrm'], // implements their cipher and process interfaces
   cli: ['kernel', 'cib', 'pe', 'te', 'ra', 'api', 'language', 'diagnostics', 'takeover'], // pe and te for "what if"
@@ -87,6 +87,7 @@ export const folders: Readonly<Record<string, readonly string[]>> = {
     'config',
   ],
   quorum: ['arbiter decision tickets witness', 'base'],
+  status: ['.', 'resilience'],
   simulator: [
     '.',
     'laws',

@@ -1,5 +1,5 @@
 /** Describes an event in one short line, for logs and notifications. */
-import { diskHealthAttribute, parseDiskHealth } from '@systole/crm';
+import { diskHealthAttribute, parseDiskHealth, resilienceAttribute } from '@systole/crm';
 import { outcomeInWords } from '@systole/kernel';
 import { maskValue } from '@systole/cib';
 import type { TellableEvent } from './tellable-event.ts';
@@ -25,6 +25,8 @@ export function eventInWords(event: TellableEvent): string {
         ? `${event.resource} is running again`
         : `${event.resource} should be running but is not running on any node`;
     case 'attribute':
+      if (event.name === resilienceAttribute)
+        return event.value ?? 'the cluster survives the loss of any one node again';
       if (event.name === diskHealthAttribute) {
         const health = parseDiskHealth(event.value);
         return health === undefined ? `the state disk of ${node} has recovered` : `${node}: ${health.description}`;

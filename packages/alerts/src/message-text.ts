@@ -2,7 +2,7 @@
  * Composes a notification from the events since the previous one: what happened, why, and what to do. Successful
  * operations are grouped into one line per node, so that a failover of many resources stays readable.
  */
-import { diskHealthAttribute } from '@systole/crm';
+import { diskHealthAttribute, resilienceAttribute } from '@systole/crm';
 import { type Cib, fencingFailures, whyNotFenced } from '@systole/cib';
 import { leadsToFencing, notedCause } from '@systole/crm';
 import { outcomeInWords, printable, sh } from '@systole/kernel';
@@ -188,6 +188,8 @@ function lineOf(event: TellableEvent, { cib, hasQuorum }: MessageContext): Line 
         ? { level: 'info', text: eventInWords(event) }
         : { level: 'error', text: eventInWords(event), advice: `for details: systole explain ${event.resource}` };
     case 'attribute':
+      if (event.name === resilienceAttribute && event.value !== null)
+        return { level: 'warning', text: eventInWords(event), advice: 'for details: systole resilience' };
       if (event.name === diskHealthAttribute && event.value !== null)
         return { level: 'warning', text: eventInWords(event), advice: 'for details: systole status' };
       return { level: 'info', text: eventInWords(event) };

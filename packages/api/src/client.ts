@@ -24,6 +24,7 @@ import type {
 } from './requests.ts';
 import type { Finding } from './console.ts';
 import type { ConfigurationRow } from './history.ts';
+import type { Resilience, ResiliencePreview, ResiliencePreviewRequest } from './resilience.ts';
 import { type ErrorBody, routes } from './routes.ts';
 import type {
   AlertTestRow,
@@ -93,6 +94,15 @@ export class Client {
 
   status(): Promise<StatusReport> {
     return this.#get(routes.status);
+  }
+
+  /** `wait`: also for the analysis of a large cluster, which takes up to ten seconds per node. */
+  resilience({ wait }: { readonly wait: boolean }): Promise<Resilience> {
+    return wait ? this.#get(routes.resilience, 600_000) : this.#get(`${routes.resilience}?wait=false`);
+  }
+
+  previewResilience(request: ResiliencePreviewRequest): Promise<ResiliencePreview> {
+    return this.#post(routes.resiliencePreview, request);
   }
 
   async cib(): Promise<Cib> {

@@ -8,6 +8,7 @@ import type { EventRow, NodeRow, ResourceRow, StatusReport } from './status.ts';
 import type { Draft, Trouble } from './trouble.ts';
 
 export const consoleRoutes = {
+  resilience: '/v1/resilience',
   /** Identifies the node and the signed-in user. */
   hello: '/v1/console/hello',
   signIn: '/v1/console/sign-in',

@@ -13,3 +13,4 @@ export { type ErrorBody, statusOfCode } from './routes.ts';
 export * from './status.ts';
 export * from './takeover.ts';
 export type * from './trouble.ts';
+export type * from './resilience.ts';

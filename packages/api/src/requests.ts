@@ -115,27 +115,30 @@ const optionalName = Type.Optional(name);
 const strict = { additionalProperties: false } as const;
 const version = Type.Object({ adminEpoch: whole, epoch: whole, updates: whole }, strict);
 
+const change = Type.Object(
+  {
+    base: version,
+    edits: Type.Array(
+      Type.Object({
+        type: Type.Union([Type.Literal('set'), Type.Literal('insert'), Type.Literal('remove')]),
+        path: Type.Array(Type.Union([name, Type.Object({ id: name }, strict)]), { minItems: 1, maxItems: 32 }),
+      }),
+      { maxItems: 100_000 },
+    ),
+  },
+  strict,
+);
+
 export const requestSchemas = {
   change: Type.Object(
     {
-      change: Type.Object(
-        {
-          base: version,
-          edits: Type.Array(
-            Type.Object({
-              type: Type.Union([Type.Literal('set'), Type.Literal('insert'), Type.Literal('remove')]),
-              path: Type.Array(Type.Union([name, Type.Object({ id: name }, strict)]), { minItems: 1, maxItems: 32 }),
-            }),
-            { maxItems: 100_000 },
-          ),
-        },
-        strict,
-      ),
+      change,
       ifEpoch: Type.Optional(whole),
       command: Type.Optional(Type.String({ maxLength: 4096 })),
     },
     strict,
   ),
+  resiliencePreview: Type.Object({ change: Type.Optional(change), stoppedNode: optionalName }, strict),
   replace: Type.Object(
     {
       configuration: Type.Object({}),

@@ -3,6 +3,10 @@
 /** Requests and responses are JSON, except for `events/stream` (server-sent events) and `metrics` (Prometheus text). */
 export const routes = {
   status: '/v1/status',
+  /** Which single failures the cluster would survive. With `?wait=false`, a long analysis continues in the background. */
+  resilience: '/v1/resilience',
+  /** Which losses a planned operation would make fatal. */
+  resiliencePreview: '/v1/resilience/preview',
   cib: '/v1/cib',
   change: '/v1/cib/change',
   replace: '/v1/cib/replace',

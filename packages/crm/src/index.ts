@@ -35,3 +35,4 @@ export { holderOf, type RemoteTerm, remoteTerm } from './status/remote-nodes.ts'
 export { notedCopies } from './status/second-copies.ts';
 export { isUnguarded, mayLeaveServices, nodesAtRest } from './status/unguarded.ts';
 export { type DiskHealth, diskHealthAttribute, formatDiskHealth, parseDiskHealth } from './status/disk-health.ts';
+export { resilienceAttribute } from './status/resilience-attribute.ts';

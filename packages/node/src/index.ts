@@ -14,7 +14,7 @@ export { allNames, checkVoters, messagingSetup } from './messaging/messaging-set
 export { type Part, partCharactersMax, readClusterQuery } from './routing/cluster-query.ts';
 export { restored } from './storage/durable-cib.ts';
 export { WatchdogFeeder, feedEveryMs, type WatchdogFeederParts } from './quorum/watchdog-feeder.ts';
-export { fenceDevices } from './routing/fencer-settings.ts';
+export { fenceDevices, fencerNodes } from './routing/fencer-settings.ts';
 export { replay } from './messaging/replay.ts';
 export { createNode, ClusterNode } from './node.ts';
 export {

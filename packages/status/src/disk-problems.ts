@@ -48,9 +48,9 @@ export const changesRefused = ({ node, isQuorum }: Pick<StatusSources, 'node' | 
 /** Builds the quorum test from the votes currently in effect, which may differ from those at startup. */
 export function quorumOn(node: ClusterNode, { quorum }: MessagingSetup, now: () => Instant): StatusSources['isQuorum'] {
   const checked = quorumOptions(quorum);
-  return (names) => {
+  return (names, hasDeviceVote) => {
     const { memory, deviceLeaseMs } = node.messagingStatus(now());
     const ids = memory.base.voters.map((voter) => voter.node).filter((id) => names.includes(node.nodeName(id) ?? ''));
-    return checked.ok && enoughVotes(ids, memory, [], deviceLeaseMs > 0, checked.value.options);
+    return checked.ok && enoughVotes(ids, memory, [], hasDeviceVote ?? deviceLeaseMs > 0, checked.value.options);
   };
 }

@@ -13,6 +13,7 @@ import type { Cib } from '@systole/cib';
 import { Beginnings, type EventSource } from './beginnings.ts';
 import { withoutEmptyProbes } from './empty-probes.ts';
 import { onlyWith } from './one-resource.ts';
+import { ResilienceMonitor } from './resilience-monitor.ts';
 import { type CibReading, readCib, statusReport } from './status-report.ts';
 import type { StatusSources } from './status-sources.ts';
 import { ConfigurationReader, memberFacts } from './trouble-facts.ts';
@@ -35,6 +36,7 @@ interface Kept {
 }
 
 export class SharedStatus {
+  readonly resilience: ResilienceMonitor;
   readonly #sources: StatusSources;
   readonly #beginnings: Beginnings;
   readonly #configuration = new ConfigurationReader();
@@ -45,6 +47,7 @@ export class SharedStatus {
 
   constructor(sources: StatusSources, events: EventSource) {
     this.#sources = sources;
+    this.resilience = new ResilienceMonitor({ sources, report: () => this.current() });
     this.#beginnings = new Beginnings(events);
   }
 

@@ -1,11 +1,23 @@
 /** The inputs from which the status is built. */
 import type { SelfFencingReport, SiteReport } from '@systole/api';
+import type { Cib } from '@systole/cib';
+import type { Present } from '@systole/diagnostics/decision/plan';
+import type { AnswerTo, Question, QuestionOutcome } from '@systole/diagnostics/questions/answer-question';
 import type { Instant } from '@systole/kernel';
 import type { ClusterNode } from '@systole/node';
 
 export interface StatusSources {
   readonly cluster: string;
   readonly node: ClusterNode;
+  /** The low-priority process that runs the policy engine for queries. */
+  readonly answers: {
+    ask<Asked extends Question>(
+      question: Asked,
+      cib: Cib,
+      present: Present,
+      shell: string,
+    ): Promise<QuestionOutcome<AnswerTo<Asked>>>;
+  };
   readonly now: () => Instant;
   /** Milliseconds since the Unix epoch. */
   readonly wall: () => number;
@@ -21,6 +33,6 @@ export interface StatusSources {
   readonly isOverCorosync?: boolean;
   /** This node's address on a link, or undefined while it has none. */
   readonly ownAddress: (link: number) => string | undefined;
-  /** Whether these nodes have a quorum of the votes, so that a change stored on them is durable. */
-  readonly isQuorum: (nodes: readonly string[]) => boolean;
+  /** Whether these nodes have a quorum of the votes. `hasDeviceVote` defaults to the current state of the device's vote. */
+  readonly isQuorum: (nodes: readonly string[], hasDeviceVote?: boolean) => boolean;
 }

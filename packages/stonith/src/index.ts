@@ -8,3 +8,5 @@ export { announcedFencing } from './context/check-message.ts';
 export type * from './context/fencing-event.ts';
 export type * from './context/message.ts';
 export { historyLengthMax } from './context/fencing-history.ts';
+export { watchdogDevice } from './fencing/choose-device.ts';
+export { levelsFor } from './fencing/topology.ts';

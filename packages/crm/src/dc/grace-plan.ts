@@ -6,7 +6,7 @@
  * The actions that need an absent node are then removed from the plan, together with those that are unsafe while it has not
  * been fenced.
  */
-import { type Cib, clusterOption, INFINITY, type NodeState } from '@systole/cib';
+import { allPrimitives, type Cib, clusterOption, INFINITY, type Location, type NodeState } from '@systole/cib';
 import type { Transition, TransitionAction } from '@systole/pe';
 import { agentName, historyName } from '../context/transition-action.ts';
 import { type GracePeriod, unreachableMark } from '../member/fencing-grace.ts';
@@ -57,8 +57,29 @@ function asIfReachable(cib: Cib, remote: string): Cib {
     }));
   return {
     ...cleared,
-    configuration: { ...configuration, constraints: [...configuration.constraints, ...preferences] },
+    configuration: {
+      ...configuration,
+      constraints: [...configuration.constraints, ...preferences, ...stayInPlace(cib, remote)],
+    },
   };
+}
+
+/** The connection counts towards the load of the member that retries it. A score of 1 keeps that from rebalancing services. */
+function stayInPlace({ configuration, status }: Cib, remote: string): readonly Location[] {
+  const single = configuration.resources.filter(({ kind }) => kind === 'primitive' || kind === 'group');
+  const ids = new Set(allPrimitives(single).map(({ id }) => id));
+  return status.nodes.flatMap(({ id, name: node = id, history }) =>
+    history
+      .filter((entry) => ids.has(entry.id) && entry.id !== remote && mayRun(entry))
+      .map(({ id: resource }): Location => ({
+        kind: 'location',
+        id: `fencing-grace-${remote}-keeps-${resource}-on-${node}`,
+        resource,
+        node,
+        score: 1,
+        rules: [],
+      })),
+  );
 }
 
 /** The nodes that the plan fences even though it assumes that they are present, for example after a failed stop. */

@@ -5,6 +5,7 @@ import type { DepartedMember } from '../context/contract.ts';
 import type { ControllerMessage, Position } from '../context/messages.ts';
 import { causeOfLoss } from '../context/reports.ts';
 import { diskHealthAttribute } from './disk-health.ts';
+import { resilienceAttribute } from './resilience-attribute.ts';
 import { nodeState, transientAttributes } from './node-state.ts';
 import { outageEvents } from './outages.ts';
 
@@ -54,7 +55,9 @@ function eventsOf({ from, position, message }: Delivery, part: number, before: C
     case 'attributes': {
       const changed = changedAttributes(before, after, message.node, { from, position });
       if (message.isPrivate !== true) return changed;
-      return changed.filter((event) => event.kind === 'attribute' && event.name === diskHealthAttribute);
+      return changed.filter(
+        (event) => event.kind === 'attribute' && [diskHealthAttribute, resilienceAttribute].includes(event.name),
+      );
     }
     default:
       return [];

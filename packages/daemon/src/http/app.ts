@@ -15,6 +15,7 @@ import { clusterRoutes } from './routes/cluster.ts';
 import { fencingRoutes } from './routes/fencing.ts';
 import { historyRoutes } from './routes/history.ts';
 import { networkRoutes } from './routes/network.ts';
+import { resiliencePreviewRoutes, resilienceRoutes } from './routes/resilience.ts';
 import { takeoverRoutes } from './routes/takeover.ts';
 
 /** The largest request: a configuration of several thousand resources is a few megabytes. */
@@ -46,6 +47,8 @@ export function createApp(backend: Backend): App {
     agentRoutes,
     takeoverRoutes,
     networkRoutes,
+    resilienceRoutes,
+    resiliencePreviewRoutes,
   ])
     addRoutes(app, backend);
   return app;

@@ -6,7 +6,7 @@
 import { isFailureIgnored } from '@systole/diagnostics/troubles/running';
 import { silenceOf } from '@systole/diagnostics/history/availability';
 import { baseOf } from '@systole/diagnostics/troubles/names';
-import type { EventRow, ResourceRow, StatusReport } from '@systole/api';
+import type { EventRow, Resilience, ResourceRow, StatusReport } from '@systole/api';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { ConfiguredPrimitive } from '@systole/status/configured-resources';
 
@@ -15,6 +15,7 @@ interface Sources {
   readonly own: Registry;
   readonly cluster: () => string;
   readonly status: () => Promise<StatusReport>;
+  readonly resilience: () => Promise<Resilience>;
   /** Primitives of the configuration: the status leaves out clones that run nowhere. */
   readonly configured: () => readonly ConfiguredPrimitive[];
   /** This node is the DC, with quorum. */
@@ -39,9 +40,15 @@ export function createClusterMetrics(sources: Sources, registry = new Registry()
   const running = gauge('resource_running', 'instances that run, on all nodes', ['resource']);
   const wanted = gauge('resource_wanted', '0 if the resource is stopped on purpose', ['resource']);
   const failures = gauge('resource_failures', 'failures that are remembered', ['resource', 'node']);
+  const survives = gauge('survives_loss', '1 if all services would survive the loss of the component', [
+    'kind',
+    'name',
+  ]);
   return async () => {
     const report = sources.isLeading() ? await sources.status() : undefined;
-    for (const one of [troubles, online, running, wanted, failures]) one.reset();
+    const losses = report === undefined ? [] : (await sources.resilience()).losses;
+    for (const one of [troubles, online, running, wanted, failures, survives]) one.reset();
+    for (const { kind, name, isSurvived } of losses) survives.set({ kind, name }, Number(isSurvived));
     if (report !== undefined) {
       for (const { code, level, about } of (report.troubles ?? []).slice(0, troublesMax))
         troubles.set({ code, level, resource: about.resource ?? '', node: about.node ?? '' }, 1);

@@ -8,6 +8,7 @@ import { strongRandom } from '@systole/linux/system/random';
 import { ConsoleHost } from '../host/console/console-host.ts';
 import { Passwords } from '../host/console/passwords.ts';
 import { HealthReporter } from '../host/health-reporter.ts';
+import { ResilienceReporter } from '../host/resilience-reporter.ts';
 import { Identity } from '../http/request/caller-identity.ts';
 import { readKeys } from '../configuration/key-file.ts';
 import type { Logger } from '@systole/linux/system/log';
@@ -120,6 +121,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     own: metrics,
     cluster: () => backend.cluster,
     status: () => backend.status.current(),
+    resilience: () => status.resilience.current('background'),
     configured: () => configuredPrimitives(node.cib.configuration.resources),
     isLeading: () => node.controller.state.dc === self && node.controller.state.quorum === 'held',
     listen: (listener) => void daemon.events.listen(listener),
@@ -165,11 +167,18 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     record: (...told) => record('node', ...told),
   });
   health.start();
+  const resilience = new ResilienceReporter({
+    node,
+    resilience: status.resilience,
+    setAttributes: (values) => daemon.request({ type: 'setAttributes', node: self, values, isPrivate: true }),
+  });
+  resilience.start();
   log.info({ event: 'daemon.ready', pid: process.pid }, `${self} of cluster ${cluster} is up`);
   void consoleHost.begin();
   void notify(log, 'READY=1', `STATUS=node ${self} of cluster ${cluster}`);
   const { exitCode, reason, needsWatchdog } = await done;
   health.stop();
+  resilience.stop();
   hostNames.resolver.close();
   site?.close();
   log[exitCode === 0 ? 'info' : 'error']({ event: 'daemon.stopped', exitCode }, reason);

@@ -1,4 +1,5 @@
 import type { EventRow, StatusReport } from '@systole/api';
+import { summarizeLosses } from '@systole/status/resilience/summary';
 import { Registry } from 'prom-client';
 import { expect, test } from 'vitest';
 import { createClusterMetrics } from '../../src/http/cluster-metrics.ts';
@@ -36,6 +37,7 @@ function cluster(isLeading = true) {
     own: new Registry(),
     cluster: () => 'shop',
     status: () => Promise.resolve(report),
+    resilience: () => Promise.resolve(summarizeLosses([{ kind: 'node', name: 'n1', isSurvived: false, problems: [] }])),
     configured: () => [
       { name: 'www', isWanted: true },
       { name: 'spread', isWanted: true },
@@ -96,4 +98,8 @@ test('fencing is counted by the node that leads, from nothing on', async () => {
   expect(await value(fenced)).toBe(1);
   happen('fencing.failed', 3);
   expect(await value('fencing_total{outcome="failed",cluster="shop"}')).toBe(1);
+});
+
+test('reports which losses the cluster would survive', async () => {
+  expect(await cluster().metrics()).toContain('systole_survives_loss{kind="node",name="n1",cluster="shop"} 0');
 });

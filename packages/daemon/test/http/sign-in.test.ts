@@ -241,6 +241,7 @@ test.for(['look', 'operate', 'configure'] as const)(
       hello: [everybody],
       signIn: [everybody, { user: 'bob', password: 'right' }],
       handover: [anyPass, {}],
+      resilience: [readsAll],
       now: [anyPass],
       why: [anyPass, '?about=web'],
       configuration: [anyPass],

@@ -4,6 +4,7 @@ import type { AclUser, Cib, Configuration } from '@systole/cib';
 import { type ErrorCode, SystoleError } from '@systole/kernel';
 import type { Present } from '../decision/plan.ts';
 import { diffItems } from '../decision/diff.ts';
+import { type StrandedServices, strandedServices } from '../decision/stranded-services.ts';
 import { why, type WhyQuestion } from '../decision/why.ts';
 import { FENCING, fromConfiguration, kindWords } from '@systole/language/items';
 import { printItems } from '@systole/language/print';
@@ -26,6 +27,7 @@ export type Question =
     }
   | { readonly type: 'agents'; readonly name: string | undefined }
   | { readonly type: 'difference'; readonly before: Configuration; readonly after: Configuration }
+  | { readonly type: 'nodeLoss'; readonly node: string }
   | { readonly type: 'print' };
 
 interface Answers {
@@ -34,6 +36,7 @@ interface Answers {
   readonly agents: AgentNames | AgentForm;
   /** Without secrets. */
   readonly difference: string;
+  readonly nodeLoss: StrandedServices;
   readonly print: ConfigurationText['items'];
 }
 
@@ -80,6 +83,8 @@ function answer(question: Question, cib: Cib, present: Present, agents: AgentCat
       const difference = diffItems(fromConfiguration(before), fromConfiguration(after));
       return withoutSecrets(difference, [...secretsIn(before), ...secretsIn(after)]);
     }
+    case 'nodeLoss':
+      return strandedServices(cib, question.node, present);
     case 'print': {
       const items = fromConfiguration(cib.configuration);
       const secrets = secretsIn(cib.configuration);

@@ -5,10 +5,12 @@ import type { App, AppContext } from '../request/respond.ts';
 import { draftRoutes } from './drafts.ts';
 import { nowRoutes } from './now.ts';
 import { questionRoutes } from './questions.ts';
+import { resilienceRoutes } from './resilience.ts';
 import { storyRoutes } from './story.ts';
 
 export function pageRoutes(app: App, backend: Backend, rightsOf: (context: AppContext) => DraftRights): void {
   nowRoutes(app, backend);
+  resilienceRoutes(app, backend);
   questionRoutes(app, backend);
   storyRoutes(app, backend);
   draftRoutes(app, backend, rightsOf);

@@ -1,0 +1,47 @@
+/** `GET /v1/resilience`: which single failures the cluster would survive, format `systole-resilience/1`. Fields are only ever added. */
+import type { Change } from '@systole/cib';
+
+export interface Resilience {
+  readonly format: 'systole-resilience/1';
+  /**
+   * `resilient`: every service survives the loss of any one node. `degraded`: the loss of some node causes an outage.
+   * `unknown`: the cluster is busy or has no quorum, or the analysis is still running.
+   */
+  readonly state: 'resilient' | 'degraded' | 'unknown';
+  /** One sentence: "Survives the loss of any one node", or the weakest point. */
+  readonly summary: string;
+  /** How to remove the weakest point. */
+  readonly fix?: string;
+  /** One row for each online node, link, fence device and arbiter or witness. Empty while the state is `unknown`. */
+  readonly losses: readonly Loss[];
+}
+
+/** The predicted result of losing one component. */
+export interface Loss {
+  readonly kind: 'node' | 'link' | 'fence-device' | 'arbiter';
+  readonly name: string;
+  /** Whether every running service keeps running or is recovered on another node. */
+  readonly isSurvived: boolean;
+  /** The most serious first. A survived loss can have problems too, which leave the cluster unprotected afterwards. */
+  readonly problems: readonly LossProblem[];
+}
+
+export interface LossProblem {
+  readonly kind: 'quorum' | 'fencing' | 'placement';
+  readonly text: string;
+  readonly fix: string;
+  /** For `placement`: the resources that would not be recovered. */
+  readonly resources?: readonly string[];
+}
+
+/** `POST /v1/resilience/preview`: a planned operation. Nothing is changed. */
+export interface ResiliencePreviewRequest {
+  readonly change?: Change;
+  /** A node that is about to shut down. */
+  readonly stoppedNode?: string;
+}
+
+export interface ResiliencePreview {
+  /** The losses that the cluster survives now, but would not survive after the operation. */
+  readonly lowered: readonly Loss[];
+}

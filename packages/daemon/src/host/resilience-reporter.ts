@@ -1,0 +1,46 @@
+/**
+ * Lets the DC send an alert when the cluster stops surviving the loss of any one node, and another when it does again. The
+ * alert is triggered by a private attribute, like that of a failed state disk.
+ */
+import { nodeState, resilienceAttribute, transientAttributes } from '@systole/crm';
+import type { ClusterNode } from '@systole/node';
+import type { ResilienceMonitor } from '@systole/status/resilience-monitor';
+
+/** A weak point is reported when two checks in a row find it, so a rolling restart sends no alert. */
+const checkIntervalMs = 15_000;
+
+interface ResilienceReporterParts {
+  readonly node: ClusterNode;
+  readonly resilience: Pick<ResilienceMonitor, 'current'>;
+  readonly setAttributes: (values: Readonly<Record<string, string | null>>) => Promise<unknown>;
+}
+
+export class ResilienceReporter {
+  readonly #parts: ResilienceReporterParts;
+  #timer: NodeJS.Timeout | undefined;
+  #previous: string | null = null;
+
+  constructor(parts: ResilienceReporterParts) {
+    this.#parts = parts;
+  }
+
+  start(): void {
+    this.#timer = setInterval(() => void this.check(), checkIntervalMs);
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+  }
+
+  async check(): Promise<void> {
+    const { node, resilience, setAttributes } = this.#parts;
+    if (node.controller.state.dc !== node.self || node.cib.configuration.alerts.length === 0) return;
+    const { state, summary, fix } = await resilience.current('background');
+    if (state === 'unknown') return;
+    const value = state === 'resilient' ? null : `${summary}. Fix: ${fix ?? ''}`;
+    const isConfirmed = value === this.#previous;
+    this.#previous = value;
+    const published = transientAttributes(nodeState(node.cib, node.self)).get(resilienceAttribute) ?? null;
+    if (isConfirmed && value !== published) await setAttributes({ [resilienceAttribute]: value });
+  }
+}
