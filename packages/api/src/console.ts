@@ -8,7 +8,8 @@ import type { EventRow, NodeRow, ResourceRow, StatusReport } from './status.ts';
 import type { Draft, Trouble } from './trouble.ts';
 
 export const consoleRoutes = {
-  resilience: '/v1/resilience',
+  /** The same as `/v1/resilience`. */
+  resilience: '/v1/console/resilience',
   /** Identifies the node and the signed-in user. */
   hello: '/v1/console/hello',
   signIn: '/v1/console/sign-in',

@@ -462,4 +462,12 @@ export const variants: readonly Variant[] = [
     seeds: 500,
     took: 1,
   },
+  {
+    name: 'a dependent does not wait for the start of its prerequisite in an earlier transition',
+    file: 'crm/src/dc/hold-back.ts',
+    find: 'for (const index of dependents) block(actions[index], blocker);',
+    replace: 'void [dependents, blocker];',
+    seeds: 200,
+    took: 1,
+  },
 ];

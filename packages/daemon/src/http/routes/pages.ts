@@ -1,4 +1,5 @@
 /** All that pages ask and want done. Whoever adds them has put `access` into the context: nobody is told anything without it. */
+import { consoleRoutes } from '@systole/api';
 import type { Backend } from '../request/backend.ts';
 import type { DraftRights } from '../request/draft-actions.ts';
 import type { App, AppContext } from '../request/respond.ts';
@@ -10,7 +11,7 @@ import { storyRoutes } from './story.ts';
 
 export function pageRoutes(app: App, backend: Backend, rightsOf: (context: AppContext) => DraftRights): void {
   nowRoutes(app, backend);
-  resilienceRoutes(app, backend);
+  resilienceRoutes(app, backend, consoleRoutes.resilience);
   questionRoutes(app, backend);
   storyRoutes(app, backend);
   draftRoutes(app, backend, rightsOf);

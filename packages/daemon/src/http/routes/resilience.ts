@@ -5,9 +5,10 @@ import { type App, readers, withJson } from '../request/respond.ts';
 
 const permission = 'read the resilience analysis';
 
-export function resilienceRoutes(app: App, backend: Backend): void {
+/** The console serves the analysis under a path of its own, which requires a session. */
+export function resilienceRoutes(app: App, backend: Backend, path: string = routes.resilience): void {
   app.get(
-    routes.resilience,
+    path,
     readers(permission, async (context) =>
       context.json(
         await backend.status.resilience.current(context.req.query('wait') === 'false' ? 'background' : 'wait'),
