@@ -126,7 +126,7 @@ test.skipIf(notHere !== undefined)(
     // n1 was dead while it happened, and knows all of it, what the others alone saw as well.
     const story = await lab.systole('n1', 'history');
     expect(story).toMatch(/fencing\.ok|node\.fenced/);
-    expect(story).toMatch(/n1 +daemon\.started +.*the machine has booted; it was last alive/);
+    expect(story).toMatch(/n1 +daemon\.started +.*after a reboot; it was last alive/);
     expect(await lab.systole('n1', 'history', 'transitions')).toMatch(/ n[23] +\d+ actions/);
     const [row] = JSON.parse(await lab.systole('n1', '--format', 'json', 'availability', 'www')) as [
       { outages: object[] },

@@ -1,7 +1,7 @@
 /**
- * Sends one message of the cluster to one recipient, for the daemon. A process of its own: a name server or a receiver that does
- * not answer holds up nothing there. Exit status 1: it was not taken, and standard error says why.
- * Standard output then has `retry-after-ms=N` if the receiver asked for a delay.
+ * Delivers one notification to one recipient on behalf of the daemon. It is a separate process so that an unresponsive
+ * name server or receiver cannot block the daemon. On failure it exits with status 1 and prints the reason to standard
+ * error. Standard output then has `retry-after-ms=N` if the receiver asked for a delay.
  */
 import { sendEmail } from './host/alert-sender/email.ts';
 import { type Order, readOrder } from './host/alert-sender/order.ts';
@@ -19,7 +19,8 @@ try {
   const order = readOrder(text);
   const by = order.settings.get('by') ?? '';
   const send = ways[by];
-  if (send === undefined) throw new Error(`${by} is unknown; there are ${Object.keys(ways).join(' and ')}`);
+  if (send === undefined)
+    throw new Error(`unknown sender ${by}; the built-in senders are ${Object.keys(ways).join(' and ')}`);
   await send(order);
 } catch (error) {
   process.stderr.write(`${(error as Error).message}\n`);

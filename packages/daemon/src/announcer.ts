@@ -1,10 +1,13 @@
 /**
- * Announces an address where no daemon does it for the agent:
+ * Announces an IP address for an agent that runs without a daemon.
  *
- *   announcer announce FILE          what the file says, until it says otherwise; speaks up, and lets go of its output, after the first time
- *   announcer look INTERFACE ADDRESS prints the hardware address of another host that has the address
+ * `announcer announce FILE` follows the instructions in the file until they change. It detaches from its output after
+ * the first announcement.
  *
- * Exit: 0 announced, or another host was found; 1 no other host has it; 2 it cannot be done here, with the reason.
+ * `announcer look INTERFACE ADDRESS` prints the hardware address of another host that has the address.
+ *
+ * Exit codes: 0 if announced, or if another host was found; 1 if no other host has the address; 2 on an error, which is
+ * printed.
  */
 import { closeSync, openSync, watch } from 'node:fs';
 import process from 'node:process';
@@ -12,11 +15,11 @@ import { Announcer } from './host/announcer/announcer.ts';
 import { errorText } from '@systole/linux/system/error-text';
 import { packetSockets } from '@systole/linux/native/packet-socket';
 
-/** The agent that started this waits for the end of its output. */
+/** Closes standard output and error, because the agent that started this process waits for them to end. */
 function letGo(): void {
   for (const stream of [1, 2]) {
     closeSync(stream);
-    openSync('/dev/null', 'w'); // takes the free number
+    openSync('/dev/null', 'w'); // reuses the descriptor that was just closed
   }
 }
 
@@ -33,7 +36,7 @@ async function main([action, ...words]: readonly string[]): Promise<number> {
   const [file = ''] = words;
   const done = announcer.follow(file);
   letGo();
-  // Emptied, or written anew by another start: that one has its own announcer.
+  // Exit if the file is emptied, or rewritten by another start, which runs its own announcer.
   watch(file, () => process.exit(0));
   await done;
   return 0;

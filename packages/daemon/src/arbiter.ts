@@ -1,11 +1,11 @@
 /**
- * `systole-arbiter --config FILE`: a vote on a third site, for clusters that could break into halves.
+ * `systole-arbiter --config FILE`: a quorum vote at a third site, for clusters that could split into equal halves.
  *
- * One program serves several clusters and knows none of their configurations: it holds a derived key for each, hears
- * what their members see, and gives its vote to one view at a time, as a lease. Exit codes: 0 after SIGTERM, 1 could
- * not start, 2 wrong use.
+ * One process serves several clusters without knowing their configurations. It holds a derived key for each, receives
+ * their members' views, and leases its vote to one view at a time. Exit codes: 0 after SIGTERM, 1 if it could not
+ * start, 2 for a usage error.
  *
- * `systole-arbiter derive --cluster NAME --key FILE`, on a member, prints the key for the third site.
+ * `systole-arbiter derive --cluster NAME --key FILE`, run on a member, prints the arbiter's key.
  */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
@@ -64,7 +64,7 @@ async function main(): Promise<number> {
         store,
         clock: systemClock,
         random: strongRandom,
-        // An answer that is lost is asked for again within 250 ms.
+        // Send errors are ignored: members repeat their report within 250 ms.
         send: (to, datagram) => socket.send(datagram, to.port, to.host, () => undefined),
         log: (event, text, fields) => log.info({ event, ...fields }, text),
       }),
@@ -102,7 +102,7 @@ async function main(): Promise<number> {
   return 0;
 }
 
-/** The lines of a key file for the arbiter, from the cluster's own. */
+/** Derives the lines of the arbiter's key file from the cluster's key file. */
 const derived = async (path: string, cluster: string): Promise<readonly string[]> =>
   keyLines((await readKeys(path)).map((key) => arbiterKey(key, cluster)));
 

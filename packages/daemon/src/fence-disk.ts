@@ -1,6 +1,6 @@
 /**
- * The agent `fence_disk`: options as `name=value` lines on standard input, as all fence agents take them. It is a program
- * beside the daemon, so that a disk that hangs never holds the daemon up.
+ * The fence agent `fence_disk`. Like all fence agents, it reads `name=value` lines from standard input. It runs as a
+ * separate process, so a hung disk never blocks the daemon.
  */
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
@@ -23,16 +23,16 @@ async function main(): Promise<number> {
   const disks = (options.get('devices') ?? '').split(/[\s,;]+/u).filter((path) => path !== '');
   const target = options.get('plug') ?? options.get('port') ?? options.get('nodename') ?? '';
   if (disks.length === 0 || disks.length > disksMax) {
-    complain(`devices names ${disks.length} disks; 1 to ${disksMax} are needed`);
+    complain(`the devices parameter lists ${disks.length} disks; it must list 1 to ${disksMax}`);
     return 1;
   }
   if (['on', 'off', 'reboot', 'status'].includes(action) && target === '') {
-    complain('which node? there is no plug');
+    complain('no target node: the plug parameter is missing');
     return 1;
   }
   const watcher = options.get('watcher') ?? 'known';
   if (watcher !== 'known' && watcher !== 'assumed') {
-    complain(`watcher is "${watcher}"; it can be known or assumed`);
+    complain(`watcher must be known or assumed, not "${watcher}"`);
     return 1;
   }
   const { code, out, complaint } = await fence(action, {

@@ -120,5 +120,5 @@ test('that nothing can fence is a warning where every fence device is stopped', 
   await add('power', [pair('target-role', 'Stopped')]);
   expect(await said()).toContain('all fence devices are stopped: systole resource start power');
   await add('spare', []);
-  expect(await said()).not.toContain('nothing can fence');
+  expect(await said()).not.toContain('no node can be fenced');
 });

@@ -55,7 +55,7 @@ export function readArbiterFile(path: string): Result<ArbiterSettings, readonly 
   const file = read.value;
   const { written, absolute } = file;
   const { clusters = [], sites } = written;
-  if (clusters.length === 0 && sites === undefined) file.refuse([], 'needs clusters, or sites');
+  if (clusters.length === 0 && sites === undefined) file.refuse([], 'must set clusters, sites or both');
   for (const [index, { name }] of clusters.entries())
     if (clusters.findIndex((other) => other.name === name) < index)
       file.refuse(['clusters', index], `is a second entry for the cluster ${name}`);

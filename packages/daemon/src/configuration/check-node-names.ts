@@ -9,7 +9,7 @@ interface Named {
 
 const withoutDomain = (name: string): string => name.replace(/\..*/, '');
 
-/** They differ only in letter case, or in that one has a domain. */
+/** Whether two names differ only in letter case or by a domain suffix. */
 const isSameMachine = (a: string, b: string): boolean =>
   a !== b && (sameName(a, b) || sameName(withoutDomain(a), b) || sameName(a, withoutDomain(b)));
 

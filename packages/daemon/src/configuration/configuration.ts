@@ -37,30 +37,30 @@ export interface DiskSettings {
   readonly timeoutAction: 'reset' | 'off' | 'crashdump';
 }
 
-/** How the network sees this node. */
+/** The settings of the web console and the monitoring port. */
 export interface ConsoleConfiguration {
-  /** The port for browsers. */
+  /** Where the web console listens. */
   readonly listen?: ListenAddress;
   readonly may: ConsoleCeiling;
   readonly names: readonly string[];
-  /** Files; absent: the node makes its own. */
+  /** Paths of the TLS certificate and key. If absent, the node generates its own. */
   readonly certificate?: { readonly certificate: string; readonly key: string };
   readonly metrics?: NonNullable<ConsoleSettings['metrics']>;
 }
 
-/** This cluster as one of several sites. */
+/** The settings of one site in a multi-site cluster. */
 export interface SiteSettings {
   readonly name: string;
   readonly key: string;
-  /** All but this site. */
+  /** The other voters, by name. */
   readonly voters: Readonly<Record<string, readonly HostAndPort[]>>;
   readonly port: number;
 }
 
 export interface DaemonConfiguration {
-  /** What people call the cluster. */
+  /** The cluster's display name. */
   readonly cluster: string;
-  /** What it was called first: all that its nodes recognise each other by. */
+  /** The cluster's original name, by which its nodes recognise each other. */
   readonly wireName: string;
   readonly node: string;
   readonly nodes: readonly string[];
@@ -70,7 +70,7 @@ export interface DaemonConfiguration {
   readonly key: string;
   readonly links: readonly LinkSettings[];
   readonly linkMode: 'passive' | 'active' | 'rotate';
-  /** Corosync is in the place of links. */
+  /** Whether Corosync is the transport instead of `links`. */
   readonly isOverCorosync: boolean;
   readonly timing: Timing;
   /** As written, with absolute paths, and with the window in milliseconds. */
@@ -91,11 +91,14 @@ export interface DaemonConfiguration {
   readonly policyInputs: InputBounds;
   readonly logLevel: string;
   readonly messageBytesMax: number;
-  /** What is accepted but probably a mistake, each with its line. */
+  /** Settings that are accepted but probably mistakes, each with its line number. */
   readonly warnings: readonly string[];
 }
 
-/** Reads a file's content; `path` is for messages and for relative paths in it. Fails with every problem at once. */
+/**
+ * Parses the content of a configuration file and reports all problems together. `path` is used in messages and to
+ * resolve relative paths.
+ */
 export function readConfiguration(content: string, path: string): Result<DaemonConfiguration, readonly string[]> {
   const read = readSettings(configurationSchema, content, path);
   return read.ok ? complete(read.value) : read;
@@ -148,9 +151,12 @@ function complete(file: File): Result<DaemonConfiguration, readonly string[]> {
 function linksOf(file: File, isOverCorosync: boolean): readonly LinkSettings[] {
   const { links: written } = file.written;
   if (isOverCorosync && written !== undefined)
-    file.refuse(['links'], "are Corosync's own with messaging: corosync: take one of the two out");
+    file.refuse(
+      ['links'],
+      "cannot be combined with messaging: corosync, which uses Corosync's links; remove one of the two",
+    );
   if (!isOverCorosync && written === undefined)
-    file.refuse([], 'must have links, or messaging: corosync where Corosync is to be used');
+    file.refuse([], 'must have links, or messaging: corosync to use Corosync');
   const links = (written ?? []).map(linkSettings);
   for (const [index, { id, address, interface: device, multicast, peers }] of links.entries()) {
     const at = ['links', index];
@@ -197,7 +203,8 @@ function consoleConfiguration(file: File): ConsoleConfiguration {
 
 function siteSettings(file: File, site: NonNullable<WrittenConfiguration['site']>): SiteSettings {
   const { name, key = '/etc/systole/site-key', voters } = site;
-  if (Object.hasOwn(voters, name)) file.refuse(['site', 'voters'], `has ${name}, which is this site: name the others`);
+  if (Object.hasOwn(voters, name))
+    file.refuse(['site', 'voters'], `includes ${name}, which is this site; list only the other voters`);
   for (const [voter, hosts] of Object.entries(voters)) checkPeers(file, ['site', 'voters', voter], hosts);
   return {
     name,
@@ -210,8 +217,8 @@ function siteSettings(file: File, site: NonNullable<WrittenConfiguration['site']
 }
 
 /**
- * Watchdogs count whole seconds, so a number is seconds here, as in sbd's configuration. Files written for earlier releases
- * have milliseconds; no watchdog is set to 1000 seconds or more, which tells the two apart.
+ * Watchdogs count whole seconds, so a bare number means seconds here, as in sbd's configuration. Files written for
+ * earlier releases have milliseconds. No watchdog is set to 1000 seconds or more, which distinguishes the two.
  */
 function watchdogSeconds(file: File): number | undefined {
   const { watchdog_timeout: written } = file.written;
@@ -273,7 +280,7 @@ function timingOf(file: File, isOverCorosync: boolean): Timing {
   const { timing: written = {} } = file.written;
   const name = written.profile ?? (isOverCorosync ? 'corosync' : 'lan');
   const profile = timingProfiles[name === 'custom' ? 'lan' : name];
-  // Nobody waits 100 seconds for a heartbeat: such a number in quotes was meant as milliseconds.
+  // A quoted number of 100 or more cannot plausibly be seconds; it was meant as milliseconds.
   const ms = (setting: 'heartbeat' | 'suspect' | 'suspect_max'): number | undefined =>
     file.duration(['timing', setting], written[setting], 100);
   const heartbeatMs = ms('heartbeat') ?? profile.heartbeatMs;

@@ -1,10 +1,9 @@
 /**
- * The cluster key's file: one key a line, 64 hexadecimal digits, before it optionally `ID:` (0 to 65535, default 0). The
- * first is sealed with, all are accepted. `#` begins a comment.
+ * The cluster key file. Each line has one key of 64 hexadecimal digits, optionally prefixed with `ID:` (0 to 65535,
+ * default 0). The first key is used to encrypt, and all are accepted. `#` starts a comment.
  *
- * While the cluster changes its key (`systole key rotate`) the daemon rewrites the file; a line
- * `#systole rotation to=1 print=0a1b2c3d number=7 without=n3` then says so, so that a node that stops meanwhile goes on
- * where it was.
+ * During `systole key rotate`, the daemon rewrites the file and adds a line such as `#systole rotation to=1
+ * print=0a1b2c3d number=7 without=n3`, so that the rotation resumes after a restart.
  */
 import { readFile, stat } from 'node:fs/promises';
 import { SystoleError } from '@systole/kernel';
@@ -15,21 +14,22 @@ const line = /^(?:(\d{1,5}):)?\s*([0-9a-f]{64})$/i;
 
 const mark = '#systole rotation';
 
-/** @throws SystoleError with what is wrong: missing, readable for others, malformed. */
+/** @throws SystoleError if the file is missing, accessible to other users, or malformed. */
 export const readKeys = async (path: string): Promise<readonly ClusterKey[]> => (await readKeyRing(path)).keys;
 
-/** @throws SystoleError with what is wrong: missing, readable for others, malformed. */
+/** @throws SystoleError if the file is missing, accessible to other users, or malformed. */
 export async function readKeyRing(path: string): Promise<KeyRing> {
   let content: string;
   try {
     const { mode } = await stat(path);
     if ((mode & 0o077) !== 0) {
-      throw new SystoleError('permission', `${path} may be read by others; run: chmod 600 ${path}`);
+      throw new SystoleError('permission', `${path} is readable by other users; run: chmod 600 ${path}`);
     }
     content = await readFile(path, 'utf8');
   } catch (error) {
     if (error instanceof SystoleError) throw error;
-    const hint = (error as NodeJS.ErrnoException).code === 'ENOENT' ? `; "systole key generate ${path}" makes one` : '';
+    const hint =
+      (error as NodeJS.ErrnoException).code === 'ENOENT' ? `; create one with "systole key generate ${path}"` : '';
     throw new SystoleError('notFound', `the cluster key ${path} cannot be read: ${(error as Error).message}${hint}`, {
       cause: error,
     });
@@ -44,14 +44,14 @@ export async function readKeyRing(path: string): Promise<KeyRing> {
     if (match === null || id > 65_535) {
       throw new SystoleError(
         'invalid',
-        `${path}: key ${index + 1} is not 64 hexadecimal digits, with ID: before them if at all`,
+        `${path}: key ${index + 1} is not 64 hexadecimal digits with an optional ID: prefix`,
       );
     }
     return { id, key: Buffer.from(match[2] as string, 'hex'), primary: index === 0 };
   });
-  if (keys.length === 0) throw new SystoleError('invalid', `${path} holds no key`);
+  if (keys.length === 0) throw new SystoleError('invalid', `${path} contains no key`);
   if (new Set(keys.map(({ id }) => id)).size !== keys.length) {
-    throw new SystoleError('invalid', `${path}: two keys have the same id; write ID: before each`);
+    throw new SystoleError('invalid', `${path}: two keys have the same id; prefix each with a different ID:`);
   }
   const rotation = readRotation(content);
   const isOurs = rotation !== undefined && keys.some(({ id }) => id === rotation.to);
@@ -78,7 +78,7 @@ function readRotation(content: string): Rotation | undefined {
   return Number.isInteger(rotation.to) && Number.isSafeInteger(rotation.number) ? rotation : undefined;
 }
 
-/** @throws if the file is not on disk: then the one before still is. */
+/** Replaces the key file. @throws on failure, in which case the old file is intact. */
 export async function writeKeyRing(path: string, { keys, rotation }: KeyRing): Promise<void> {
   const head =
     rotation === undefined
@@ -89,7 +89,7 @@ export async function writeKeyRing(path: string, { keys, rotation }: KeyRing): P
   await replaceFile(path, [...head, ...keyLines(keys), ''].join('\n'), 0o600);
 }
 
-/** As they stand in a file. */
+/** Formats keys as the lines of a key file. */
 export const keyLines = (keys: readonly ClusterKey[]): readonly string[] =>
   primaryFirst(keys).map(({ id, key }) => `${id}:${Buffer.from(key).toString('hex')}`);
 

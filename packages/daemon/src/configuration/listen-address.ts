@@ -1,9 +1,9 @@
-/** Where a port is opened: `5418` on all addresses, `10.0.0.1:5418` or `[fd00::1]:5418` on one. */
+/** Parses listen addresses: `5418` for all addresses, or `10.0.0.1:5418` and `[fd00::1]:5418` for one. */
 import { isIP } from 'node:net';
 import type { ListenAddress } from '@systole/api';
 import { fail, ok, type Result } from '@systole/kernel';
 
-/** Fails with what is wrong, to stand behind the name of the setting. */
+/** The error text is meant to follow the name of the setting. */
 export function readListenAddress(written: string | number): Result<ListenAddress, string> {
   const [, bracketed, plain, digits = ''] = /^(?:(?:\[([^\]]*)\]|([^:]*)):)?(\d{1,5})$/.exec(String(written)) ?? [];
   const host = bracketed ?? plain;

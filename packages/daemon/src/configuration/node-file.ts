@@ -1,6 +1,7 @@
 /**
- * The node's own file, changed while the daemon runs: what it says about the network, the cluster's name and its
- * nodes, and nothing else. Comments and the order of its fields stay. The file as it was is kept in memory until the next change, for taking one back.
+ * Edits the configuration file while the daemon runs: network settings, the cluster name, the node list, and the
+ * console sections. Comments and the order of settings are preserved. The previous content is kept in memory, so that
+ * the last change can be undone.
  */
 import { readFile } from 'node:fs/promises';
 import { fail, ok, type Result } from '@systole/kernel';
@@ -9,7 +10,7 @@ import { type DaemonConfiguration, readConfiguration } from './configuration.ts'
 import { replaceFile } from '@systole/linux/system/replace-file';
 import type { NetworkChange } from '@systole/api';
 
-/** What may be set outside the links; all of it is taken over by a running engine. */
+/** The settings outside `links` that a running engine can apply. */
 const settable: ReadonlySet<string> = new Set([
   'link_mode',
   'timing.profile',
@@ -18,10 +19,10 @@ const settable: ReadonlySet<string> = new Set([
   'timing.suspect_max',
 ]);
 
-/** Fields of a link that all nodes have in common. */
+/** The link settings that are the same on all nodes. */
 const linkOptions: ReadonlySet<string> = new Set(['multicast', 'port', 'ttl', 'priority', 'mtu', 'mode', 'loopback']);
 
-/** The file's text with the change in it, and what it then says; fails with a sentence. */
+/** Applies a change to the file's text, and returns the new text with its parsed configuration. */
 export function changed(
   text: string,
   path: string,
@@ -37,7 +38,7 @@ export function changed(
   return after.ok ? ok({ text: written, configuration: after.value }) : fail(after.error.join('; '));
 }
 
-/** JSON stays JSON: other programs may read the file. */
+/** Keeps a JSON file in JSON, since other programs may read it. */
 const textOf = (document: ReturnType<typeof parseDocument>, before: string): string =>
   isJson(before) ? `${JSON.stringify(document.toJS(), undefined, 2)}\n` : document.toString();
 
@@ -75,28 +76,28 @@ function edit(
   if (change.type === 'removeNode') return removeNode(document, { node, nodes }, change.name);
   if (change.type === 'setValue') {
     if (!settable.has(change.name))
-      return `${change.name} cannot be changed in a running cluster; ${[...settable].join(', ')} can`;
-    // Who is fenced by its watchdog is waited for by the time that this node has started with.
+      return `${change.name} cannot be changed in a running cluster; only ${[...settable].join(', ')} can`;
+    // The wait for watchdog fencing is derived from the timing with which this node started.
     if (isOverCorosync && change.name.startsWith('timing.'))
-      return `over Corosync ${change.name} is changed in the files of all nodes, in maintenance, with all daemons stopped`;
+      return `with Corosync as the transport, change ${change.name} in every node's configuration file, in maintenance mode and with all daemons stopped`;
     document.setIn(change.name.split('.'), change.value);
     return undefined;
   }
-  if (isOverCorosync) return 'links are those of Corosync here: change them in corosync.conf';
+  if (isOverCorosync) return "this cluster uses Corosync's links: change them in corosync.conf";
   const at = links.findIndex(({ id }) => id === change.link);
-  // Numbers must not depend on places any more once there are holes.
+  // Make the link ids explicit, because list positions no longer match once there are gaps.
   for (const [index, { id }] of links.entries()) document.setIn(['links', index, 'id'], id);
   if (change.type === 'removeLink') {
-    if (at >= 0 && links.length === 1) return `link ${change.link} is the only one`;
+    if (at >= 0 && links.length === 1) return `link ${change.link} is the only link`;
     if (at >= 0) document.deleteIn(['links', at]);
     return undefined;
   }
   const strange = Object.keys(change.options).find((name) => !linkOptions.has(name));
-  if (strange !== undefined) return `a link has no option ${strange}; it has ${[...linkOptions].join(', ')}`;
+  if (strange !== undefined) return `unknown link option ${strange}; valid options are ${[...linkOptions].join(', ')}`;
   const known = links[at];
-  if (known === undefined && !change.isNew) return `there is no link ${change.link}`;
+  if (known === undefined && !change.isNew) return `link ${change.link} does not exist`;
   const address = change.addresses[node];
-  if (known !== undefined && change.isNew && known.address !== address) return `there is a link ${change.link} already`;
+  if (known !== undefined && change.isNew && known.address !== address) return `link ${change.link} already exists`;
   const before = (known === undefined ? {} : (document.toJS() as { links: Record<string, unknown>[] }).links[at]) ?? {};
   const { interface: device, ...kept } = before;
   const place = address === undefined ? (device === undefined ? {} : { interface: device }) : { address };
@@ -108,18 +109,18 @@ function edit(
   return undefined;
 }
 
-/** Whom the file does not name needs no change of it. */
+/** Removes a node from the file. Does nothing if the file does not list it. */
 function removeNode(
   document: ReturnType<typeof parseDocument>,
   { node, nodes }: Pick<DaemonConfiguration, 'node' | 'nodes'>,
   gone: string,
 ): string | undefined {
-  if (gone === node) return 'a node cannot take itself out of its own file';
+  if (gone === node) return 'a node cannot remove itself from its own configuration file';
   const written = document.toJS() as { nodes?: readonly string[]; links?: readonly { peers?: readonly string[] }[] };
   const place = written.nodes?.indexOf(gone) ?? -1;
   if (place < 0) return undefined;
   document.deleteIn(['nodes', place]);
-  // Peers stand in the order of the nodes.
+  // Peer addresses are listed in the same order as the nodes.
   const peer = nodes.filter((other) => other !== node).indexOf(gone);
   for (const [index, { peers }] of (written.links ?? []).entries())
     if (peers !== undefined) document.deleteIn(['links', index, 'peers', peer]);
@@ -141,7 +142,7 @@ export class NodeFile {
     return result.ok ? ok(result.value.configuration) : result;
   }
 
-  /** @throws if it cannot be written; then the file is as it was. */
+  /** @throws if the file cannot be written, in which case it is unchanged. */
   async apply(change: NetworkChange): Promise<Result<DaemonConfiguration, string>> {
     const before = await readFile(this.#path, 'utf8');
     const result = changed(before, this.#path, change);
@@ -151,15 +152,18 @@ export class NodeFile {
     return ok(result.value.configuration);
   }
 
-  /** Fields of a section; undefined: the field goes, and the section with its last one. A change before can still be taken back. */
+  /**
+   * Sets fields of a section. Undefined deletes a field, and the section once it is empty. An earlier change can still
+   * be undone.
+   */
   async setFields(section: string, fields: Readonly<Record<string, unknown>>): Promise<void> {
     await this.#write(withFields(await readFile(this.#path, 'utf8'), section, fields));
     if (this.#before !== undefined) this.#before = withFields(this.#before, section, fields);
   }
 
-  /** The file as it was before the last change. */
+  /** Restores the file as it was before the last change. */
   async undo(): Promise<Result<DaemonConfiguration, string>> {
-    if (this.#before === undefined) return fail('there is nothing to take back');
+    if (this.#before === undefined) return fail('there is no change to undo');
     await this.#write(this.#before);
     const read = readConfiguration(this.#before, this.#path);
     this.#before = undefined;

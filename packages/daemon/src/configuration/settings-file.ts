@@ -25,7 +25,7 @@ export const siteName = Type.String({
   pattern: '^[A-Za-z0-9_.-]{1,64}$',
   description: 'a site name: up to 64 letters, digits, dots, hyphens and underscores',
 });
-/** `SettingsFile.duration` parses it. */
+/** Parsed by `SettingsFile.duration`. */
 export const duration = Type.Union([Type.Integer({ minimum: 0 }), Type.String()], {
   description: 'a duration, such as 500ms or 10s',
 });
@@ -94,7 +94,7 @@ export class SettingsFile<Written> {
   }
 }
 
-/** It keeps what it has compiled, by schema. */
+/** Shared, because it caches compiled schemas. */
 const ajv = new Ajv({ allErrors: true, verbose: true, keywords: ['help', 'defaultHelp'] });
 
 /** `path` is used in messages and for relative paths. */
@@ -155,7 +155,7 @@ function offsetOf(document: Document, at: SettingPath): number | undefined {
   return (isNode(found) ? found.range?.[0] : undefined) ?? offsetOf(document, at.slice(0, -1));
 }
 
-/** Text that is pasted from a document often has these, and YAML takes them for part of the value. */
+/** Finds typographic quotes. Text pasted from documents often has them, and YAML treats them as part of the value. */
 function typographicQuotes(document: Document): readonly { offset: number | undefined; message: string }[] {
   const found: { offset: number | undefined; message: string }[] = [];
   visit(document, {
@@ -167,7 +167,7 @@ function typographicQuotes(document: Document): readonly { offset: number | unde
   return found;
 }
 
-/** Drops the errors of the single alternatives where none matches. */
+/** Drops the errors of individual alternatives if none of them matches. */
 function causes(errors: readonly ErrorObject[]): readonly ErrorObject[] {
   const choices = errors.filter(({ keyword }) => keyword === 'anyOf');
   return errors.filter(({ schemaPath }) => !choices.some((choice) => schemaPath.startsWith(`${choice.schemaPath}/`)));
@@ -239,7 +239,7 @@ function expected(schema: SchemaPart): string {
   return new Intl.ListFormat('en', { type: 'disjunction' }).format(words);
 }
 
-/** What is written instead, and the likely fix. */
+/** Describes the invalid value and suggests a fix. */
 function found(data: unknown, schema: SchemaPart): string {
   if (typeof data === 'object') return Array.isArray(data) ? ', not a list' : ', not a section';
   if (typeof data !== 'string') {

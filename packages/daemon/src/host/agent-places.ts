@@ -1,4 +1,7 @@
-/** Where agents are looked for, and what they find on this machine: the folder for their state, the daemon's socket, announcements. */
+/**
+ * The paths that concern agents: where they are searched for, their state directory, the daemon's socket, and the
+ * directory for address announcements.
+ */
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
@@ -7,7 +10,10 @@ import type { DaemonConfiguration } from '../configuration/configuration.ts';
 import { serveAnnouncements } from './announcer/announcement-folder.ts';
 import type { Logger } from '@systole/linux/system/log';
 
-/** `packages`: the folder of Systole's own agents, beside this program. Begins to serve announcements for them. */
+/**
+ * Builds the agent paths and starts serving address announcements. `packages` is the directory that contains Systole's
+ * own agents.
+ */
 export async function agentPlaces(
   { agents, socket, environment }: Pick<DaemonConfiguration, 'agents' | 'socket' | 'environment'>,
   packages: string,
@@ -38,11 +44,11 @@ export function replicaPlaces(
   };
 }
 
-/** As built, or from the sources. */
+/** The path of one of the daemon's programs, in a build or in a source checkout. */
 const ownProgram = (packages: string, name: string): string =>
   ['src', 'bin'].map((folder) => join(packages, 'daemon', folder, `${name}.js`)).find(existsSync) ?? '';
 
-/** Where agents keep what must not outlive a boot. They expect it to be there before any of them runs. */
+/** Creates the directory in which agents keep state that must not survive a reboot. They expect it to exist. */
 function agentStateFolder(): string {
   const folder = process.env['HA_RSCTMP'] ?? '/run/resource-agents';
   try {

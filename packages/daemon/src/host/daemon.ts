@@ -1,11 +1,11 @@
 /**
- * Runs a node on this machine: what happens here becomes its inputs, what it wants is carried out.
+ * Hosts a node on this machine: turns events into its inputs and executes its effects.
  *
- * Inputs are collected while callbacks run and taken together once a turn of the event loop. Messaging has a thread of
- * its own (`messaging-thread.ts`), which keeps the order of saving and sending; what is done here is everything else.
+ * Inputs are collected while callbacks run and are processed together once per turn of the event loop. Messaging has
+ * its own thread (`messaging-thread.ts`), which handles its saves and sends; this class handles everything else.
  *
- * After a pause the main thread may not have read yet what messaging said meanwhile. So what must not be done without quorum
- * asks messaging's own word in shared memory, at the moment of doing it (`isQuorumHeldNow`).
+ * After a pause, the main thread may not have read messaging's latest updates. Actions that require quorum therefore
+ * check it in shared memory at the moment they are taken (`isQuorumHeldNow`).
  */
 import { setTimeout as setTimeoutAsync } from 'node:timers/promises';
 import { type Configuration, withQuorum } from '@systole/cib';
@@ -31,19 +31,19 @@ import { needsWarmUp } from './policy/warm-up.ts';
 import type { KernelLocks } from './locks/kernel-locks.ts';
 import { AgentHost, type AgentHostParts, type AgentNews, changesResource } from './resources/agent-host.ts';
 
-/** After the last change of the configuration; a node that has just started has other things to do first. */
+/** Delay between the last configuration change and warming up the policy engine, so that startup work comes first. */
 const warmAfterMs = 2000;
 
-/** After the last change of the CIB, also of what runs where. */
+/** How long the CIB, including its status, must be unchanged before memory is released. */
 const restAfterMs = 8000;
 
-/** Two saves of the CIB on a disk whose flushes take 5 s, and a margin. */
+/** Timeout for the final writes at shutdown: two saves of the CIB on a disk whose flushes take 5 s, plus a margin. */
 const lastSavesMs = 30_000;
 
-/** How often it is looked whether the last alerts have left. */
+/** Polling interval while waiting for the last alerts. */
 const lookMs = 50;
 
-/** How the node ended: see its effect `stop`. */
+/** How the node stopped. See the effect `stop`. */
 type DaemonEnd = Omit<Extract<NodeEffect, { type: 'stop' }>, 'type'>;
 
 interface DaemonParts extends AgentHostParts {
@@ -53,21 +53,21 @@ interface DaemonParts extends AgentHostParts {
   readonly store: RecordStore;
   readonly note: MemberNote;
   readonly messaging: MessagingClient;
-  /** What the node's file says about the network. */
+  /** The network settings in the configuration file. */
   readonly networkFile: NetworkFile;
-  /** Writes the key file. @throws if it is not on disk. */
+  /** Writes the key file. @throws if that fails. */
   readonly saveKeys: (ring: KeyRing) => Promise<void>;
-  /** Links to remote nodes. */
+  /** Opens the links to remote nodes. */
   readonly dialer: RemoteDialer;
   readonly resetSelf: (reason: string) => void;
-  /** What this machine remembers, packed for the member that asks. */
+  /** Collects and packs this machine's reply to a cluster query. */
   readonly collect: (question: ClusterQuery) => Promise<string>;
   readonly policy: PolicySetup;
-  /** Undefined: this machine can share no locks. */
+  /** Undefined if the DLM is unavailable on this machine. */
   readonly kernelLocks: KernelLocks | undefined;
 }
 
-/** Figures of the host itself, for metrics. */
+/** The host's own counters, for metrics. */
 interface HostCounters {
   turns: number;
   longestTurnMs: number;
@@ -85,7 +85,7 @@ export class Daemon {
   #isScheduled = false;
   #nextRequest = 1;
   readonly #requests = new Map<string, (answer: Answer) => void>();
-  /** Alert agents that are at work. */
+  /** The ids of running alert processes. */
   readonly #alerts = new Set<string>();
   readonly #turnListeners = new Set<() => void>();
   #stopped: ((end: DaemonEnd) => void) | undefined;
@@ -97,10 +97,10 @@ export class Daemon {
     transitionsPlanned: 0,
   };
 
-  /** Answers agents on remote nodes that this member holds. Set once the interface is served. */
+  /** Handles calls from agents on the remote nodes that this member holds. Set once the API is being served. */
   answerRemote: (node: string, call: unknown) => Promise<unknown> = () => Promise.resolve(undefined);
 
-  /** What the last attempt to save what must survive failed with; undefined: it went well. */
+  /** The error of the last durable save, or undefined if it succeeded. */
   saveProblem: string | undefined;
 
   constructor(parts: DaemonParts) {
@@ -137,7 +137,7 @@ export class Daemon {
     return this.#parts.clock.wall();
   }
 
-  /** Begins; fulfilled when the node has stopped, with the exit code that the program should have. */
+  /** Starts the node. Resolves with the exit code once it has stopped. */
   run(): Promise<DaemonEnd> {
     const done = new Promise<DaemonEnd>((resolve) => {
       this.#stopped = resolve;
@@ -153,18 +153,21 @@ export class Daemon {
   }
 
   /**
-   * Once the node has stopped, alerts that are on their way have this long: their agents could not print any more without the
-   * daemon, and would end at that.
+   * Waits for running alert processes after the node has stopped. Once the daemon exits, they would die on their next
+   * write to a closed pipe.
    */
   async finishAlerts(patienceMs: number): Promise<void> {
     const deadline = this.now() + patienceMs;
     while (this.#alerts.size > 0 && this.now() < deadline) await setTimeoutAsync(lookMs);
     for (const id of this.#alerts) {
-      this.#parts.log.warn({ event: 'alert.failed', process: id }, `${id} was still at work when this node stopped`);
+      this.#parts.log.warn({ event: 'alert.failed', process: id }, `${id} was still running when this node stopped`);
     }
   }
 
-  /** Once the node has stopped, the next start should find complete records. `journal`: its last lines are being written. */
+  /**
+   * Waits for the final writes after the node has stopped, so that the next start finds complete records. `journal`
+   * resolves when the journal is closed.
+   */
   async finishSaves(journal: Promise<void>): Promise<void> {
     const { messaging, store, log } = this.#parts;
     const saved = Promise.all([messaging.flushRecord(), store.idle(), journal]).then(() => true);
@@ -181,12 +184,12 @@ export class Daemon {
     await this.#policy.close();
   }
 
-  /** The node cannot go on; it stops without leaving, and its peers recover what it ran. */
+  /** Stops the node after a fatal error, without leaving the cluster. Its peers recover its resources. */
   fail(reason: string): void {
     this.#stopped?.({ exitCode: 70, reason, needsWatchdog: true });
   }
 
-  /** Takes an input with the next turn. */
+  /** Queues an input for the next turn. */
   give(input: NodeInput): void {
     this.#inbox.push(input);
     this.#schedule();
@@ -199,7 +202,7 @@ export class Daemon {
     return answered;
   }
 
-  /** Called after every turn, when everything that the node decided has been set in motion. Returns how to stop that. */
+  /** Calls `listener` after every turn, once all effects have been started. Returns a function that unsubscribes. */
   afterTurn(listener: () => void): () => void {
     this.#turnListeners.add(listener);
     return () => this.#turnListeners.delete(listener);
@@ -224,8 +227,12 @@ export class Daemon {
         effects.push(...node.step({ type: 'tick' }, clock.now()));
       }
     } catch (error) {
-      // A broken invariant: a node that is wrong loses data, one that stops is recovered by its peers.
-      this.#parts.log.fatal({ event: 'node.broken', err: error }, 'a rule that must hold does not; this node stops');
+      // An invariant is violated. A node that continues in a wrong state can lose data, while one that stops is
+      // recovered by its peers.
+      this.#parts.log.fatal(
+        { event: 'node.broken', err: error },
+        'internal error: an invariant is violated; stopping this node',
+      );
       this.fail(String(error));
       return;
     }
@@ -242,7 +249,7 @@ export class Daemon {
       case 'transmit':
       case 'rejoinGroup':
       case 'saveMembership':
-        throw new Error(`${effect.type} is for messaging's own thread`);
+        throw new Error(`${effect.type} must be handled by the messaging thread`);
       case 'saveCib':
         void this.#saved(effect.token, this.#saveCib(effect.record));
         break;
@@ -291,7 +298,7 @@ export class Daemon {
         break;
       case 'report': {
         const { type: _type, level, event, text, fields, subsystem } = effect;
-        // `node` on a log line is the node that writes it; the one that is spoken of is `about`.
+        // In a log line, `node` is the node that writes it, so the node that the event concerns becomes `about`.
         const { node: about, ...facts } = fields;
         this.#parts.log[level]({ subsystem, event, ...(about === undefined ? {} : { about }), ...facts }, text);
         if (level !== 'debug') {
@@ -303,7 +310,7 @@ export class Daemon {
         this.#resting.refresh();
         if (effect.isConfiguration) this.#warmSoon();
         if (effect.isConfiguration) this.#parts.note.saw(effect.cib.version);
-        break; // clients ask the node for it
+        break; // clients read the CIB from the node
       case 'collect':
         void this.#collect(effect);
         break;
@@ -328,13 +335,16 @@ export class Daemon {
     }
   }
 
-  /** A part of a report that cannot be had is told as empty: the member that asked should not wait for it. */
+  /** Answers a cluster query. On failure the reply is empty, so that the member that asked does not have to wait. */
   async #collect({ id, askedBy, question }: Extract<NodeEffect, { type: 'collect' }>): Promise<void> {
     let body = '';
     try {
       body = await this.#parts.collect(question);
     } catch (error) {
-      this.#parts.log.error({ event: 'journal.failed', err: error }, 'could not read what this node remembers');
+      this.#parts.log.error(
+        { event: 'journal.failed', err: error },
+        "could not collect this node's reply to a cluster query",
+      );
     }
     this.give({ type: 'collected', id, askedBy, body });
   }
@@ -356,7 +366,7 @@ export class Daemon {
   #warmer: NodeJS.Timeout | undefined;
   #warmedFor: Configuration | undefined;
 
-  /** A start of the daemon or of many resources has needed more than what follows will. */
+  /** Releases the memory that was needed only for starting the daemon or many resources. */
   #rest(): void {
     if (freeMemory()) this.#warm();
   }
@@ -365,18 +375,18 @@ export class Daemon {
 
   async #saveCib(record: CibRecord): Promise<void> {
     const text = writeCib(record);
-    // Before the first thing that this node could forget.
+    // Write the membership note before the first record whose loss would matter.
     await (record.lineage > 0 ? this.#parts.note.write() : undefined);
     await this.#parts.store.save('cib', text);
   }
 
-  /** Without it the next run learns of earlier fencing from its peers only. */
+  /** Saves the fencing history. If that fails, the next run learns of earlier fencing only from its peers. */
   async #saveFencing(history: readonly FencingEvent[]): Promise<void> {
     try {
       await this.#parts.store.save('fencing', JSON.stringify({ format: fencingFormat, history }));
     } catch (error) {
       this.counters.savesFailed += 1;
-      this.#parts.log.error({ event: 'record.failed', err: error }, 'could not keep the history of fencing');
+      this.#parts.log.error({ event: 'record.failed', err: error }, 'could not save the fencing history');
     }
   }
 
@@ -393,7 +403,7 @@ export class Daemon {
     }
   }
 
-  /** History will not be able to show what was decided from; the transition goes on. */
+  /** Publishes the policy engine's error, or its recovery, in a private attribute for `status`. */
   #publishPolicyProblem(problem: string | undefined): void {
     const { cib, self } = this.node;
     if (problem === policyProblemOf(cib, self)) return;
@@ -405,10 +415,13 @@ export class Daemon {
   #inputNotKept({ transitionId, problem }: NotKept): void {
     this.counters.savesFailed += 1;
     const fields = { event: 'input.lost', transition: transitionId };
-    this.#parts.log.error(fields, `could not keep what ${transitionId} was decided from: ${problem}`);
+    this.#parts.log.error(fields, `could not save the policy engine input of ${transitionId}: ${problem}`);
   }
 }
 
-/** What the next run of the daemon has to know of if this one dies: agents of resources, and those that take a node down. */
+/**
+ * Whether the next run must know about this process if the daemon dies: agents that change a resource, and agents that
+ * fence a node.
+ */
 const mayOutliveUs = ({ id, owner }: Extract<NodeEffect, { type: 'startProcess' }>): boolean =>
   owner === 'lrm' ? changesResource(id) : targetOf(id) !== undefined;

@@ -10,7 +10,7 @@ import { nameProblemAttribute } from '@systole/status/name-problems';
 import type { DiskWatch } from './storage/disk-watch.ts';
 
 const checkEveryMs = 5000;
-/** When DNS is down, all names fail alike. */
+/** Maximum number of names listed. When DNS is down, all names fail the same way. */
 const namesListedMax = 3;
 
 interface HealthReporterParts {
@@ -18,7 +18,7 @@ interface HealthReporterParts {
   readonly disk: Pick<DiskWatch, 'check' | 'health'>;
   readonly nameProblems: () => readonly NameProblem[];
   readonly cib: () => Cib;
-  /** Fulfilled when all members have the attributes, or when that has failed. */
+  /** Resolves once all members have the attributes, or the update has failed. */
   readonly setAttributes: (values: Readonly<Record<string, string | null>>) => Promise<unknown>;
   readonly record: (level: 'info' | 'warn', event: string, text: string, fields: { readonly node: string }) => void;
 }
@@ -69,7 +69,7 @@ export class HealthReporter {
     if (health === this.#disk) return;
     this.#disk = health;
     const about = { node: self };
-    if (health === undefined) record('info', 'disk.works', `the state disk of ${self} works again`, about);
+    if (health === undefined) record('info', 'disk.works', `the state disk of ${self} has recovered`, about);
     else if (health.state === 'slow') record('warn', 'disk.slow', `${self}: ${health.description}`, about);
     else {
       const text = `${self} cannot store changes: ${health.description}`;
@@ -79,7 +79,10 @@ export class HealthReporter {
     }
   }
 
-  /** The error of a name may alternate between a timeout and a refusal: only other names are news. */
+  /**
+   * Logs only when the set of failing names changes, because a name's error may alternate between a timeout and a
+   * refusal.
+   */
   #noteNames(): void {
     const { self, nameProblems, record } = this.#parts;
     const problems = nameProblems();
@@ -91,7 +94,7 @@ export class HealthReporter {
     else record('warn', 'dns.failed', `${self} cannot resolve ${this.#names}`, { node: self });
   }
 
-  /** A node that is no member at the moment tries again at the next check. */
+  /** Publishes changed attributes. A node that is not currently a member retries at the next check. */
   async #publish(): Promise<void> {
     const { self, cib, setAttributes } = this.#parts;
     const disk = this.#disk;

@@ -1,4 +1,4 @@
-/** What the node is told of its own file, its keys and its agents. */
+/** Builds the node's configuration from the configuration file, the keys and the agent paths. */
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { basename } from 'node:path';
@@ -7,7 +7,7 @@ import type { DaemonConfiguration } from '../configuration/configuration.ts';
 import type { NodeConfiguration } from '@systole/node';
 import { quorumSettings } from './quorum-device/quorum-settings.ts';
 
-/** A probe waits for its programs to start more than for anything else. */
+/** Concurrent probes per CPU. A probe spends most of its time starting programs. */
 const probesAProcessor = 2;
 
 type Prepared = Pick<NodeConfiguration, 'places'> &
@@ -15,7 +15,7 @@ type Prepared = Pick<NodeConfiguration, 'places'> &
     readonly rotation: NodeConfiguration['rotation'] | undefined;
   };
 
-/** Without a time in the file the driver's own counts. It tells that, where the kernel shows it. */
+/** The watchdog timeout from the configuration file or, if it is not set there, from the driver through sysfs. */
 function watchdogOf({ watchdog, watchdogS }: DaemonConfiguration): Pick<NodeConfiguration, 'watchdogMs'> {
   if (watchdog === undefined) return { watchdogMs: 0 };
   const countdownS = watchdogS ?? driversCountdownS(watchdog);
@@ -28,7 +28,7 @@ function driversCountdownS(device: string): number | undefined {
     const seconds = Number(readFileSync(`/sys/class/watchdog/${name}/timeout`, 'utf8'));
     return seconds > 0 ? seconds : undefined;
   } catch {
-    return undefined; // a kernel without this, or a device of another kind
+    return undefined; // the kernel or the device does not expose it
   }
 }
 

@@ -34,7 +34,7 @@ describe('the file of a node', () => {
       ok: true,
       value: { timing: { heartbeatMs: 500, suspectMs: 4000 } },
     });
-    expect(problems(`${least}messaging: corosync\n`)).toEqual([expect.stringContaining('take one of the two out')]);
+    expect(problems(`${least}messaging: corosync\n`)).toEqual([expect.stringContaining('remove one of the two')]);
     expect(problems('cluster: demo\nnode: n1\n')).toEqual([expect.stringContaining('must have links')]);
   });
 

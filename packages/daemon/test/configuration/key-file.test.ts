@@ -32,7 +32,7 @@ describe('the key file', () => {
   });
 
   test.for([
-    ['', /holds no key/],
+    ['', /contains no key/],
     ['abc', /not 64 hexadecimal digits/],
     [`${hex('a')}\n${hex('b')}`, /same id/],
   ] as const)('with %j is refused', async ([content, message]) => {

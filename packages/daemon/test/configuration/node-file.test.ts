@@ -108,7 +108,7 @@ describe('the node’s file, changed while the daemon runs', () => {
   });
 
   test.for([
-    [{ type: 'removeLink', link: 0 }, /the only one/],
+    [{ type: 'removeLink', link: 0 }, /the only link/],
     [{ ...add, options: { colour: 'red' } }, /no option colour/],
     [{ ...add, link: 5, isNew: false }, /no link 5/],
     [{ ...add, link: 0 }, /link 0 already/],

@@ -31,7 +31,7 @@ describe('the second copy of what runs', () => {
     expect(next.isOfThisBoot).toBe(true);
     const { resources, problems } = new PreviousRun(run, next.path).read();
     expect(resources).toEqual([saved]);
-    expect(problems.at(-1)).toContain('its copy is used');
+    expect(problems.at(-1)).toContain('using its copy');
     expect(new PreviousRun(run).read().resources).toEqual([saved]);
   });
 

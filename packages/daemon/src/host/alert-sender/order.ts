@@ -1,4 +1,4 @@
-/** What the daemon wants sent, as this program reads it: a line `NAME=VALUE` for each setting, an empty line, the message in JSON. */
+/** Parses a delivery job from the daemon: one `NAME=VALUE` line per setting, an empty line, and the message as JSON. */
 import type { AlertMessage } from '@systole/alerts/message-text';
 
 export interface Order {

@@ -1,4 +1,6 @@
-/** Sends a message as JSON to an address of the web. Redirects are not followed: the message is for who is named. */
+/**
+ * Posts a notification as JSON to a URL. Redirects are not followed, so that it reaches only the configured recipient.
+ */
 import { readFileSync } from 'node:fs';
 import { type IncomingMessage, request as requestPlain } from 'node:http';
 import { request as requestSecure } from 'node:https';
@@ -6,9 +8,9 @@ import { isWebhookFormat } from '@systole/api/webhook-formats';
 import type { Order } from './order.ts';
 import { webhookBodies } from './webhook-bodies.ts';
 
-/** The receiver has refused the message. */
+/** The receiver responded with an error status. */
 export class WebhookRefusal extends Error {
-  /** How long it asks the sender to wait; undefined if it does not say. */
+  /** The delay requested in `Retry-After`, if any. */
   readonly retryAfterMs: number | undefined;
 
   constructor(message: string, retryAfter = '') {
@@ -18,16 +20,16 @@ export class WebhookRefusal extends Error {
   }
 }
 
-/** What is told of a refusal. */
+/** Maximum length of the response body quoted in an error. */
 const answerCharactersMax = 200;
 
-/** @throws Error if the answer is none of success. */
+/** @throws Error unless the response has a 2xx status. */
 export async function sendWebhook(order: Order): Promise<void> {
   const { settings } = order;
   const to = settings.get('to') || (settings.get('url') ?? '');
   const url = URL.canParse(to) ? new URL(to) : undefined;
   if (url?.protocol !== 'http:' && url?.protocol !== 'https:')
-    throw new Error(`"${to}" is no address that begins with http:// or https://`);
+    throw new Error(`"${to}" is not a URL that begins with http:// or https://`);
   const format = settings.get('format') ?? 'json';
   // `verify` reports an unknown format. An alert in the default format is better than none.
   const body = JSON.stringify(webhookBodies[isWebhookFormat(format) ? format : 'json'](order));

@@ -1,19 +1,19 @@
 /**
- * The packets by which hosts learn which hardware address an address has: ARP for IPv4 (RFC 826, 5227), neighbour discovery
- * for IPv6 (RFC 4861, 4862). Without the link's header, which the kernel writes.
+ * Builds and parses the packets that map IP addresses to hardware addresses: ARP for IPv4 (RFC 826, 5227) and neighbour
+ * discovery for IPv6 (RFC 4861, 4862). The kernel adds the link-layer header.
  */
 import { isIP } from 'node:net';
 import type { FilterStep } from '@systole/linux/native/packet-socket';
 
-/** What a packet is about. */
+/** The address that a packet announces or probes. */
 export interface Claim {
   /** 4 or 16 bytes. */
   readonly address: Uint8Array;
-  /** Of the interface: 6 bytes on Ethernet, 20 on InfiniBand. */
+  /** The interface's hardware address: 6 bytes on Ethernet, 20 on InfiniBand. */
   readonly hardware: Uint8Array;
-  /** The link's kind, as the kernel numbers it (ARPHRD_…). */
+  /** The link type (ARPHRD_…). */
   readonly linkType: number;
-  /** Whether this host forwards IPv6: neighbours would forget that it is their router. */
+  /** Whether this host forwards IPv6. Without the router flag, neighbours would stop using it as a router. */
   readonly isRouter: boolean;
 }
 
@@ -33,12 +33,12 @@ const targetHardware = 2;
 
 export const protocolOf = (address: Uint8Array): number => (address.length === 4 ? arp : ipv6);
 
-/** An address's bytes; undefined for what is none. */
+/** Converts an IP address to bytes. Returns undefined if it is invalid. */
 export function addressBytes(text: string): Uint8Array | undefined {
   const family = isIP(text);
   if (family === 0 || text.includes('%')) return undefined;
   if (family === 4) return Uint8Array.from(text.split('.').map(Number));
-  // The last 32 bits may be written as those of IPv4.
+  // The last 32 bits may be written in IPv4 notation.
   const plain = text.replace(/(\d+)\.(\d+)\.(\d+)\.(\d+)$/u, (_, ...parts: readonly string[]) => {
     const [a = 0, b = 0, c = 0, d = 0] = parts.slice(0, 4).map(Number);
     return `${((a << 8) | b).toString(16)}:${((c << 8) | d).toString(16)}`;
@@ -51,7 +51,10 @@ export function addressBytes(text: string): Uint8Array | undefined {
   return Uint8Array.from(all.flatMap((group) => [group >>> 8, group & 0xff]));
 }
 
-/** Two for IPv4, since some neighbours take only requests and others only replies; one for IPv6, which overrides. */
+/**
+ * For IPv4, a gratuitous ARP request and a reply, because some neighbours accept only one of them. For IPv6, an
+ * advertisement with the override flag.
+ */
 export function announcements(claim: Claim): readonly Uint8Array[] {
   if (claim.address.length === 16) return [neighbourAdvertisement(claim)];
   return [
@@ -60,13 +63,13 @@ export function announcements(claim: Claim): readonly Uint8Array[] {
   ];
 }
 
-/** Asks who else has the address, without an address of its own: so no neighbour learns anything from the question. */
+/** A duplicate address probe. It has no sender address, so it does not update any neighbour's cache. */
 export const question = (claim: Claim): Uint8Array =>
   claim.address.length === 16
     ? neighbourSolicitation(claim)
     : arpPacket(claim, request, new Uint8Array(4), new Uint8Array(claim.hardware.length));
 
-/** Where on the link a packet about the address goes: to all, or to those who may have it. */
+/** The link-layer destination of a packet: broadcast, or the appropriate IPv6 multicast group. */
 export function destination({ address, linkType }: Claim, broadcast: Uint8Array, isQuestion: boolean): Uint8Array {
   if (address.length === 4 || linkType !== ethernet) return broadcast;
   return Uint8Array.from([0x33, 0x33, ...(isQuestion ? solicitedNode(address) : allNodes).slice(12)]);
@@ -110,7 +113,7 @@ function neighbourSolicitation({ address }: Claim): Uint8Array {
   return icmpPacket(unspecified, solicitedNode(address), [solicitation, 0, 0, 0, 0, 0, 0, 0, ...address]);
 }
 
-/** Options are as long as a multiple of eight bytes. */
+/** Options are padded to a multiple of eight bytes. */
 function hardwareOption(hardware: Uint8Array): readonly number[] {
   const units = Math.ceil((2 + hardware.length) / 8);
   const option = new Uint8Array(8 * units);
@@ -119,7 +122,7 @@ function hardwareOption(hardware: Uint8Array): readonly number[] {
 }
 
 function icmpPacket(from: Uint8Array, to: Uint8Array, message: readonly number[]): Uint8Array {
-  const neighboursOnly = 255; // hops: a router would take one off
+  const neighboursOnly = 255; // hop limit; proves that no router has forwarded the packet
   const length = [message.length >>> 8, message.length & 0xff];
   const packet = Uint8Array.from([0x60, 0, 0, 0, ...length, icmp, neighboursOnly, ...from, ...to, ...message]);
   const summed = [...from, ...to, 0, 0, ...length, 0, 0, 0, icmp, ...message];
@@ -134,7 +137,7 @@ function checksum(bytes: readonly number[]): number {
   return ~sum & 0xffff;
 }
 
-/** For the kernel: of IPv6 only neighbour advertisements, of ARP everything. */
+/** A BPF filter that passes all ARP packets, or only neighbour advertisements for IPv6. */
 export function answerFilter(address: Uint8Array): readonly FilterStep[] {
   const loadByte = 0x30;
   const jumpIfEqual = 0x15;
@@ -152,7 +155,7 @@ export function answerFilter(address: Uint8Array): readonly FilterStep[] {
 
 const same = (one: Uint8Array, other: Uint8Array): boolean => Buffer.compare(one, other) === 0;
 
-/** The hardware address of who says in a packet that it has the address; undefined if it says no such thing. */
+/** Returns the hardware address of the host that claims the address in this packet, if it does. */
 export function claimant(packet: Uint8Array, address: Uint8Array): string | undefined {
   const text = (hardware: Uint8Array): string =>
     Buffer.from(hardware)

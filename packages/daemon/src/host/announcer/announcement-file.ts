@@ -1,32 +1,34 @@
 /**
- * What an agent wants to have announced, as it writes it into a file: one line, in the order of the fields here, the last being
- * the number of the agent's process, by which one start is told from the next.
+ * An agent's request to announce an address. The file has one line with these fields in order, followed by the agent's
+ * pid, which distinguishes one start from the next.
  */
 import { isIP } from 'node:net';
 
 export interface Announcement {
-  /** Who is to announce it: the daemon, or a program that the agent has started. */
+  /** Who sends the announcements: the daemon, or a program that the agent has started. */
   readonly by: Announcing;
   readonly interface: string;
   readonly address: string;
-  /** How often in quick succession, and then as often again, a second apart. */
+  /** The number of announcements in the initial burst. The same number follows at one-second intervals. */
   readonly count: number;
   readonly intervalMs: number;
-  /** Between later ones; 0: there are none. */
+  /** The interval of periodic announcements afterwards, or 0 for none. */
   readonly refreshS: number;
-  /** `after`: another host with the address is looked for. */
+  /** `after` checks for a duplicate address after announcing. */
   readonly duplicates: string;
 }
 
 export type Announcing = 'daemon' | 'agent';
 
 const second = 1000;
-/** RFC 4861 allows so many unsolicited advertisements (MAX_NEIGHBOR_ADVERTISEMENT), a second apart (RetransTimer). */
+/**
+ * RFC 4861 allows this many unsolicited advertisements (MAX_NEIGHBOR_ADVERTISEMENT), one second apart (RetransTimer).
+ */
 const advertisementsMax = 3;
-/** A timer of Node's takes no more. */
+/** The longest delay that Node's timers support. */
 const pauseMax = 2 ** 31 - 1;
 
-/** Undefined: nothing is wanted, or not yet written. */
+/** Returns undefined if the file is empty or not completely written yet. */
 export function readAnnouncement(text: string): Announcement | undefined {
   if (!text.endsWith('\n')) return undefined;
   const [by, name = '', address = '', count, intervalMs, refreshS, duplicates = ''] = text.trim().split(' ');
@@ -53,7 +55,7 @@ export function* pauses({ address, count, intervalMs, refreshS }: Announcement):
   yield* refreshes(refreshS);
 }
 
-/** The later ones only: for an address that was announced by an earlier announcer. */
+/** Only the periodic delays, for an address that an earlier announcer has already announced. */
 export function* refreshes(refreshS: number): Generator<number> {
   while (refreshS > 0) yield Math.min(refreshS * second, pauseMax);
 }

@@ -1,6 +1,6 @@
 /**
- * The daemon's part of announcing: a folder where agents say what is to be announced, one file each. An agent's start is part
- * of every failover's outage, and writing a file starts no process.
+ * Watches the directory in which agents request address announcements, one file per address. Starting an address is
+ * part of every failover's downtime, and writing a file is faster than starting a process.
  */
 import { mkdirSync, readdirSync, watch, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,10 +9,10 @@ import { packetSockets } from '@systole/linux/native/packet-socket';
 import type { Logger } from '@systole/linux/system/log';
 import { Announcer } from './announcer.ts';
 
-/** Serves the folder as long as the program runs. Answers with whether it can. */
+/** Serves the directory for as long as the process runs. Returns false if announcing is not possible. */
 export async function serveAnnouncements(folder: string, log: Logger): Promise<boolean> {
   const cannot = (problem: string): false => {
-    const text = `the daemon cannot announce addresses that move, their agents have to: ${problem}`;
+    const text = `the daemon cannot announce floating IP addresses, so their agents will do it: ${problem}`;
     log.info({ event: 'announcer.absent' }, text);
     return false;
   };
@@ -24,15 +24,21 @@ export async function serveAnnouncements(folder: string, log: Logger): Promise<b
   const follow = (name: string, isKnown: boolean): void => {
     if (name.endsWith('.finding')) return;
     announcer.follow(join(folder, name), isKnown).catch((error: unknown) => {
-      log.error({ event: 'announcer.failed', err: error }, `what ${name} has found out is lost: ${errorText(error)}`);
+      log.error(
+        { event: 'announcer.failed', err: error },
+        `could not record the announcement result for ${name}: ${errorText(error)}`,
+      );
     });
   };
   try {
     mkdirSync(folder, { recursive: true });
     const watcher = watch(folder, (_, name) => name !== null && follow(name, false));
-    watcher.on('error', (error) => log.error({ event: 'announcer.failed', err: error }, 'no address is announced'));
+    watcher.on('error', (error) =>
+      log.error({ event: 'announcer.failed', err: error }, 'addresses are no longer being announced'),
+    );
     for (const name of readdirSync(folder)) follow(name, true);
-    // Where the folder was removed since and made anew there is no such mark, and the new folder is not watched.
+    // Agents check for this marker. It is missing if the directory was removed and recreated, in which case it is not
+    // watched.
     writeFileSync(join(folder, '.served'), '');
     return true;
   } catch (error) {

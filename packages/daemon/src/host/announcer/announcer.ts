@@ -1,12 +1,12 @@
 /**
- * Tells the neighbours where a floating address is now, until its agent's file says otherwise.
+ * Announces a floating IP address to the neighbours for as long as the agent's file requests it.
  *
- * An agent that starts writes what it wants to have announced into a file (`announcement-file.ts`), and empties the file before it
- * takes the address away. The file is read again before each packet: an announcement from the previous place would steal the
- * address back. What there is to tell the operator is written beside it, into `FILE.finding`, for the agent's monitor.
+ * On start, an agent writes its request to a file (`announcement-file.ts`), and it empties the file before removing the
+ * address. The file is re-read before each packet, because a late announcement from the old node would steal the
+ * address back. Problems are written to `FILE.finding`, which the agent's monitor reports.
  *
- * The daemon does this for its agents, since a process for each address would come to its first packet 80 ms later. Where the
- * daemon cannot, or an agent is run by hand, `../../announcer.ts` does it for one file.
+ * The daemon announces on behalf of its agents, because a separate process would send its first packet 80 ms later. If
+ * the daemon cannot, or the agent is run manually, `../../announcer.ts` handles one file.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
@@ -27,7 +27,7 @@ import {
 } from './address-packets.ts';
 import { type Announcement, type Announcing, pauses, readAnnouncement, refreshes } from './announcement-file.ts';
 
-/** Others are asked so often, and then have the rest of the time to answer. */
+/** The number of duplicate address probes. Replies are awaited until `answersMs` has passed. */
 const questions = 3;
 const questionEveryMs = 300;
 const answersMs = 1000;
@@ -36,7 +36,7 @@ const contentOf = (path: string): string => {
   try {
     return readFileSync(path, 'utf8');
   } catch {
-    return ''; // not there: nothing is wanted
+    return ''; // a missing file requests nothing
   }
 };
 
@@ -46,7 +46,7 @@ export class Announcer {
   readonly #found: (address: string, finding: string) => void;
   readonly #present = new Map<string, string>();
 
-  /** `found` hears of what goes into a file of findings. */
+  /** `found` is called with each problem that is written to a `.finding` file. */
   constructor(self: Announcing, sockets: PacketSockets, found: (address: string, finding: string) => void) {
     this.#self = self;
     this.#sockets = sockets;
@@ -54,8 +54,8 @@ export class Announcer {
   }
 
   /**
-   * Does what the file says, unless that is being done already; fulfilled when there is nothing more to do. `isKnown`: it was
-   * announced before this program began.
+   * Executes the file's request unless it is already in progress, and resolves when it is finished. `isKnown` means
+   * that the address was announced before this process started.
    */
   async follow(path: string, isKnown = false): Promise<void> {
     const text = contentOf(path);
@@ -83,7 +83,7 @@ export class Announcer {
     await Promise.all([announced, isLooking ? this.#lookAfterwards(wanted).then((other) => tell('other', other)) : '']);
   }
 
-  /** Answers with what kept it from being announced. */
+  /** Sends one round of announcements. Returns the error, or an empty string. */
   #announce({ interface: name, address }: Announcement): string {
     try {
       if (!isHere(address)) return '';
@@ -107,11 +107,14 @@ export class Announcer {
       const other = await this.otherHolder(name, address);
       return other === undefined ? '' : `another host answers for ${address}, too: ${other}`;
     } catch (error) {
-      return `could not look for another host with ${address} on ${name}: ${errorText(error)}`;
+      return `could not check for another host with ${address} on ${name}: ${errorText(error)}`;
     }
   }
 
-  /** The hardware address of another host on the link that says it has the address. @throws Error if the link cannot be asked. */
+  /**
+   * Returns the hardware address of another host on the link that claims the address. @throws Error if the probe cannot
+   * be sent.
+   */
   async otherHolder(name: string, address: string): Promise<string | undefined> {
     const link = linkOf(name, address);
     if (link === undefined) return undefined;
@@ -120,7 +123,7 @@ export class Announcer {
     const listener = this.#sockets.listen({ interface: index, protocol }, answerFilter(claim.address));
     try {
       const to = { interface: index, protocol, hardware: destination(claim, broadcast, true) };
-      // Another interface of this host in the same network answers, too.
+      // Ignore replies from this host's other interfaces on the same network.
       const own = Object.values(networkInterfaces()).flatMap((addresses) => addresses?.map(({ mac }) => mac) ?? []);
       for (let asked = 0; asked <= questions; asked++) {
         if (asked < questions) this.#sockets.send(question(claim), to);
@@ -137,7 +140,7 @@ export class Announcer {
   }
 }
 
-/** Whether this host has the address, on an interface that is up. */
+/** Whether this host has the address on an interface that is up. */
 function isHere(address: string): boolean {
   const wanted = addressBytes(address);
   return Object.values(networkInterfaces()).some((addresses) =>
@@ -147,7 +150,7 @@ function isHere(address: string): boolean {
   );
 }
 
-/** What is needed to speak of the address on an interface; undefined where there are no hardware addresses to tell. */
+/** Reads an interface's link-layer details. Returns undefined for link types without hardware addresses. */
 function linkOf(
   name: string,
   address: string,

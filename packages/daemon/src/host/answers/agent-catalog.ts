@@ -1,4 +1,7 @@
-/** The agents of this machine, for forms. Only one that is found in their folders is run, whatever name a page sends. */
+/**
+ * The agents installed on this machine, for the console's forms. Only agents found in the agent directories are run,
+ * whatever name a client sends.
+ */
 import { existsSync } from 'node:fs';
 import { didYouMean } from '@systole/language/suggest';
 import type { AgentCatalog } from '@systole/diagnostics/questions/agent-forms';
@@ -6,7 +9,7 @@ import { fail, ok, SystoleError } from '@systole/kernel';
 import { type AgentDescription, type AgentPlaces, formatAgentName, locateAgent } from '@systole/ra';
 import { agentsIn, describeLocated } from '@systole/ra/installed';
 
-/** Half of the time that an answer may take. */
+/** Timeout for reading an agent's metadata: half of the timeout for the whole query. */
 const describeMs = 5000;
 
 export function agentCatalog(places: AgentPlaces): AgentCatalog {
@@ -16,7 +19,7 @@ export function agentCatalog(places: AgentPlaces): AgentCatalog {
     const agent = agentsIn(places).find((one) => formatAgentName(one) === name);
     const located = agent && locateAgent(agent, places, (paths) => paths.find((path) => existsSync(path)));
     if (agent === undefined || located === undefined)
-      return fail(`there is no agent "${name}" on this node${didYouMean(name, names())}`);
+      return fail(`agent "${name}" is not installed on this node${didYouMean(name, names())}`);
     try {
       const description = known.get(name) ?? describeLocated(agent, located, places, describeMs);
       known.set(name, description);

@@ -1,6 +1,7 @@
 /**
- * Answers questions that need the policy engine, or all that the nodes remember, for pages. A process and not a thread: if a
- * question takes all its memory, it dies alone. It has no socket, and keeps what it was given last.
+ * The process that answers the console's expensive queries: those that need the policy engine or the history of all
+ * nodes. It is a process instead of a thread, so that running out of memory kills only it. It has no socket, and caches
+ * the last CIB and history that it received.
  */
 import process from 'node:process';
 import { answerQuestion, type QuestionOutcome } from '@systole/diagnostics/questions/answer-question';
@@ -23,12 +24,12 @@ async function answer(message: QuestionMessage): Promise<QuestionOutcome> {
   if ('story' in message) {
     const { story, told, ...now } = message;
     if (told !== undefined) knownStory = new ToldStory(told);
-    if (knownStory === undefined) throw new Error('nobody has told anything');
+    if (knownStory === undefined) throw new Error('no history has been received');
     return { ok: true, value: answerStory(story, await knownStory.upTo(now)) };
   }
   const { question, present, cib } = message;
   knownCib = cib ?? knownCib;
-  if (knownCib === undefined) throw new Error('there is no CIB');
+  if (knownCib === undefined) throw new Error('no CIB has been received');
   return answerQuestion(question, knownCib, present, agents);
 }
 
@@ -39,5 +40,5 @@ process.on('message', (received) => {
     (error: unknown) => tell({ id: message.id, outcome: { ok: false, code: 'failed', message: String(error) } }),
   );
 });
-// The daemon has ended.
+// Exit with the daemon.
 process.on('disconnect', () => process.exit());

@@ -1,4 +1,7 @@
-/** Asks the answering process, one question after the other. It starts with the first, and ends when nobody has asked for a while. */
+/**
+ * Sends queries to `answers-process`, one at a time. The process starts with the first query and exits after an idle
+ * period.
+ */
 import { type ChildProcess, fork } from 'node:child_process';
 import { setPriority } from 'node:os';
 import process from 'node:process';
@@ -18,18 +21,18 @@ const memoryMaxMb = 768;
 const answerMs = 10_000;
 const waitingMax = 8;
 const idleMs = 5 * 60_000;
-/** Handing over a large CIB holds the daemon's main thread: that may take a tenth of the time. */
+/** Sending a large CIB blocks the daemon's main thread, so it is limited to 1/10 of the time. */
 const handOverShare = 10;
-/** Services come first. */
+/** Run at a lower priority than the services. */
 const nice = 10;
 
-/** Whatever is asked, without its number. */
+/** A message without its id. */
 type Unnumbered<Message> = Message extends unknown ? Omit<Message, 'id'> : never;
 
 export class Answers {
   readonly #places: AgentPlaces;
   #child: ChildProcess | undefined;
-  /** What the process has. */
+  /** The CIB that the process has cached. */
   #cib: Cib | undefined;
   #told: PackedStory | undefined;
   #next = 1;
@@ -42,7 +45,7 @@ export class Answers {
     this.#places = places;
   }
 
-  /** `shell`: the command that answers the same without a limit. */
+  /** `shell` is the equivalent shell command, which has no time limit. It is suggested if the query times out. */
   async ask<Asked extends Question>(
     question: Asked,
     cib: Cib,
@@ -57,7 +60,7 @@ export class Answers {
     return outcome as QuestionOutcome<AnswerTo<Asked>>;
   }
 
-  /** `told`: the same object as long as the members were not asked again. */
+  /** Pass the same history object until the members are queried again, so that it is sent only once. */
   async askStory<Asked extends StoryQuestion>(
     story: Asked,
     told: PackedStory,
@@ -72,10 +75,13 @@ export class Answers {
     return outcome as QuestionOutcome<StoryAnswerTo<Asked>>;
   }
 
-  /** `prepare` is called when the process is free: what it has then need not be sent. */
+  /**
+   * Queues a query. `prepare` is called when the process is free, so that it can omit what the process has cached by
+   * then.
+   */
   async #inTurn(prepare: () => Unnumbered<QuestionMessage>, shell: string): Promise<QuestionOutcome> {
     if (this.#waiting > waitingMax) {
-      const message = 'others are asking already; again in a moment';
+      const message = 'too many queries are waiting; try again in a moment';
       return { ok: false, code: 'tooMany', message, details: { retryMs: 1000 } };
     }
     this.#waiting += 1;
@@ -115,7 +121,11 @@ export class Answers {
       };
       const giveUp = (): void => {
         this.close();
-        end({ ok: false, code: 'timedOut', message: `this is too much for a page; on a node: ${shell}` });
+        end({
+          ok: false,
+          code: 'timedOut',
+          message: `this query is too expensive for the console; run it on a node: ${shell}`,
+        });
       };
       const heard = (answer: unknown): void => {
         const { id: of, outcome } = answer as AnswerMessage;
@@ -143,7 +153,7 @@ export class Answers {
     child.once('exit', () => {
       if (this.#child === child) this.close();
     });
-    child.once('error', () => undefined); // told by its end
+    child.once('error', () => undefined); // handled when the process exits
     if (child.pid !== undefined) {
       endProtection(child.pid);
       setPriority(child.pid, nice);

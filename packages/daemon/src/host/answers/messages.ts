@@ -1,4 +1,4 @@
-/** Between the daemon and its answering process. */
+/** Messages between the daemon and `answers-process`. */
 import type { Present } from '@systole/diagnostics/decision/plan';
 import type { Question, QuestionOutcome } from '@systole/diagnostics/questions/answer-question';
 import type { Story, StoryQuestion } from '@systole/diagnostics/questions/answer-story';
@@ -6,21 +6,21 @@ import type { EventRow } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import type { Part } from '@systole/node';
 
-/** What the members have told, as it came. */
+/** The members' histories, still compressed. */
 export interface PackedStory {
   readonly parts: readonly Part[];
   /** Members that did not answer in time. */
   readonly missing: readonly string[];
 }
 
-/** What is known beside it. */
+/** The current state that complements the history. */
 export interface StoryNow extends Pick<Story, 'now' | 'resources'> {
   readonly self: string;
-  /** By this node, since the members were asked. */
+  /** This node's events since the members were queried. */
   readonly heard: readonly EventRow[];
 }
 
-/** The last of each that was sent counts on. */
+/** If the CIB or the history is omitted, the process uses the last one that it received. */
 export type QuestionMessage = { readonly id: number } & (
   | { readonly question: Question; readonly present: Present; readonly cib?: Cib }
   | ({ readonly story: StoryQuestion; readonly told?: PackedStory } & StoryNow)

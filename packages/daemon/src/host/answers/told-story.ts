@@ -1,4 +1,4 @@
-/** What all members have told, unpacked once for all questions about it. Lives in the answering process. */
+/** The history of all members, decompressed once and shared by all queries. Runs in `answers-process`. */
 import { mergeTimelines } from '@systole/diagnostics/history/timeline';
 import type { Story } from '@systole/diagnostics/questions/answer-story';
 import type { EventRow, Gathered } from '@systole/api';

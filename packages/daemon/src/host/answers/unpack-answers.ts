@@ -1,4 +1,4 @@
-/** Unpacks what the members of the cluster have told of themselves (`host/cluster-query/collector.ts` packs it). */
+/** Decompresses the members' replies to a cluster query, which `host/cluster-query/collector.ts` compresses. */
 import { promisify } from 'node:util';
 import { zstdDecompress } from 'node:zlib';
 import type { Gathered, GatheredPart } from '@systole/api';
@@ -7,10 +7,10 @@ import type { Part } from '@systole/node';
 
 const decompress = promisify(zstdDecompress);
 
-/** Unpacked, a part is not larger: what a member sends must not fill this one's memory. */
+/** Maximum decompressed size of a reply, so that a peer cannot exhaust this node's memory. */
 const partBytesMax = 64 * 1024 * 1024;
 
-/** Members whose part cannot be read count as missing. */
+/** Members whose reply cannot be read are listed as missing. */
 export async function unpackAnswers(answer: Answer): Promise<Answer> {
   if (!answer.ok) return answer;
   const { parts, missing } = answer.value as { readonly parts: readonly Part[]; readonly missing: readonly string[] };

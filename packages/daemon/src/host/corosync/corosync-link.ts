@@ -1,8 +1,8 @@
 /**
- * Corosync in the place of a node's sockets. A process of its own speaks to it (`corosync-process.ts`), and `GroupCarrier` of
- * messaging decides what is sent and what the engine is told.
+ * Uses Corosync as the transport instead of UDP sockets. A separate process talks to Corosync (`corosync-process.ts`),
+ * and messaging's `GroupCarrier` decides what to send and what to pass to the engine.
  *
- * Corosync that does not run is waited for: until then this node is alone, and so without quorum.
+ * If Corosync is not running, the node waits for it. Until then it is alone and has no quorum.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import process from 'node:process';
@@ -20,13 +20,15 @@ export interface CorosyncSettings extends OwnFile {
 interface CorosyncEvents {
   readonly give: (input: EngineInput) => void;
   readonly problem: (text: string) => void;
-  /** This machine's address in Corosync's configuration. */
+  /** Reports this machine's address in Corosync's configuration. */
   readonly address: (address: string) => void;
 }
 
-/** The process has ended by itself: another one is started after so long. */
+/** Delay before restarting the process after it has exited. */
 const againMs = 1000;
-/** Said at the start, and by it the daemon ends: a person has to do something. */
+/**
+ * How long startup waits for the first reply. A refusal within this time stops the daemon, since it needs an operator.
+ */
 const firstAnswerMs = 5000;
 
 type Outgoing = Extract<CarrierInput, { type: 'send' }>['datagrams'];
@@ -36,7 +38,7 @@ export class CorosyncLink {
   readonly #events: CorosyncEvents;
   readonly #carrier = new GroupCarrier();
   #process: ChildProcess | undefined;
-  /** Why this node may not take part; undefined: it may. */
+  /** Why this node must not join, if that is the case. */
   #refusal: string | undefined;
   #answered: () => void = () => undefined;
   #isOpen = false;
@@ -46,7 +48,7 @@ export class CorosyncLink {
     this.#events = events;
   }
 
-  /** Answers with what keeps this node from taking part, whatever Corosync does later. */
+  /** Starts the process. Returns a permanent reason why this node cannot join, if there is one. */
   async open(): Promise<string | undefined> {
     const answered = new Promise<void>((resolve) => {
       this.#answered = resolve;
@@ -65,8 +67,10 @@ export class CorosyncLink {
     const child = spawn(process.execPath, words, { stdio: ['pipe', 'pipe', 'inherit'] });
     const frames = new FrameReader((kind, body) => this.#hear(newsIn(kind, body)));
     child.stdout.on('data', (bytes: Buffer) => frames.read(bytes));
-    child.stdin.on('error', () => undefined); // its end is told below
-    child.on('error', (error) => this.#events.problem(`corosync: no process for it: ${error.message}`));
+    child.stdin.on('error', () => undefined); // handled on close
+    child.on('error', (error) =>
+      this.#events.problem(`corosync: cannot start the connector process: ${error.message}`),
+    );
     child.on('close', () => {
       if (this.#process !== child) return;
       this.#process = undefined;
@@ -76,7 +80,7 @@ export class CorosyncLink {
     this.#process = child;
   }
 
-  /** Never done without the event loop. */
+  /** Always returns false, because the write needs the event loop to complete. */
   send(_link: number, datagrams: Outgoing): boolean {
     this.#step({ type: 'send', datagrams });
     return false;
@@ -84,7 +88,7 @@ export class CorosyncLink {
 
   #hear(news: FromCorosync): void {
     if (news.type === 'problem') {
-      this.#events.problem(`corosync: ${news.text}: this node is alone until it runs`);
+      this.#events.problem(`corosync: ${news.text}: this node is isolated until Corosync is running`);
       this.#answered();
     } else if (news.type === 'unusable') {
       this.#refusal = `corosync: ${news.text}`;
@@ -112,13 +116,13 @@ export class CorosyncLink {
       else {
         const { machine, process: id } = effect.from;
         this.#events.problem(
-          `corosync: process ${id} on its node ${machine} writes into the group ${this.#settings.group} and is none of ours; ignored`,
+          `corosync: ignoring process ${id} on Corosync node ${machine}, which sends to the group ${this.#settings.group} but is not a Systole daemon`,
         );
       }
     }
   }
 
-  // What sockets have, and this has not.
+  // The remaining methods apply only to sockets.
 
   configure(): Promise<void> {
     return Promise.resolve();
@@ -129,6 +133,6 @@ export class CorosyncLink {
   }
 
   rejoin(): void {
-    // There is one way to all.
+    // Corosync has no multicast group to rejoin.
   }
 }

@@ -1,9 +1,9 @@
 /**
- * A process between messaging and Corosync: `corosync-process GROUP`. What comes on standard input goes to the group, and
- * what Corosync says leaves on standard output.
+ * `corosync-process GROUP`: connects messaging to Corosync. Frames on standard input are sent to the group, and
+ * Corosync's events are written to standard output.
  *
- * Calls of Corosync's library wait while Corosync stands still. In the messaging thread such a call would stop heartbeats, the
- * clock of quorum's lease and the daemon's end; here nobody waits for it.
+ * Calls into Corosync's library block while Corosync is stalled. In the messaging thread, that would stop heartbeats,
+ * the expiry of the quorum lease, and shutdown. In this process it blocks nothing else.
  */
 import { readSync, writeSync } from 'node:fs';
 import process from 'node:process';
@@ -18,7 +18,7 @@ import { type FromCorosync, FrameReader, newsFrame } from './pipe-frames.ts';
 
 const input = 0;
 const output = 1;
-/** Corosync that does not run is looked for so often; a message that it had no room for is given again after so long. */
+/** The retry interval while Corosync is not running. `sendAgainMs` is the retry interval while its queue is full. */
 const connectMs = 500;
 const sendAgainMs = 2;
 const readBytes = 256 * 1024;
@@ -42,7 +42,7 @@ class Loop {
     this.#group = group;
   }
 
-  /** Until the daemon closes standard input. */
+  /** Runs until the daemon closes standard input. */
   run(): void {
     for (;;) {
       if (this.#connection === undefined) this.#connect();
@@ -63,7 +63,7 @@ class Loop {
   #connect(): void {
     try {
       const connection = this.#library.join(this.#group, tell);
-      if (connection === undefined) return this.#complain('it does not run here');
+      if (connection === undefined) return this.#complain('it is not running on this machine');
       tell({ type: 'joined', self: connection.self, facts: this.#library.facts() });
       this.#connection = connection;
       this.#problem = '';
@@ -75,7 +75,7 @@ class Loop {
   #carry(isReadable: boolean): void {
     const connection = this.#connection;
     if (connection === undefined) {
-      this.#waiting = []; // to nobody
+      this.#waiting = []; // not connected: drop the messages
       return;
     }
     try {
@@ -88,7 +88,7 @@ class Loop {
     }
   }
 
-  /** Once each. */
+  /** Reports a problem unless it is the same as the last one. */
   #complain(text: string): void {
     if (text !== this.#problem) tell({ type: 'problem', text });
     this.#problem = text;

@@ -1,14 +1,17 @@
-/** What the messaging thread and the process that speaks to Corosync write to each other: frames of a length, a kind and a body. */
+/**
+ * The framing on the pipes between the messaging thread and `corosync-process`. A frame has a length, a kind and a
+ * body.
+ */
 import type { GroupMember } from '@systole/messaging';
 import type { CorosyncFacts } from '@systole/linux/native/process-group';
 
 export type FromCorosync =
   | { readonly type: 'joined'; readonly self: GroupMember; readonly facts: CorosyncFacts }
   | { readonly type: 'members'; readonly members: readonly GroupMember[]; readonly left: readonly GroupMember[] }
-  /** Corosync has ended, or does not run. */
+  /** Corosync has exited or is not running. */
   | { readonly type: 'ended' }
   | { readonly type: 'problem'; readonly text: string }
-  /** Its libraries cannot be used here: nothing will come of it. */
+  /** Corosync's libraries cannot be loaded. This is permanent. */
   | { readonly type: 'unusable'; readonly text: string }
   | { readonly type: 'message'; readonly from: GroupMember; readonly bytes: Uint8Array };
 
@@ -25,7 +28,7 @@ function frame(kind: number, ...parts: readonly Uint8Array[]): Uint8Array {
   return Buffer.concat([head, ...parts]);
 }
 
-/** For the group. */
+/** Frames a message for the group. */
 export const messageFrame = (bytes: Uint8Array): Uint8Array => frame(message, bytes);
 
 export function newsFrame(news: FromCorosync): Uint8Array {
@@ -43,7 +46,7 @@ export function newsIn(kind: number, body: Uint8Array): FromCorosync {
   return { type: 'message', from, bytes: body.subarray(senderBytes) };
 }
 
-/** Puts frames together from what a pipe brings. Each body has its own memory. */
+/** Reassembles frames from a pipe. Each body is a copy that the receiver may keep. */
 export class FrameReader {
   #rest: Uint8Array = new Uint8Array();
   readonly #take: (kind: number, body: Uint8Array) => void;

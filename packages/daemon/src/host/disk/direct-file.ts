@@ -1,12 +1,12 @@
 /**
- * A device or file that several machines share, read and written past all caches (`O_DIRECT`): what another machine wrote is
- * seen, and what is written is there when the call returns. Every call may hang for as long as a path to the disk does, so
- * this is for threads and processes that nothing else needs.
+ * A device or file that several machines share, accessed with `O_DIRECT`: reads see other machines' writes, and writes
+ * are on the device when the call returns. Any call can block for as long as the storage path hangs, so use this only
+ * in a dedicated thread or process.
  */
 import { closeSync, constants, existsSync, fstatSync, openSync, readFileSync, readSync, writeSync } from 'node:fs';
 import { deviceNumber } from '@systole/linux/system/device-number';
 
-/** `O_DIRECT` wants memory that begins where a page begins, which only WebAssembly promises. */
+/** `O_DIRECT` requires page-aligned buffers, which only WebAssembly memory guarantees. */
 declare const WebAssembly: {
   readonly Memory: new (size: { readonly initial: number }) => { readonly buffer: ArrayBuffer };
 };
@@ -15,7 +15,10 @@ const wasmPageBytes = 65_536;
 export class DirectFile {
   readonly #file: number;
   readonly #buffer: Uint8Array;
-  /** False: the file system knows no direct access, as an older tmpfs. Then only processes of this machine see each other. */
+  /**
+   * False if the file system does not support direct I/O, as with older tmpfs. Writes are then visible only on this
+   * machine.
+   */
   readonly isDirect: boolean;
 
   private constructor(file: number, isDirect: boolean, bytesMax: number) {
@@ -24,7 +27,7 @@ export class DirectFile {
     this.#buffer = new Uint8Array(new WebAssembly.Memory({ initial: Math.ceil(bytesMax / wasmPageBytes) }).buffer);
   }
 
-  /** `bytesMax`: of one read or write. @throws where it cannot be opened. */
+  /** `bytesMax` is the largest single read or write. @throws if the path cannot be opened. */
   static open(path: string, bytesMax: number): DirectFile {
     const flags = constants.O_RDWR | constants.O_DSYNC;
     try {
@@ -35,7 +38,7 @@ export class DirectFile {
     }
   }
 
-  /** Of a device; 512 for a file. */
+  /** The device's logical sector size, or 512 for a regular file. */
   get sectorBytes(): number {
     const status = fstatSync(this.#file, { bigint: true });
     if (!status.isBlockDevice()) return 512;
@@ -44,13 +47,13 @@ export class DirectFile {
     return place === undefined ? 512 : Number(readFileSync(`${place}/logical_block_size`, 'utf8'));
   }
 
-  /** Of a file; devices do not tell so. */
+  /** The size of a regular file. Undefined for a device. */
   get fileBytes(): number | undefined {
     const status = fstatSync(this.#file);
     return status.isFile() ? status.size : undefined;
   }
 
-  /** @throws where the disk fails or ends. */
+  /** @throws on an I/O error or at the end of the disk. */
   read(offset: number, length: number): Uint8Array {
     for (let done = 0; done < length;) {
       const count = readSync(this.#file, this.#buffer, done, length - done, offset + done);
@@ -60,7 +63,7 @@ export class DirectFile {
     return this.#buffer.slice(0, length);
   }
 
-  /** @throws where the disk fails. */
+  /** @throws on an I/O error. */
   write(offset: number, content: Uint8Array): void {
     this.#buffer.set(content);
     const count = writeSync(this.#file, this.#buffer, 0, content.length, offset);

@@ -3,7 +3,7 @@ import process from 'node:process';
 import { DiskError, type DiskCommand, runDiskCommand } from '@systole/stonith/disk';
 import { Sectors } from './sectors.ts';
 
-// The caller counts the disk's time from this line, and not the start of the process.
+// The caller starts the disk's timeout at this line, so that process startup does not count.
 process.stdout.write('\n');
 const [disk = '', command = ''] = process.argv.slice(2);
 try {

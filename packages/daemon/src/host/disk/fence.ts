@@ -1,4 +1,4 @@
-/** Carries out what the agent `fence_disk` wants done: a disk command by a process of its own, a pause by waiting. */
+/** Executes the steps of `fence_disk`: each disk command in its own process, and each pause with a timer. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type FenceAnswer, fenceByDisk, type FenceOptions } from '@systole/stonith/disk';
 import { runOnDisks } from './run-disk-command.ts';

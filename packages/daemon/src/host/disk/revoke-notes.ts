@@ -1,6 +1,7 @@
 /**
- * Takes back the watchdog notes that the previous run of this daemon left on disks that this run does not watch. Until that is
- * done the node must not join: peers would count a reset message on such a disk as proof of its reset, and nothing here reads it.
+ * Revokes the watchdog notes that the daemon's previous run left on disks that this run does not watch. The node must
+ * not join before that is done: peers would count a reset message on such a disk as successful fencing, although
+ * nothing here reads it.
  */
 import { SystoleError } from '@systole/kernel';
 import { actionAtStart, type DiskResponse } from '@systole/stonith/disk';
@@ -14,20 +15,20 @@ const program = new URL('./disk-command-process.ts', import.meta.url);
 interface RevokeNotesOptions {
   readonly notes: WatchdogNotes;
   readonly node: string;
-  /** The disks that this run watches: their watchers replace the notes there. */
+  /** The disks that this run watches. Their watchers replace the notes there. */
   readonly watched: readonly string[];
   readonly hasBooted: boolean;
   readonly start: 'always' | 'clean';
-  /** @returns why it did not work. */
+  /** Resets the machine. @returns The error, if that failed. */
   readonly die: (how: ResetMode) => string | undefined;
   readonly log: Pick<Logger, 'info'>;
 }
 
-/** What to do where the disk of a note is not to be had. */
+/** The advice for a disk that has a note but is inaccessible. */
 export const remedyFor = (disk: string): string =>
-  `bring ${disk} back; or, if it is gone for good or was made anew, remove the files disk-notes* from the state folder`;
+  `restore access to ${disk}; or, if it was permanently removed or reinitialized, delete the files disk-notes* from the state directory`;
 
-/** @throws SystoleError if a note still stands, or may, or if a message there keeps this node from starting. */
+/** @throws SystoleError if a note may still be on a disk, or if a message there prevents this node from starting. */
 export async function revokeNotes({ notes, node, watched, ...options }: RevokeNotesOptions): Promise<void> {
   const { log, die, ...boot } = options;
   const strangers = notes.notes.filter(({ disk }) => !watched.includes(disk));
@@ -40,21 +41,21 @@ export async function revokeNotes({ notes, node, watched, ...options }: RevokeNo
   for (const { note, disk, found, problem } of outcomes) {
     if (found === undefined) {
       const text =
-        `${disk} still says that this node has a watchdog, written by its previous run; a reset message there would count as ` +
-        `proof, and this node does not read it. That cannot be taken back: ${problem}. ${remedyFor(disk)}`;
+        `${disk} still says that this node has a watchdog, as noted by its previous run; a reset message there would count as ` +
+        `successful fencing, but this node does not read that disk. The note cannot be revoked: ${problem}. ${remedyFor(disk)}`;
       throw new SystoleError('refused', text);
     }
-    // Read after the note was taken back: who writes a message later finds that it proves nothing.
+    // The mailbox was read after the note was revoked, so any later sender sees that its message confirms nothing.
     const action = found.taken === undefined ? undefined : actionAtStart(found.letter, boot);
     if (action?.type === 'refuse') throw new SystoleError('refused', action.reason);
     if (action?.type === 'reset') {
       const dying = die(action.how);
       throw new SystoleError(
         'refused',
-        `${action.from} says "${action.how}" on ${disk}${dying === undefined ? '' : `; ${dying}`}`,
+        `${action.from} sent "${action.how}" on ${disk}${dying === undefined ? '' : `; ${dying}`}`,
       );
     }
     await notes.hasNoted(note.disk, note.uuid, undefined);
-    log.info({ event: 'disk.note', disk }, `${disk} is not watched any more: its note of a watchdog is taken back`);
+    log.info({ event: 'disk.note', disk }, `${disk} is no longer watched: its watchdog note has been revoked`);
   }
 }

@@ -1,15 +1,20 @@
-/** Runs a disk command on several disks at once, each in a process of its own, and waits for all that answer in time. */
+/**
+ * Runs a command on several disks concurrently, each in its own process, and collects the results that arrive in time.
+ */
 import { execFile } from 'node:child_process';
 import process from 'node:process';
 import { fileURLToPath } from 'node:url';
 import type { DiskCommand, DiskCommandResult, DiskResponse } from '@systole/stonith/disk';
 
-/** A disk that has not answered by then is of no use now; as sbd has it. */
+/** Timeout for a disk command, the same as sbd's. */
 const answerMs = 3000;
-/** A process that has not even begun by then will not; that is a busy machine's fault and not the disk's. */
+/** Separate timeout for starting the process, because a slow start indicates a busy machine, not a bad disk. */
 const beginMs = 15_000;
 
-/** `program`: `disk-command-process`, whose place only a module of the caller's own bundle knows (rolldown.config.ts). */
+/**
+ * `program` is the URL of `disk-command-process`. The caller must resolve it, because its location depends on the
+ * caller's bundle (rolldown.config.ts).
+ */
 export function runOnDisks(
   program: URL,
   disks: readonly string[],
@@ -23,12 +28,12 @@ export function runOnDisks(
 function runOnDisk(program: URL, disk: string, command: DiskCommand): Promise<DiskResponse> {
   return new Promise((resolve) => {
     const giveUp = (problem: string): void => {
-      // It may sit in the kernel and hear no signal: it is left behind.
+      // The process may be stuck in the kernel and ignore the signal, so do not wait for it.
       child.kill('SIGKILL');
       child.unref();
       resolve({ disk, problem });
     };
-    let late = setTimeout(() => giveUp(`was not asked within ${beginMs} ms: this machine is busy`), beginMs);
+    let late = setTimeout(() => giveUp(`was not accessed within ${beginMs} ms: this machine is overloaded`), beginMs);
     const child = execFile(
       process.execPath,
       [fileURLToPath(program), disk, JSON.stringify(command)],
@@ -39,7 +44,7 @@ function runOnDisk(program: URL, disk: string, command: DiskCommand): Promise<Di
         else resolve({ disk, problem: stderr.trim() === '' ? error.message : stderr.trim() });
       },
     );
-    // Its first word says that it has begun.
+    // The first output means that the process has started.
     child.stdout?.once('data', () => {
       clearTimeout(late);
       late = setTimeout(() => giveUp(`did not answer within ${answerMs} ms`), answerMs);

@@ -1,8 +1,8 @@
-/** Carries disk procedures out on a device or file. They block, so this is for a thread or process that nothing else needs. */
+/** Executes disk procedures on a device or file. The calls block, so use this only in a dedicated thread or process. */
 import { DiskError, type DiskProcedure, headerBytesMax } from '@systole/stonith/disk';
 import { DirectFile } from './direct-file.ts';
 
-/** All slots of a disk with sectors of 4096 bytes, at once. */
+/** Enough to read all slots of a disk with 4096-byte sectors in one call. */
 const bytesMax = 2 * 256 * headerBytesMax;
 
 export class Sectors {
@@ -17,14 +17,14 @@ export class Sectors {
     const file = attempt(() => DirectFile.open(path, bytesMax), 'cannot be opened: ');
     if (file.isDirect) return new Sectors(file);
     file.close();
-    throw new DiskError('cannot be read past its cache: other machines would not be seen');
+    throw new DiskError('does not support direct I/O, so writes from other machines would not be visible');
   }
 
   get sectorBytes(): number {
     return this.#file.sectorBytes;
   }
 
-  /** @throws DiskError where the disk fails, or holds what it must not. */
+  /** @throws DiskError on an I/O error or invalid content. */
   run<Value>(procedure: DiskProcedure<Value>): Value {
     for (let at = procedure.next(new Uint8Array()); ;) {
       if (at.done === true) return at.value;

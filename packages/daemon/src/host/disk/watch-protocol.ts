@@ -1,4 +1,4 @@
-/** What the daemon and the threads that watch its disks say to each other, and the clock that both read. */
+/** The messages between the daemon and its disk watcher threads, and their shared clock. */
 import type { WantedNote, WatcherEvent } from '@systole/stonith/disk';
 
 export interface WatchThreadData {
@@ -6,12 +6,12 @@ export interface WatchThreadData {
   readonly node: string;
   readonly hasBooted: boolean;
   readonly start: 'always' | 'clean';
-  /** The file that resets the machine when it is written (sysrq). */
+  /** The sysrq file that resets the machine when written. */
   readonly trigger: string;
 }
 
 export type ToWatchThread = WantedNote;
 export type FromWatchThread = WatcherEvent;
 
-/** The same in every thread, unlike `performance.now`. */
+/** A monotonic clock that is the same in every thread, unlike `performance.now`. */
 export const monotonicMs = (): number => Number(process.hrtime.bigint() / 1_000_000n);

@@ -1,6 +1,6 @@
 /**
- * Watches one disk, in a thread of its own: a disk that hangs stops this thread and nothing else. A reset message is obeyed
- * here and at once, even where the rest of the daemon hangs.
+ * Watches one fencing disk in its own thread, so that a hung disk blocks nothing else. A reset message is executed
+ * directly in this thread, even if the rest of the daemon hangs.
  */
 import { write } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -12,14 +12,14 @@ import { monotonicMs, type ToWatchThread, type WatchThreadData } from './watch-p
 
 const { disk, trigger, ...options } = workerData as WatchThreadData;
 const port = parentPort;
-if (port === null) throw new Error('a disk is watched by a worker of the daemon');
+if (port === null) throw new Error('the disk watcher must run as a worker thread of the daemon');
 
 const watcher = new Watcher({
   ...options,
   nowMs: monotonicMs,
   reset: (how, from) => {
     // Not synchronous: a blocked log reader must not delay the reset.
-    write(2, `systoled: ${from} says "${how}" on ${disk}; this machine goes down\n`, () => undefined);
+    write(2, `systoled: ${from} sent "${how}" on ${disk}; this machine is going down\n`, () => undefined);
     return resetMachine(how, trigger);
   },
   report: (event) => port.postMessage(event),
@@ -36,7 +36,7 @@ while (!watcher.isOver) {
     }
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
-    watcher.complain(error); // it cannot be opened
+    watcher.complain(error); // the disk cannot be opened
   }
   await pause(watcher.pauseMs);
 }

@@ -1,6 +1,6 @@
 /**
- * The disks through which this node can be fenced, as the daemon sees them: which were seen lately, and what their
- * headers and messages ask for. Each is watched by a thread of its own (`watch-thread.ts`).
+ * The daemon's view of the disks through which this node can be fenced: which were read recently, and what their
+ * headers and messages request. Each disk is watched by its own thread (`watch-thread.ts`).
  */
 import { Worker } from 'node:worker_threads';
 import type { DiskRow } from '@systole/api';
@@ -15,24 +15,24 @@ import {
 import type { WatchdogNotes, NotedTimes } from './watchdog-notes.ts';
 import { type FromWatchThread, monotonicMs, type ToWatchThread, type WatchThreadData } from './watch-protocol.ts';
 
-/** Their heaps hold next to nothing. */
+/** Heap limit for the watcher threads, which need almost none. */
 const heapMegabytesMax = 16;
 
 interface DiskWatchOptions extends Omit<WatchThreadData, 'disk'> {
   readonly disks: readonly string[];
-  /** The disks' time when the previous run read them. */
+  /** The disks' watchdog timeout as the previous run read it. */
   readonly previousReachS?: number;
-  /** Where a note is entered before it is written. */
+  /** Records each note locally before it is written to a disk. */
   readonly notes: Pick<WatchdogNotes, 'willNote' | 'hasNoted'>;
 }
 
 interface DiskEvents {
   readonly problem: (disk: string, text: string) => void;
-  /** Its slot is ours to watch, for the first time or again. */
+  /** The node's slot on this disk is being watched, for the first time or after a problem. */
   readonly ready: (disk: string, uuid: string) => void;
   readonly remark: (disk: string, text: string) => void;
   readonly leave: (from: string) => void;
-  /** This machine is going down, or its watchdog must see to that. */
+  /** The machine is being reset, or the watchdog must now reset it. */
   readonly dying: (reason: string) => void;
   readonly died: (error: Error) => void;
 }
@@ -75,11 +75,11 @@ export class DiskWatch {
     });
   }
 
-  /** Fulfilled when all disks have been seen, or some will not be soon; `refusal` says if this node must not start. */
+  /** Resolves once all disks have been read or the initial wait has expired. Check `refusal` afterwards. */
   static async start(options: DiskWatchOptions, events: DiskEvents): Promise<DiskWatch> {
     const watch = new DiskWatch(options, events);
     const end = monotonicMs() + firstLookMs;
-    // One that fails may only be late, as over iSCSI: a reset message on it is obeyed when the node has joined.
+    // A failing disk may only be late, as with iSCSI. A reset message on it is then executed after the node has joined.
     const isOpen = (): boolean =>
       watch.#refusal === undefined && watch.#disks.some(({ header }) => header === undefined);
     while (isOpen() && monotonicMs() < end) await watch.#change(end - monotonicMs());
@@ -135,25 +135,31 @@ export class DiskWatch {
         break;
       case 'resetting': {
         const { how, from, problem } = message;
-        this.#events.dying(`${from} says "${how}" on ${watched.disk}${problem === undefined ? '' : `; ${problem}`}`);
+        this.#events.dying(`${from} sent "${how}" on ${watched.disk}${problem === undefined ? '' : `; ${problem}`}`);
         break;
       }
     }
     for (const done of this.#changed) done();
   }
 
-  /** Why this node must not start, if it must not. */
+  /** Why this node must not start, if that is the case. */
   get refusal(): string | undefined {
     return this.#refusal;
   }
 
-  /** The watchdog's time that the disks agree on; of disks that differ the shortest is the safe one. Unread ones had it before. */
+  /**
+   * The watchdog timeout from the disks' headers. If they differ, the shortest is the safe one. If none could be read,
+   * the previous run's value is used.
+   */
   get watchdogS(): number | undefined {
     const times = this.#disks.flatMap(({ header }) => (header === undefined ? [] : [header.watchdogS]));
     return times.length === 0 ? this.#previousReachS : Math.min(...times);
   }
 
-  /** Without a look at enough disks for so long it is not within reach. Said once, since notes are made of it. */
+  /**
+   * How long the node counts as reachable after reading enough disks. Fixed on first use, because the notes are derived
+   * from it.
+   */
   get reachS(): number {
     this.#reachS ??= this.watchdogS ?? defaultDiskTimes.watchdogS;
     return this.#reachS;
@@ -163,12 +169,15 @@ export class DiskWatch {
     return this.#disks.find((one) => one.disk === disk)?.header?.uuid;
   }
 
-  /** Whether a message would reach this node: enough disks were seen lately. */
+  /** Whether a message would reach this node, because enough disks were read recently. */
   isReachable(): boolean {
     return this.#view?.isReachable(monotonicMs()) ?? false;
   }
 
-  /** Notes on every disk whether this node has a watchdog; fulfilled when enough disks have it, or after `withinMs`. */
+  /**
+   * Notes on every disk whether this node has a watchdog. Resolves to true once enough disks have the note, or to false
+   * after `withinMs`.
+   */
   async note(note: WatcherNote, withinMs: number): Promise<boolean> {
     this.#wanted = note;
     for (const watched of this.#disks) this.#send(watched);
@@ -179,7 +188,7 @@ export class DiskWatch {
     return isDone();
   }
 
-  /** Of these disks, the ones on which the last note does not stand by then. */
+  /** Returns those of the given disks that still lack the latest note after `withinMs`. */
   async unnoted(disks: readonly string[], withinMs: number): Promise<readonly string[]> {
     const left = (): readonly string[] =>
       this.#disks.filter((watched) => disks.includes(watched.disk) && !this.#isNoted(watched)).map(({ disk }) => disk);
@@ -196,20 +205,24 @@ export class DiskWatch {
   readonly #isNoted = ({ note }: Watched): boolean =>
     this.#wanted !== undefined && JSON.stringify(note) === JSON.stringify(this.#wanted);
 
-  /** What is to be noted goes to the thread only when it is entered. */
+  /** Sends the note to the watcher thread, but only after it has been recorded locally. */
   #send({ disk, worker, header }: Watched): void {
     const note = this.#wanted;
     if (note === undefined || header === undefined) return;
     const { uuid } = header;
     this.#notes.willNote(disk, uuid, this.#promised(note)).then(
       () => worker.postMessage({ note, uuid } satisfies ToWatchThread),
-      (error: unknown) => this.#events.problem(disk, `not noted, since that cannot be recorded: ${String(error)}`),
+      (error: unknown) =>
+        this.#events.problem(
+          disk,
+          `watchdog note not written, because it cannot be recorded locally: ${String(error)}`,
+        ),
     );
   }
 
   #noted(watched: Watched, { note, uuid }: Extract<FromWatchThread, { type: 'noted' }>): void {
     watched.note = note;
-    // Another one is on its way, and what is entered holds for both.
+    // A newer note is on its way, and the local record already covers both.
     if (!this.#isNoted(watched)) return;
     this.#enter(watched.disk, uuid, this.#promised(note));
   }
@@ -222,7 +235,7 @@ export class DiskWatch {
     this.#entering = Promise.all([
       this.#entering,
       this.#notes.hasNoted(disk, uuid, promised).catch((error: unknown) => {
-        this.#events.problem(disk, `its note stands, and that cannot be recorded: ${String(error)}`);
+        this.#events.problem(disk, `its watchdog note was written, but cannot be recorded locally: ${String(error)}`);
       }),
     ]).then(() => undefined);
   }

@@ -1,29 +1,30 @@
 /**
- * Which disks hold a note that this node has a watchdog, kept in the state folder: a note outlives the daemon that wrote it, and
- * peers believe it. A run that has not ended in order leaves its notes behind; the next one must make them true again or take
- * them back before it joins (`revoke-notes.ts`, `self-fencing.ts`).
+ * Records, in the state directory, which disks carry a note that this node has a watchdog. A note outlives the daemon
+ * that wrote it, and peers rely on it. A run that crashes leaves its notes behind, so the next run must honour or
+ * revoke them before it joins (`revoke-notes.ts`, `self-fencing.ts`).
  *
- * A note is entered here before it is written to the disk, and struck out after it was taken back there. So wherever a run
- * breaks off, every note that stands on a disk is entered. Of two notes that may stand, the shorter time is entered.
+ * A note is recorded here before it is written to the disk, and removed only after it was revoked there. Whenever a run
+ * is interrupted, every note on a disk is therefore on record. If either of two notes may be on the disk, the shorter
+ * time is recorded.
  */
 import { SystoleError } from '@systole/kernel';
 import type { Loaded } from '../storage/record-store.ts';
 
-/** What a note promises: the time after which the node is reset. */
+/** The promise in a note: the time within which the node is reset. */
 export interface NotedTimes {
-  /** The least that it may promise. */
+  /** The shortest time that the note on the disk may state. */
   readonly deathS: number;
-  /** The part of it that the disks' headers ask for: a run that cannot read them goes by this. */
+  /** The part of that time that comes from the disks' headers. Used by a run that cannot read them. */
   readonly reachS: number;
 }
 
 export interface WatchdogNote extends NotedTimes {
-  /** Its path when the note was written; whether the same disk stands there now, `uuid` tells. */
+  /** The disk's path when the note was written. `uuid` shows whether it is still the same disk. */
   readonly disk: string;
   readonly uuid: string;
 }
 
-/** Of a `RecordStore`. */
+/** The subset of `RecordStore` that is needed here. */
 export interface NoteStore {
   readonly load: (name: string) => Promise<Loaded>;
   readonly save: (name: string, content: string) => Promise<void>;
@@ -41,15 +42,15 @@ export class WatchdogNotes {
     this.#notes = notes;
   }
 
-  /** @throws SystoleError where it is not known any more what was left. */
+  /** @throws SystoleError if the record is damaged. */
   static async load(store: NoteStore): Promise<WatchdogNotes> {
     const loaded = await store.load(recordName);
     if (loaded.type === 'missing') return new WatchdogNotes(store, []);
     if (loaded.type === 'present')
       return new WatchdogNotes(store, JSON.parse(loaded.content) as readonly WatchdogNote[]);
     const text =
-      `${loaded.message}. This node no longer knows on which disks it has noted a watchdog. Look with "systole sbd status" ` +
-      'on another node; remove the files disk-notes* when no disk says "armed" of this node that it does not watch now';
+      `${loaded.message}. This node no longer knows on which disks it has noted a watchdog. Run "systole sbd status" ` +
+      'on another node, and delete the files disk-notes* once no disk that this node has stopped watching shows it as "armed"';
     throw new SystoleError('refused', text);
   }
 
@@ -57,14 +58,17 @@ export class WatchdogNotes {
     return this.#notes;
   }
 
-  /** Fulfilled when the note may be written. @throws where it cannot be entered; then it must not. */
+  /**
+   * Resolves when the note may be written to the disk. @throws if it cannot be recorded, in which case it must not be
+   * written.
+   */
   willNote(disk: string, uuid: string, promised: NotedTimes | undefined): Promise<void> {
     if (promised === undefined) return this.#last.catch(() => undefined);
     const { deathS, reachS } = promised;
     return this.#enter(disk, uuid, (before) => ({ deathS: Math.min(deathS, before?.deathS ?? deathS), reachS }));
   }
 
-  /** The note stands on the disk, and no other of ours is on its way there. @throws where the record cannot be written. */
+  /** Records that the note is on the disk and that no other is in flight. @throws if the record cannot be written. */
   hasNoted(disk: string, uuid: string, promised: NotedTimes | undefined): Promise<void> {
     return this.#enter(disk, uuid, () => promised);
   }

@@ -1,6 +1,6 @@
 /**
- * `/dev/dlm_plock`: the kernel asks there for locks on parts of files, 64 bytes a question, and waits for the same bytes with a
- * result. Each is a `struct dlm_plock_info` of <linux/dlm_plock.h>.
+ * `/dev/dlm_plock`, through which the kernel requests byte-range locks. Each request is a 64-byte `struct
+ * dlm_plock_info` (<linux/dlm_plock.h>), and the reply is the same structure with the result filled in.
  */
 import { closeSync, openSync, readSync, writeSync } from 'node:fs';
 import type { FileAnswer, FileRequest } from '@systole/dlm/contract';
@@ -12,15 +12,15 @@ const wideAt = { file: 32, start: 40, end: 48, owner: 56 } as const;
 const isCloseFlag = 1;
 /** `EAGAIN`, `ENOENT`. */
 const [refused, unknown] = [-11, -2];
-/** Where the kernel cannot say that there is something to read, it is looked for so often. */
+/** Polling interval if kernel events are unavailable. */
 const lookMs = 5;
 
 const kinds: readonly (FileRequest['what'] | undefined)[] = [undefined, 'lock', 'unlock', 'query', 'cancel'];
 
-/** A question as the kernel wrote it, and what it means; undefined: nothing that is known. */
+/** A raw request from the kernel with its parsed form, which is undefined for an unknown operation. */
 export interface DeviceQuestion {
   readonly bytes: Buffer;
-  /** Which lockspace, by its number. */
+  /** The lockspace's numeric id. */
   readonly space: number;
   readonly request: FileRequest | undefined;
 }
@@ -44,7 +44,7 @@ export function readQuestion(bytes: Buffer): DeviceQuestion {
   return { bytes, space, request };
 }
 
-/** The question with its answer in it. `numberOf`: of nodes, as the kernel knows them. */
+/** Fills the result into a copy of the request. `numberOf` maps node names to the kernel's node ids. */
 export function withAnswer(question: Buffer, answer: FileAnswer, numberOf: (node: string) => number): Buffer {
   const bytes = Buffer.from(question);
   if (readQuestion(question).request?.what === 'cancel') {
@@ -67,7 +67,7 @@ export class FileLockDevice {
   readonly #asked: (question: DeviceQuestion) => void;
   #timer: NodeJS.Timeout | undefined;
 
-  /** @throws where the kernel has no lock manager. */
+  /** @throws if the kernel has no DLM. */
   constructor(path: string, events: KernelEvents | undefined, asked: (question: DeviceQuestion) => void) {
     this.#file = openSync(path, 'r+');
     this.#asked = asked;

@@ -1,6 +1,6 @@
 /**
- * What must be known of locks on parts of files when the daemon is started again, a note a line. It need survive the daemon, not
- * the machine, so nothing is flushed.
+ * The log from which a restarted daemon rebuilds its byte-range locks, with one entry per line. It need not survive a
+ * reboot, so nothing is flushed.
  */
 import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,14 +14,14 @@ export class FileLockNotes {
     this.#path = join(folder, 'file-locks');
   }
 
-  /** One that tells all replaces those before it. @throws where the folder is full. */
+  /** Appends an entry. A snapshot replaces all earlier entries. @throws if the file system is full. */
   add(note: FileLockNote): void {
     const line = `${JSON.stringify(note)}\n`;
     if (note.type === 'all') replaceUnflushed(this.#path, line);
     else appendFileSync(this.#path, line, { mode: 0o600 });
   }
 
-  /** Whole lines only: the last may have been cut off. */
+  /** Reads complete lines only, since the last one may be truncated. */
   read(): readonly FileLockNote[] {
     try {
       const lines = readFileSync(this.#path, 'utf8').split('\n').slice(0, -1);

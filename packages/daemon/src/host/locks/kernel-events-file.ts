@@ -1,6 +1,7 @@
 /**
- * What the kernel asks of whoever manages its locks. The helper program `dlm_controld` writes it into a file, since a mount that
- * begins while the daemon is away must not be lost; the daemon reads it from the beginning, and then as it grows.
+ * Reads the kernel's requests to join or leave lockspaces. The helper program `dlm_controld` writes them to a file, so
+ * that a mount that starts while the daemon is down is not lost. The daemon reads the file from the beginning and then
+ * follows it.
  */
 import { type FSWatcher, mkdirSync, readFileSync, watch } from 'node:fs';
 import { join } from 'node:path';
@@ -14,7 +15,7 @@ export interface KernelQuestion {
   readonly want: Want;
 }
 
-/** Questions in whole lines of the text, in their order. */
+/** Parses the requests in the text, in order. */
 const questionsIn = (text: string): readonly KernelQuestion[] =>
   text.split('\n').flatMap((one) => {
     const [, action, space] = line.exec(one) ?? [];
@@ -26,7 +27,7 @@ export class KernelEventsFile {
   readonly #watcher: FSWatcher;
   #read = 0;
 
-  /** `changed` is called when there may be more to read. @throws if the folder cannot be watched. */
+  /** `changed` is called when there may be more to read. @throws if the directory cannot be watched. */
   constructor(folder: string, changed: () => void) {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     this.#path = join(folder, 'events');
@@ -34,7 +35,7 @@ export class KernelEventsFile {
     this.#watcher.unref();
   }
 
-  /** What was asked since the last call; undefined: nobody serves the kernel here. */
+  /** Returns the requests since the last call, or undefined if `dlm_controld` is not running. */
   next(): readonly KernelQuestion[] | undefined {
     let text: string;
     try {
@@ -43,7 +44,7 @@ export class KernelEventsFile {
       this.#read = 0;
       return undefined;
     }
-    if (text.length < this.#read) this.#read = 0; // the helper has begun anew
+    if (text.length < this.#read) this.#read = 0; // the helper has restarted
     const end = text.lastIndexOf('\n') + 1;
     const news = text.slice(this.#read, end);
     this.#read = end;

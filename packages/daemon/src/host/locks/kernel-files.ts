@@ -1,6 +1,6 @@
 /**
- * The files by which Linux is told who shares its locks (`fs/dlm` of the kernel): one folder for the machines that it may speak
- * with, one for the members of each lockspace, and a switch to stop and start each.
+ * Configures the kernel's DLM (`fs/dlm`) through configfs and sysfs: a directory of peers, a directory of members for
+ * each lockspace, and a control file that stops and starts each lockspace.
  */
 import { access, mkdir, readdir, rmdir, writeFile } from 'node:fs/promises';
 import { isIPv6 } from 'node:net';
@@ -19,7 +19,7 @@ const isThere = (path: string): Promise<boolean> =>
     () => false,
   );
 
-/** A folder that appears with the files that the kernel puts in it. True if it is new. */
+/** Creates a configfs directory, which the kernel populates. Returns true if it did not exist. */
 async function made(path: string): Promise<boolean> {
   if (await isThere(path)) return false;
   await mkdir(path);
@@ -31,7 +31,10 @@ const removed = (path: string): Promise<void> =>
     if (error.code !== 'ENOENT') throw error;
   });
 
-/** `sockaddr_storage`, which the kernel takes in one piece. Its ports are the same everywhere. */
+/**
+ * Builds the `sockaddr_storage` that the kernel expects in a single write. The port is left at 0, since the DLM uses a
+ * fixed one.
+ */
 export function socketAddress(address: string): Buffer {
   const buffer = Buffer.alloc(128);
   if (!isIPv6(address)) {
@@ -41,7 +44,7 @@ export function socketAddress(address: string): Buffer {
   }
   buffer.writeUInt16LE(10, 0);
   const [plain = ''] = address.split('%');
-  // The URL parser knows all ways to write one, and writes no IPv4 part.
+  // The URL parser normalizes every IPv6 notation and never outputs an embedded IPv4 part.
   const [head = '', tail] = new URL(`http://[${plain}]/`).hostname.slice(1, -1).split('::');
   const groups = (text: string): readonly string[] => (text === '' ? [] : text.split(':'));
   const [first, last] = [groups(head), groups(tail ?? '')];
@@ -54,20 +57,23 @@ export class KernelFiles {
   readonly #cluster: string;
   readonly #lockspaces: string;
 
-  /** `sys`: where sysfs is. */
+  /** `sys` is the mount point of sysfs. */
   constructor(sys = '/sys') {
     this.#cluster = join(sys, 'kernel/config/dlm/cluster');
     this.#lockspaces = join(sys, 'kernel/dlm');
   }
 
-  /** Begins to serve the kernel. File systems are made for a cluster by its name, and are refused in another. */
+  /**
+   * Initializes the DLM's cluster settings. A file system is created for one cluster name and cannot be mounted under
+   * another.
+   */
   async begin(clusterName: string): Promise<void> {
     await made(this.#cluster);
     await writeFile(join(this.#cluster, 'cluster_name'), clusterName);
     await writeFile(join(this.#cluster, 'recover_callbacks'), '1');
   }
 
-  /** Lockspaces that the kernel has, or waits for. */
+  /** The lockspaces that are active in the kernel or waiting to join. */
   async lockspaces(): Promise<readonly string[]> {
     return (await isThere(this.#lockspaces)) ? readdir(this.#lockspaces) : [];
   }
@@ -80,7 +86,9 @@ export class KernelFiles {
     if (isSelf) await writeFile(join(folder, 'local'), '1');
   }
 
-  /** That a peer is unknown is how the kernel tells who has died from who has left. */
+  /**
+   * Removes a peer. The kernel treats a departed member whose peer entry is gone as dead, and otherwise as having left.
+   */
   removePeer(id: number): Promise<void> {
     return removed(join(this.#cluster, 'comms', String(id)));
   }
@@ -89,7 +97,10 @@ export class KernelFiles {
     return join(this.#cluster, 'spaces', space, 'nodes');
   }
 
-  /** `anew`: who has been another machine since, or another run of it. */
+  /**
+   * Sets a lockspace's members. Those in `anew` are removed and added again, because they have rebooted or been
+   * replaced.
+   */
   async setMembers(space: string, ids: readonly number[], anew: readonly number[]): Promise<void> {
     await made(join(this.#cluster, 'spaces', space));
     const folder = this.#members(space);
@@ -107,7 +118,7 @@ export class KernelFiles {
     await removed(join(this.#cluster, 'spaces', space));
   }
 
-  /** Names a lockspace to the kernel as all nodes do. */
+  /** Sets the lockspace's id, which must be the same on all nodes. */
   setId(space: string, id: number): Promise<void> {
     return this.#tell(space, 'id', id);
   }
@@ -120,7 +131,7 @@ export class KernelFiles {
     return this.#tell(space, 'control', 1);
   }
 
-  /** Who mounts or unmounts may go on. */
+  /** Lets the waiting mount or unmount continue. */
   answer(space: string): Promise<void> {
     return this.#tell(space, 'event_done', 0);
   }

@@ -1,6 +1,6 @@
 /**
- * The node's decisions about shared locks, carried out in this machine's kernel; and what the kernel asks, told to the node. One
- * thing is done after the other, since the order matters to the kernels.
+ * Executes the lock manager's effects in this machine's kernel, and passes the kernel's requests to the node.
+ * Operations run one at a time, because their order matters to the DLM.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -20,26 +20,26 @@ import { KernelFiles } from './kernel-files.ts';
 
 interface KernelLocksParts {
   readonly self: string;
-  /** As file systems are made for it. */
+  /** The cluster name with which the file systems were created. */
   readonly clusterName: string;
   readonly ownAddress: () => string;
   readonly folder: string;
   readonly files: KernelFiles;
-  /** Where the kernel asks for locks on parts of files. */
+  /** The device through which the kernel requests byte-range locks. */
   readonly device: string;
-  /** Undefined: the kernel cannot say when it asks, and is looked at now and then. */
+  /** Undefined if kernel events are unavailable, in which case the device is polled. */
   readonly events: KernelEvents | undefined;
   readonly give: (input: NodeInput) => void;
   readonly problem: (text: string) => void;
 }
 
-/** What must be known as long as the machine is on. */
+/** The state that must survive a daemon restart, but not a reboot. */
 interface Kept {
   readonly boot: string;
   readonly spaces: Readonly<Record<string, LockspaceRecord>>;
-  /** Lockspaces that the kernel has started. */
+  /** The lockspaces that are active in the kernel. */
   readonly started: readonly string[];
-  /** Machines that the kernel knows, by the boots in which it has met them. */
+  /** The boot id of each peer that is configured in the kernel. */
   readonly peers: Readonly<Record<string, string>>;
 }
 
@@ -62,7 +62,7 @@ export class KernelLocks {
     this.#events = new KernelEventsFile(parts.folder, () => this.#look());
   }
 
-  /** For the node's start. */
+  /** The saved state, for creating the node. */
   get saved(): SavedLocks {
     const { boot, spaces, started } = this.#kept;
     return { boot, has: started, spaces, fileLocks: started.length === 0 ? [] : this.#notes.read() };
@@ -77,7 +77,9 @@ export class KernelLocks {
     this.#device?.close();
   }
 
-  /** Reads what the kernel has asked. Of what was asked while no daemon ran only the last for each lockspace counts. */
+  /**
+   * Reads the kernel's new requests. Of those made while the daemon was down, only the last for each lockspace counts.
+   */
   #look(): void {
     const questions = this.#events.next();
     if (questions === undefined) {
@@ -86,10 +88,10 @@ export class KernelLocks {
     }
     if (!this.#isServing) {
       this.#isServing = true;
-      this.#then('serve the kernel', () => this.#serve());
+      this.#then("configure the kernel's lock manager", () => this.#serve());
     }
     const last = new Map(questions.map(({ space, want }) => [space, want]));
-    this.#then('tell what the kernel waits for', async () => {
+    this.#then("read the kernel's pending lockspace requests", async () => {
       const present = await this.#parts.files.lockspaces();
       for (const [space, want] of last) {
         const isOpen = present.includes(space) && this.#kept.started.includes(space) === (want === 'leave');
@@ -105,11 +107,14 @@ export class KernelLocks {
     await files.addPeer({ id: nodeIdOf(self), address: ownAddress(), isSelf: true });
   }
 
-  /** The question goes along in its id: it has to be written back, perhaps by the next run of this daemon. */
+  /**
+   * Forwards a request to the node. The raw bytes are embedded in its id, because they must be written back, possibly
+   * by the daemon's next run.
+   */
   #asked({ bytes, space: number, request }: DeviceQuestion): void {
     const space = this.#kept.started.find((name) => crc32(name) === number);
     if (space === undefined || request === undefined) {
-      this.#parts.problem(`a program asks for a lock in a lockspace that is not known here (${number}): it waits`);
+      this.#parts.problem(`a program requested a lock in an unknown lockspace (${number}) and will block`);
       return;
     }
     this.#questions += 1;
@@ -119,11 +124,11 @@ export class KernelLocks {
 
   #answer({ id, answer }: Extract<KernelLocksEffect, { type: 'answerFileLock' }>): void {
     const question = Buffer.from(id.slice(id.lastIndexOf('.') + 1), 'hex');
-    if (readQuestion(question).request?.isClose === true) return; // nobody waits for that
+    if (readQuestion(question).request?.isClose === true) return; // the kernel expects no reply to a close
     try {
       this.#device?.write(withAnswer(question, answer, nodeIdOf));
     } catch (error) {
-      this.#parts.problem(`could not answer a program that asked for a lock: ${errorText(error)}`);
+      this.#parts.problem(`could not reply to a lock request: ${errorText(error)}`);
     }
   }
 
@@ -141,19 +146,19 @@ export class KernelLocks {
         break;
       case 'stopLocks': {
         const { space, change } = effect;
-        this.#then(`stop the locks of ${space}`, async () => {
-          // An unmount may have been quicker.
+        this.#then(`stop lockspace ${space}`, async () => {
+          // An unmount may already have removed the lockspace.
           if ((await files.lockspaces()).includes(space)) await files.stop(space);
           give({ type: 'locksStopped', space, change });
         });
         break;
       }
       case 'startLocks':
-        this.#then(`start the locks of ${effect.space}`, () => this.#start(effect));
+        this.#then(`start lockspace ${effect.space}`, () => this.#start(effect));
         break;
       case 'releaseLocks': {
         const { space } = effect;
-        this.#then(`give up the locks of ${space}`, async () => {
+        this.#then(`release lockspace ${space}`, async () => {
           this.#keep({ started: this.#kept.started.filter((name) => name !== space) });
           await files.stop(space);
           await files.answer(space);
@@ -171,7 +176,7 @@ export class KernelLocks {
     const anew: number[] = [];
     for (const [node, boot] of Object.entries(died)) {
       anew.push(nodeIdOf(node));
-      // It may be back already, and known by its new boot for another lockspace.
+      // The node may already have returned and been configured with its new boot id for another lockspace.
       if (this.#kept.peers[node] === boot) await this.#forget(node);
     }
     for (const sharer of members) await this.#meet(sharer);
@@ -205,12 +210,12 @@ export class KernelLocks {
     this.#write(() => replaceUnflushed(join(this.#parts.folder, 'known'), JSON.stringify(this.#kept)));
   }
 
-  /** Only the next run of this daemon needs it: where the folder is full, this one goes on. */
+  /** Logs write errors and continues, since only the daemon's next run needs this state. */
   #write(write: () => void): void {
     try {
       write();
     } catch (error) {
-      this.#parts.problem(`could not write down what is known of shared locks: ${errorText(error)}`);
+      this.#parts.problem(`could not save the state of shared locks: ${errorText(error)}`);
     }
   }
 
@@ -226,11 +231,11 @@ function read(folder: string): Kept {
     const kept = { ...nothing(), ...(JSON.parse(readFileSync(join(folder, 'known'), 'utf8')) as Partial<Kept>) };
     return kept.boot === bootId() ? kept : nothing();
   } catch {
-    return nothing(); // the machine has booted since, or nobody has shared locks here
+    return nothing(); // the machine has rebooted, or the DLM has never been used
   }
 }
 
-/** Undefined, and a line in the log, where what the kernel asks cannot be heard. */
+/** Returns undefined and logs a message if the kernel's requests cannot be watched. */
 export function openKernelLocks({
   agentState = '/run/resource-agents',
   log,

@@ -1,9 +1,10 @@
 /**
- * Keeps the sockets of a node's links open while their addresses come and go. A link whose address or interface is not
- * there, at the start or later, is down until it is; then its sockets are opened anew and the group joined again (the
- * kernel forgets a membership with its interface).
+ * Keeps the sockets of a node's links open while their addresses come and go. A link whose address or interface is
+ * missing, at startup or later, is down until it appears. Its sockets are then reopened and the multicast group is
+ * joined again, because the kernel drops memberships together with the interface.
  *
- * It looks when a send fails, and when its thread asks it to (`lookIfNeeded`): it has no timer that would wake that.
+ * Links are checked when a send fails and when the thread calls `lookIfNeeded`. The monitor has no timer of its own, to
+ * avoid waking the thread.
  */
 import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
@@ -20,7 +21,7 @@ interface MonitoredLink {
   link: Link | undefined;
   /** The address that the sockets are bound to. */
   address: string | undefined;
-  /** What was said last, so that it is said once. */
+  /** The last problem reported, so that each is reported only once. */
   problem: string | undefined;
   isUp: boolean | undefined;
 }
@@ -32,7 +33,7 @@ export class LinkMonitor {
   readonly #hasNetworkChanged: () => boolean;
   #isLooking = false;
 
-  /** `hasNetworkChanged`: since it was last asked; without the kernel's word that may always be so. */
+  /** `hasNetworkChanged` reports changes since its last call. Without netlink it always returns true. */
   constructor(events: LinkMonitorEvents, hasNetworkChanged = (): boolean => true) {
     this.#hasNetworkChanged = hasNetworkChanged;
     this.#events = {
@@ -44,7 +45,7 @@ export class LinkMonitor {
     };
   }
 
-  /** Opens, changes and closes sockets so that there are these; fulfilled when that was tried. */
+  /** Opens, changes and closes sockets to match `wanted`. Resolves once that has been attempted. */
   configure(wanted: readonly LinkSockets[]): Promise<void> {
     return this.#inTurn(async () => {
       for (const [id, kept] of this.#kept) {
@@ -62,18 +63,18 @@ export class LinkMonitor {
     });
   }
 
-  /** What keeps a link from being open, by its id. */
+  /** Why each unopened link is down, by link id. */
   get problems(): ReadonlyMap<number, string> {
     return new Map([...this.#kept].flatMap(([id, { problem }]) => (problem === undefined ? [] : [[id, problem]])));
   }
 
-  /** Its address or interface is not there yet. */
+  /** Whether the link's address or interface is missing. */
   isWaiting(link: number): boolean {
     const wanted = this.#kept.get(link)?.wanted;
     return wanted !== undefined && !isLocalAddress(wanted);
   }
 
-  /** Looks whether addresses have gone or come back. */
+  /** Checks whether addresses have disappeared or returned. */
   look(): void {
     if (this.#isLooking) return;
     this.#isLooking = true;
@@ -83,19 +84,19 @@ export class LinkMonitor {
     });
   }
 
-  /** A look lists all interfaces of the machine. While all links are open, and nothing has changed, it would find nothing. */
+  /** Checks only if the network has changed or a link is down, because a check lists all interfaces of the machine. */
   lookIfNeeded(): void {
     if (this.#hasNetworkChanged() || this.#kept.values().some(({ link }) => link === undefined)) this.look();
   }
 
-  /** What could wait, and has come since the last time. */
+  /** Returns the non-urgent datagrams that have arrived since the last call. */
   readAside(): readonly Datagram[] {
     const datagrams: Datagram[] = [];
     for (const { link } of this.#kept.values()) for (const one of link?.readAside() ?? []) datagrams.push(one);
     return datagrams;
   }
 
-  /** Answers with whether that is done: else the event loop has to finish it. */
+  /** Returns true if sending is complete, or false if the event loop has to finish it. */
   send(link: number, datagrams: readonly Outgoing[]): boolean {
     return this.#kept.get(link)?.link?.send(datagrams) ?? true;
   }
@@ -149,12 +150,12 @@ export class LinkMonitor {
 /** Whether the link's address or interface is on this machine. */
 export const isLocalAddress = (wanted: LinkSockets): boolean => placeOf(wanted) !== undefined;
 
-/** The address on this machine that the link uses, or undefined while it is not there. */
+/** The local address that the link uses, or undefined while it is missing. */
 export const localAddress = (wanted: LinkSockets): string | undefined => placeOf(wanted)?.address;
 
-/** The address on this machine that the link is to use, with its interface; undefined if it is not there. */
+/** The local address and interface for the link, or undefined if they are missing. */
 function placeOf(wanted: LinkSockets): { readonly address: string; readonly device: string } | undefined {
-  // All of 127/8 is here, though only one address is listed.
+  // All of 127/8 is local, although only one address is listed.
   if (wanted.interface === undefined && wanted.address.startsWith('127.'))
     return { address: wanted.address, device: 'lo' };
   const isVersion6 = isIPv6(wanted.group ?? wanted.address);
@@ -170,11 +171,11 @@ function placeOf(wanted: LinkSockets): { readonly address: string; readonly devi
 
 const longestPacket = 65_535;
 
-/** What is not known is no limit: the link's own setting counts. */
+/** Reads an interface's MTU. If it is unknown, only the link's own setting applies. */
 function mtuOf(device: string): number {
   try {
     return Number(readFileSync(`/sys/class/net/${device}/mtu`, 'utf8')) || longestPacket;
   } catch {
-    return longestPacket; // not Linux, or just gone
+    return longestPacket; // not Linux, or the interface has just disappeared
   }
 }

@@ -1,4 +1,4 @@
-/** The links of the node's file as messaging and the sockets need them. */
+/** Converts the links in the configuration file to the settings of messaging and of the sockets. */
 import { isIPv6 } from 'node:net';
 import type { LinkConfiguration } from '@systole/messaging';
 import { addressOf, type HostAndPort } from '../../configuration/address.ts';
@@ -7,7 +7,7 @@ import { nodeIdOf } from '@systole/kernel';
 import { localAddress } from './link-monitor.ts';
 import type { LinkSockets } from './udp.ts';
 
-/** All links of the file. Addresses of peers go by the order of the other nodes in it. */
+/** Prepares all links. Peer addresses are matched to the other nodes by their order in the file. */
 export function preparedLinks({
   links,
   nodes,
@@ -29,7 +29,7 @@ export function preparedLinks({
   return { sockets: prepared.map(({ sockets }) => sockets), links: prepared.map(({ link }) => link) };
 }
 
-/** Corosync cuts what is longer than its packets; larger datagrams cost less than more of them. */
+/** Corosync fragments large messages itself, and fewer large datagrams are cheaper than many small ones. */
 const overCorosync: LinkConfiguration = { id: 0, mode: 'multicast', priority: 0, mtu: 16_384, family: 4 };
 
 function prepareLink(settings: LinkSettings): { readonly sockets: LinkSockets; readonly messaging: LinkConfiguration } {
@@ -58,6 +58,9 @@ function prepareLink(settings: LinkSettings): { readonly sockets: LinkSockets; r
   };
 }
 
-/** Peers are written as addresses; whose they are shows when they answer. Until then each is tried for every node. */
+/**
+ * Peers are configured by address, and their identity is learned when they reply. Until then, each address is tried for
+ * every node.
+ */
 const peerAddresses = ({ peers, port }: LinkSettings): readonly HostAndPort[] =>
   peers.map((peer) => addressOf(peer, port));

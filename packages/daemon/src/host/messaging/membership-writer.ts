@@ -1,4 +1,7 @@
-/** Saves the membership record in the background: one write at a time, only the newest record, and again after a failure. */
+/**
+ * Saves the membership record in the background. Runs one write at a time, writes only the newest record, and retries
+ * after a failure.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StateRecord } from '@systole/messaging';
 import { membershipFormat } from '../storage/format.ts';
@@ -10,7 +13,7 @@ import type { MessagingCounters } from './thread-protocol.ts';
 const retryMs = 200;
 
 interface MembershipWriterEvents {
-  /** The record of this token is on disk. */
+  /** Called when the record with this token is on disk. */
   readonly saved: (token: number) => void;
   readonly problem: (text: string) => void;
   readonly counters: Pick<MessagingCounters, 'savesFailed' | 'longestSaveMs'>;
@@ -35,7 +38,7 @@ export class MembershipWriter {
     if (isIdle) this.#writing = this.#writeUntilSaved();
   }
 
-  /** Fulfilled when the newest record is on disk, or has failed once more. */
+  /** Resolves once the newest record is on disk, or after one more failed attempt. */
   async close(): Promise<void> {
     this.#isClosing = true;
     await this.#writing;

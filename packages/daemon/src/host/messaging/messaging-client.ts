@@ -1,6 +1,6 @@
 /**
- * Messaging in its thread, as the node in the main thread sees it: inputs leave at once and their effects come back as
- * an input of the node. Its status is its last word, about half a second old at most.
+ * The main thread's proxy for the messaging thread. Inputs are forwarded immediately, and their effects return as an
+ * input of the node. The status is the last one received, at most about half a second old.
  */
 import { Worker } from 'node:worker_threads';
 import { type Instant, SystoleError } from '@systole/kernel';
@@ -18,30 +18,30 @@ import type {
 } from './thread-protocol.ts';
 import type { LinkSockets } from './udp.ts';
 
-/** Messaging needs a tenth of it; a leak should show before the machine suffers. */
+/** Ten times what messaging needs, so that a leak shows before it harms the machine. */
 const heapMegabytesMax = 128;
 const never = Number.MAX_SAFE_INTEGER as Instant;
 
 interface RemoteEvents {
   readonly effects: (effects: readonly EngineEffect[]) => void;
   readonly problem: (text: string) => void;
-  /** What the quorum device says has changed. */
+  /** The quorum device's vote has changed. */
   readonly device: (vote: 'grant' | 'deny' | 'wait', reason: string) => void;
-  /** Whether an arbiter knows only an older cluster key. */
+  /** Reports whether any arbiter still uses an older cluster key. */
   readonly arbiters: (areBehind: boolean) => void;
-  /** The thread has died: the node cannot go on. */
+  /** The thread has died, which is fatal for the node. */
   readonly died: (error: Error) => void;
 }
 
 export class MessagingClient implements MessagingPort {
   readonly #worker: Worker;
   readonly #shared: Shared;
-  /** The thread's last one; as it came, until somebody asks. */
+  /** The thread's last status, kept as JSON text until it is needed. */
   #report: StatusReport | string;
   #waiting: ThreadInput[] = [];
-  /** This machine's address where Corosync is used, as soon as that has told it. */
+  /** This machine's address according to Corosync, if that is the transport and has reported it. */
   address: string | undefined;
-  /** How the thread is scheduled, for the log. */
+  /** A description of the thread's scheduling, for the log. */
   readonly scheduling: string;
 
   private constructor(worker: Worker, shared: Shared, started: Extract<FromThread, { type: 'started' }>) {
@@ -51,7 +51,7 @@ export class MessagingClient implements MessagingPort {
     this.scheduling = started.scheduling;
   }
 
-  /** @throws SystoleError where a link cannot be opened. */
+  /** @throws SystoleError if a link cannot be opened. */
   static async start(
     setup: MessagingSetup,
     links: readonly LinkSockets[],
@@ -90,9 +90,9 @@ export class MessagingClient implements MessagingPort {
     const remote = new MessagingClient(worker, shared, started);
     remote.address = address;
     worker.on('error', (error: Error) => events.died(error));
-    worker.on('exit', (code) => events.died(new Error(`messaging's thread ended with ${code}`)));
+    worker.on('exit', (code) => events.died(new Error(`the messaging thread exited with code ${code}`)));
     worker.on('message', (message: FromThread) => {
-      Atomics.add(shared.words, aliveWord, 1); // a status comes twice a second: who reads it lives
+      Atomics.add(shared.words, aliveWord, 1); // a status arrives twice a second, so reading it doubles as this thread's liveness signal
       if (message.type === 'effects') events.effects(message.effects);
       else if (message.type === 'problem') events.problem(message.text);
       else if (message.type === 'address') remote.address = message.address;
@@ -107,7 +107,7 @@ export class MessagingClient implements MessagingPort {
     return remote;
   }
 
-  /** From here on datagrams are sent and received. */
+  /** Starts sending and receiving datagrams. */
   begin(): void {
     this.#worker.postMessage({ type: 'begin' });
   }
@@ -149,7 +149,7 @@ export class MessagingClient implements MessagingPort {
     return holdsQuorum(this.#shared);
   }
 
-  /** Writes down what happened lately; answers with the file. @throws SystoleError if it cannot be written. */
+  /** Writes the flight recorder to a file and returns its path. @throws SystoleError if it cannot be written. */
   record(): Promise<string> {
     const id = this.#nextRecording++;
     const path = new Promise<string>((resolve, reject) => this.#recordings.set(id, { resolve, reject }));
@@ -160,7 +160,8 @@ export class MessagingClient implements MessagingPort {
   #recorded({ id, path, problem }: Extract<FromThread, { type: 'recorded' }>): void {
     const waiting = this.#recordings.get(id);
     this.#recordings.delete(id);
-    if (path === undefined) waiting?.reject(new SystoleError('failed', `no recording: ${problem ?? 'unknown'}`));
+    if (path === undefined)
+      waiting?.reject(new SystoleError('failed', `could not write the recording: ${problem ?? 'unknown'}`));
     else waiting?.resolve(path);
   }
 
@@ -170,7 +171,7 @@ export class MessagingClient implements MessagingPort {
   >();
   #nextRecording = 1;
 
-  /** Opens and closes sockets so that there are these; fulfilled when that was tried. */
+  /** Opens and closes sockets to match `links`. Resolves once that has been attempted. */
   useLinks(links: readonly LinkSockets[]): Promise<void> {
     const id = this.#nextOpening++;
     const open = new Promise<void>((resolve) => this.#opening.set(id, resolve));
@@ -185,7 +186,7 @@ export class MessagingClient implements MessagingPort {
     this.#tell({ type: 'addresses', addresses });
   }
 
-  /** Fulfilled when the last membership record is on disk or has failed; never, if the disk hangs. */
+  /** Resolves once the last membership record is on disk or has failed. Never resolves if the disk hangs. */
   flushRecord(): Promise<void> {
     if (this.#worker.threadId < 0) return Promise.resolve(); // the thread has died
     this.#tell({ type: 'flush' });

@@ -1,14 +1,15 @@
 /**
- * Messaging's own thread: sockets, the engine and the membership record, so that nothing the rest of the daemon does
- * (reading a large CIB, answering a client) makes this node's heartbeats late.
+ * The messaging thread. It owns the sockets, the engine and the membership record, so that nothing else in the daemon,
+ * such as parsing a large CIB, can delay heartbeats.
  *
- * Datagrams are collected while callbacks run and taken together once a turn of the event loop, after the sockets were
- * read; the tick comes last, so that the engine never takes a peer for silent whose datagrams wait unread. Effects are carried out
- * in their order. The membership record is saved in the background: nothing on this thread may wait for a disk.
+ * Datagrams are collected while callbacks run and are processed together once per turn of the event loop, after the
+ * sockets were read. The tick comes last, so that the engine never considers a peer silent while its datagrams are
+ * still unread. Effects are executed in order. The membership record is saved in the background, because this thread
+ * must never wait for a disk.
  *
- * While nothing happens this thread wakes for its own heartbeats, and does everything else with every other one: it reads what others
- * sent meanwhile, looks after its links and whether the main thread lives, and tells it how things are. Between them it
- * waits in the kernel, and gives the event loop a round only once a second, or when something has come.
+ * When idle, the thread wakes only for its own heartbeats. On every other heartbeat it also reads non-urgent datagrams,
+ * checks its links and the main thread's liveness, and sends its status. In between it blocks in the kernel, and runs
+ * the event loop only once a second or when an event arrives.
  */
 import { join } from 'node:path';
 import { parentPort, workerData } from 'node:worker_threads';
@@ -42,31 +43,33 @@ import { LinkMonitor } from './link-monitor.ts';
 import { CorosyncLink } from '../corosync/corosync-link.ts';
 import type { Datagram, LinkSockets, Outgoing } from './udp.ts';
 
-/** A longer turn means that datagrams may be waiting unread: no peer is taken for silent until they are read. */
+/** After a longer turn, datagrams may be waiting unread, so no peer is considered silent until they are read. */
 const backlogAfterMs = 75;
-/** libuv reads a socket at most so many times a turn; after fewer it was empty. */
+/** libuv reads a socket at most this many times per turn. Fewer reads mean that the socket is empty. */
 const readsATurn = 32;
-/** Datagrams waiting for a turn; beyond it the newest are dropped, as a full socket would. */
+/** Maximum number of queued datagrams. Further ones are dropped, as by a full socket buffer. */
 const inboxMax = 4096;
 const onTimeMs = 2;
 const statusEveryMs = 500;
-/** The status waits so long for a heartbeat's turn, before this thread wakes for it alone. */
+/** How long a due status waits for a heartbeat's turn before the thread wakes just to send it. */
 const statusWaitsMs = 150;
-/** So often the engine is told the wall clock, and a link that is back is taken into use. */
+/** Interval for passing the wall clock to the engine and for reopening links that have returned. */
 const lookFurtherEveryMs = 1000;
-/** A recording of a loss holds so much of what followed, and is not made more often than each minute. */
+/** A recording of a node loss is written after this delay, to include the aftermath, and at most once a minute. */
 const recordAfterMs = 3000;
 const recordAgainMs = 60_000;
-/** One for a loss and one for an operator. */
+/** One for a node loss and one requested by an operator. */
 const recordingsInProgressMax = 2;
-/** In this time an idle node lets go of some 2 MB: pages of the flight recorder, and what datagrams were cut from. */
+/**
+ * Garbage collection interval. In this time an idle node discards about 2 MB of recorder pages and datagram buffers.
+ */
 const collectEveryMs = 60_000;
 
 const port = parentPort;
-if (port === null) throw new Error('messaging runs as a worker of the daemon');
+if (port === null) throw new Error('messaging must run as a worker thread of the daemon');
 const tell = (message: FromThread): void => port.postMessage(message);
 
-/** Sockets, or Corosync. */
+/** The transport: UDP sockets or Corosync. */
 type Carrier = Pick<LinkMonitor, 'configure' | 'readAside' | 'send' | 'rejoin'> &
   Partial<Pick<LinkMonitor, 'lookIfNeeded'>>;
 
@@ -74,34 +77,34 @@ class MessagingLoop {
   readonly #engine: FlightRecorder;
   readonly #writer: MembershipWriter;
   readonly #shared: Shared;
-  /** The folder that recordings are written to. */
+  /** The directory for recordings. */
   readonly #recordings: string;
   #recordedAt = -Infinity;
   #recordingsInProgress = 0;
   readonly #alarm: Alarm;
   #wakeAt = 0;
-  /** Absent where it cannot be waited for, or where a device's connection needs its rounds. */
+  /** Undefined if the event loop cannot be polled, or if a quorum device's connection needs it to keep running. */
   #eventLoop: EventLoop | undefined;
-  /** This turn has only sent datagrams, and has left nothing to callbacks or promises. */
+  /** Whether this turn only sent datagrams and left no callbacks or promises pending. */
   #isIdle = false;
   #links: Carrier | undefined;
   #device: QuorumDeviceTransport | undefined;
   #inbox: ThreadInput[] = [];
-  /** The view that the main thread will know when it has read all we have told it. */
+  /** The view that the main thread will be in once it has read all messages from this thread. */
   #viewNumber = 0;
   #isScheduled = false;
   #effects: EngineEffect[] = [];
   #isBacklogged = false;
-  /** Since the last turn, each of one datagram or more. */
+  /** The number of socket reads since the last turn, each of one or more datagrams. */
   #reads = 0;
   #lastTurn: Instant = systemClock.now();
   readonly #sleep = new SleepWatch(systemClock);
   #toldStatusAt = -Infinity;
   #lookedFurtherAt = -Infinity;
-  /** The main thread's last sign of life. */
+  /** The last value of the main thread's liveness counter. */
   #alive = -1;
   #outgoing: EngineEffect[] = [];
-  /** What leaves at the end of this turn, by link: together it costs less. */
+  /** Datagrams to send at the end of this turn, by link. Batching them is cheaper. */
   readonly #datagrams = new Map<number, Outgoing[]>();
   readonly counters: MessagingCounters = {
     datagramsIn: 0,
@@ -134,7 +137,7 @@ class MessagingLoop {
     this.schedule();
   }
 
-  /** What one read of a socket brought. */
+  /** Queues the datagrams from one socket read. */
   read(datagrams: readonly Datagram[]): void {
     this.#reads += 1;
     for (const datagram of datagrams) {
@@ -160,7 +163,7 @@ class MessagingLoop {
         void this.#links?.configure(message.links).then(() => tell({ type: 'linksOpen', id: message.id }));
         break;
       case 'record':
-        void this.record('asked for').then(
+        void this.record('requested by an operator').then(
           (path) => tell({ type: 'recorded', id: message.id, path }),
           (error: Error) => tell({ type: 'recorded', id: message.id, problem: error.message }),
         );
@@ -188,7 +191,7 @@ class MessagingLoop {
     });
   }
 
-  /** An alarm that is on time comes right after the event loop has read the sockets: another round would find nothing. */
+  /** Handles the timer. If it is on time, the event loop has just read the sockets, so the turn can run directly. */
   #wake(): void {
     if (this.#isScheduled || systemClock.now() - this.#wakeAt > onTimeMs) return this.schedule();
     this.#turn();
@@ -196,7 +199,10 @@ class MessagingLoop {
     this.#setAlarm();
   }
 
-  /** Takes turn after turn while they are idle and on time. What came during a pause is read by the event loop first. */
+  /**
+   * Runs turns without the event loop for as long as they are idle and on time. After a pause, the event loop reads the
+   * sockets first.
+   */
   #rest(): void {
     const loop = this.#eventLoop;
     if (loop === undefined || !this.#isIdle || !loop.hasNoOtherTimer()) return;
@@ -222,13 +228,13 @@ class MessagingLoop {
     const inbox = this.#inbox;
     this.#inbox = [];
     this.#isIdle = inbox.length === 0;
-    // Before any datagram is read: those that waited in the sockets do not tell for how long.
+    // Check for a suspend before reading datagrams, which do not show how long they waited in the socket.
     const wallAheadMs = this.#sleep.look();
     if (wallAheadMs > 0) this.#step({ input: { type: 'clockStepped', wallAheadMs } });
     this.#noteBacklog(begin);
     if (inbox.length > 0 || !this.#engine.isHeartbeatPrepared(begin)) this.#lookAround(begin);
     for (const one of inbox) this.#step(one);
-    // Frames leave with the tick, so it follows until nothing is due any more; each round is bounded by the engine.
+    // Frames are sent on a tick, so tick until nothing is due. The engine bounds the work of each round.
     for (let round = 0; round < 8 && this.#engine.wakeAt() <= systemClock.now(); round++) {
       this.#step({ input: { type: 'tick' } });
     }
@@ -242,7 +248,7 @@ class MessagingLoop {
     this.#wakeAt = Math.min(this.#engine.wakeAt(), this.#toldStatusAt + statusEveryMs + statusWaitsMs);
   }
 
-  /** What wakes nobody. */
+  /** Polls the sources that do not wake this thread. */
   #lookAround(now: Instant): void {
     for (const datagram of this.#links?.readAside() ?? []) {
       this.counters.datagramsIn += 1;
@@ -274,21 +280,21 @@ class MessagingLoop {
     this.#effects.push(...effects);
   }
 
-  /** A rule that must hold does not: what led there is written down before this thread dies of it. */
+  /** Steps the engine. If an invariant fails, writes a recording before the error kills this thread. */
   #stepped(input: EngineInput): readonly EngineEffect[] {
     try {
       return this.#engine.step(input, systemClock.now());
     } catch (error) {
-      const lines = this.#engine.lines(`broken: ${String(error)}`);
+      const lines = this.#engine.lines(`internal error: ${String(error)}`);
       tell({
         type: 'problem',
-        text: `messaging is broken; recorded: ${writeLastRecording(this.#recordings, lines, systemClock.wall())}`,
+        text: `internal error in messaging; recording: ${writeLastRecording(this.#recordings, lines, systemClock.wall())}`,
       });
       throw error;
     }
   }
 
-  /** A member is gone that has not left in order: an operator will ask why. A little later, so that the end is in it. */
+  /** Schedules a recording when a member is lost without leaving gracefully, so that an operator can find out why. */
   #noteDepartures(departed: readonly Departure[]): void {
     const now = systemClock.now();
     if (departed.every(({ cause }) => cause === 'left') || now - this.#recordedAt < recordAgainMs) return;
@@ -297,15 +303,15 @@ class MessagingLoop {
     setTimeout(
       () =>
         void this.record(reason).catch((error: Error) =>
-          tell({ type: 'problem', text: `no recording: ${error.message}` }),
+          tell({ type: 'problem', text: `could not write the recording: ${error.message}` }),
         ),
       recordAfterMs,
     );
   }
 
-  /** Writes down what happened lately; answers with the file. */
+  /** Writes the flight recorder to a file and returns its path. */
   async record(reason: string): Promise<string> {
-    // On a hung disk each recording would occupy another thread of the pool.
+    // On a hung disk, each recording would occupy another thread of the pool.
     if (this.#recordingsInProgress >= recordingsInProgressMax)
       throw new Error(`earlier recordings are still being written to ${this.#recordings}`);
     this.#recordingsInProgress += 1;
@@ -363,7 +369,7 @@ class MessagingLoop {
       case 'deliver':
       case 'storeDurable':
       case 'unreliable':
-        // A copy of its own: a slice of a datagram would take the whole buffer to the other thread.
+        // Copy the body: posting a slice of a datagram would transfer its whole underlying buffer.
         this.#outgoing.push({ ...effect, body: new Uint8Array(effect.body) });
         break;
       case 'restart':
@@ -376,7 +382,10 @@ class MessagingLoop {
   }
 }
 
-/** An address may come later; a port that another program has is a mistake that a person must see. Answers with it. */
+/**
+ * Opens the links. A missing address may appear later, but a port that is in use needs an operator, so that error is
+ * returned if it affects all links.
+ */
 async function openLinks(monitor: LinkMonitor, links: readonly LinkSockets[]): Promise<string | undefined> {
   await monitor.configure(links);
   if (!links.every(({ link }) => monitor.problems.has(link) && !monitor.isWaiting(link))) return undefined;
@@ -390,7 +399,7 @@ async function start(data: MessagingThreadData): Promise<void> {
   const ports = { random: strongRandom, seal, wallClock: systemClock.wall };
   const engine = new FlightRecorder(setup, ports, saved, systemClock.now());
   const loop = new MessagingLoop(engine, record, shared, join(folder, 'recordings'));
-  // Nothing is given to the engine before it begins.
+  // Buffer inputs until the engine begins.
   const before: EngineInput[] = [];
   let give = (input: EngineInput): void => void before.push(input);
   const problemWith = (text: string): void => tell({ type: 'problem', text });
@@ -438,7 +447,7 @@ async function start(data: MessagingThreadData): Promise<void> {
     for (const early of messagesBefore.splice(0)) loop.take(early);
   });
   const reason = problem ?? (await nativeUdp()).problem ?? ownLoop.problem;
-  const slower = reason === undefined ? '' : `; datagrams take it longer than they might: ${reason}`;
+  const slower = reason === undefined ? '' : `; using a slower path for datagrams: ${reason}`;
   freeMemory(); // no heartbeat is due yet
   setInterval(collectIfQuick, collectEveryMs).unref();
   tell({ type: 'started', status: engine.status(systemClock.now()), scheduling: `${scheduling}${slower}` });
@@ -448,5 +457,5 @@ try {
   await start(workerData as MessagingThreadData);
 } catch (error) {
   if (!(error instanceof SystoleError)) throw error;
-  tell({ type: 'failed', text: error.message }); // a person has to do something; an error of another kind is ours
+  tell({ type: 'failed', text: error.message }); // a SystoleError needs an operator; any other error is a bug
 }

@@ -1,4 +1,4 @@
-/** Carries out what the cluster has agreed to change about itself: in the node's file, and in messaging's sockets. */
+/** Applies an agreed network change to this node's configuration file and to messaging's sockets. */
 import type { DaemonConfiguration } from '../../configuration/configuration.ts';
 import type { NetworkChange } from '@systole/api';
 import type { LinkConfiguration } from '@systole/messaging';
@@ -22,7 +22,7 @@ export class NetworkFile {
   /** The configured addresses or host names of the other nodes, on all links. */
   peerHosts: readonly string[];
 
-  /** `useLinks` opens and closes sockets; fulfilled when that was tried. */
+  /** `useLinks` opens and closes sockets, and resolves once that has been attempted. */
   constructor(
     path: string,
     configuration: DaemonConfiguration,
@@ -36,18 +36,18 @@ export class NetworkFile {
     this.#useLinks = useLinks;
   }
 
-  /** What the cluster is called now. */
+  /** The cluster's current display name. */
   get clusterName(): string {
     return this.#clusterName;
   }
 
-  /** This node's address on a link; undefined while it has none. */
+  /** This node's address on a link, or undefined while it has none. */
   ownAddress(link: number): string | undefined {
     const sockets = this.#links.find((one) => one.link === link);
     return sockets === undefined ? undefined : localAddress(sockets);
   }
 
-  /** What the file says beside the network. */
+  /** Sets fields outside the network settings. */
   setFields(...fields: Parameters<NodeFile['setFields']>): Promise<void> {
     return this.#file.setFields(...fields);
   }
@@ -72,7 +72,7 @@ export class NetworkFile {
     const missing = preparedLinks(result.value).sockets.find(
       (sockets) => change.type === 'setLink' && sockets.link === change.link && !isLocalAddress(sockets),
     );
-    return missing === undefined ? {} : { problem: `${missing.address} is no address of this machine` };
+    return missing === undefined ? {} : { problem: `${missing.address} is not an address of this machine` };
   }
 
   async #use(configuration: DaemonConfiguration): Promise<Outcome> {

@@ -1,8 +1,8 @@
 /**
- * Recordings of messaging on disk: written while the engine goes on, a part a turn, compressed, and the oldest removed.
- * A recording of a busy minute is some megabytes before it is compressed; made at once it would be a stall of its own. And as
- * its thread is a real-time one, it takes a fifth of the time at most: a machine with one processor has other things to do,
- * most of all after a loss, which is when recordings are made.
+ * Writes flight recordings to disk, compressed, and removes the oldest. A busy minute is several megabytes
+ * uncompressed, so it is written in small parts while the engine keeps running. Because the thread is real-time,
+ * writing is limited to a fifth of the time: recordings are made after a node loss, when a single-CPU machine has other
+ * urgent work.
  */
 import { createWriteStream, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { mkdir, readdir, unlink } from 'node:fs/promises';
@@ -12,19 +12,19 @@ import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createGzip, gunzipSync, gzipSync } from 'node:zlib';
 
-/** Enough for a bad night; each is at most a few megabytes. */
+/** Maximum number of recordings kept. Each is at most a few megabytes. */
 const recordingsMax = 8;
-/** Lines turned into text before the event loop has its turn: well below a millisecond. */
+/** Number of lines serialized before yielding to the event loop; well under a millisecond of work. */
 const linesATurn = 50;
-/** After each part, so many times as long as it took. */
+/** After each part, sleep this many times as long as it took. */
 const restShare = 4;
 const ending = '.jsonl.gz';
 
-/** Names sort by time. */
+/** The file names sort chronologically. */
 const pathOf = (folder: string, wall: number): string =>
   join(folder, `messaging-${new Date(wall).toISOString().replaceAll(':', '-')}${ending}`);
 
-/** Writes a recording and answers with its path. @throws if it cannot be written. */
+/** Writes a recording and returns its path. @throws if it cannot be written. */
 export async function writeRecording(folder: string, lines: Iterable<string>, wall: number): Promise<string> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
   const path = pathOf(folder, wall);
@@ -33,7 +33,7 @@ export async function writeRecording(folder: string, lines: Iterable<string>, wa
   return path;
 }
 
-/** For a thread that is about to die: at once. */
+/** Writes a recording synchronously, for a thread that is about to die. */
 export function writeLastRecording(folder: string, lines: Iterable<string>, wall: number): string {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   const path = pathOf(folder, wall);
@@ -41,7 +41,7 @@ export function writeLastRecording(folder: string, lines: Iterable<string>, wall
   return path;
 }
 
-/** @throws if it is not there or not whole. */
+/** @throws if the file is missing or truncated. */
 export const readRecording = (path: string): readonly string[] =>
   gunzipSync(readFileSync(path)).toString('utf8').split('\n');
 

@@ -1,11 +1,11 @@
-/** `systoled --replay RECORDING`: prints what messaging did, and runs it again where the recording is whole. */
+/** `systoled --replay RECORDING`: prints what messaging did, and runs it again if the recording is complete. */
 import process from 'node:process';
 import { SystoleError } from '@systole/kernel';
 import { cryptoSeal } from '@systole/messaging';
 import { replay } from '@systole/node';
 import { readRecording } from './recordings.ts';
 
-/** Answers with the exit code: 1 if messaging did something else this time. */
+/** Returns the exit code: 1 if the replay differs from the recording. */
 export function replayRecording(path: string): number {
   let lines: readonly string[];
   try {
@@ -17,8 +17,8 @@ export function replayRecording(path: string): number {
   if (!isRun) return 0;
   process.stdout.write(
     differsAt === undefined
-      ? `run again: ${steps} steps, all as they were\n`
-      : `run again: step ${differsAt} of ${steps} was another one; is this the version that recorded it?\n`,
+      ? `replayed ${steps} steps, all identical to the recording\n`
+      : `replay differs at step ${differsAt} of ${steps}; was the recording made by a different version?\n`,
   );
   return differsAt === undefined ? 0 : 1;
 }

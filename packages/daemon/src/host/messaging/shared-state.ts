@@ -1,22 +1,29 @@
-/** What the main thread and messaging's thread know of each other at once, without waiting for a message. */
+/**
+ * The shared memory through which the main thread and the messaging thread see each other's state without waiting for a
+ * message.
+ */
 import process from 'node:process';
 
 export interface Shared {
-  /** [aliveWord] is raised by the main thread while it lives; [quorumWord] is 1 while messaging holds quorum. */
+  /**
+   * The main thread increments [aliveWord] to show that it is alive. [quorumWord] is 1 while messaging holds quorum.
+   */
   readonly words: Int32Array;
-  /** When messaging's thread is due to look around again, in milliseconds of each of the two clocks. */
+  /** When the messaging thread's next turn is due, in milliseconds on each of the two clocks. */
   readonly due: BigInt64Array;
 }
 
 export const aliveWord = 0;
 export const quorumWord = 1;
 
-/** The monotonic clock that both threads share, and the wall clock, which does not stand while the machine sleeps. */
+/**
+ * The monotonic clock that both threads share, and the wall clock, which keeps running while the machine is suspended.
+ */
 type Clocks = readonly [monotonicMs: bigint, wallMs: bigint];
 
 const clocks = (): Clocks => [process.hrtime.bigint() / 1_000_000n, BigInt(Date.now())];
 
-/** If messaging is so late, this process slept, and its quorum may have run out meanwhile. */
+/** If messaging is this late, the process was paused and its quorum lease may have expired. */
 const lateMs = 150n;
 
 export const makeShared = (): Shared => ({
@@ -24,7 +31,9 @@ export const makeShared = (): Shared => ({
   due: new BigInt64Array(new SharedArrayBuffer(16)),
 });
 
-/** Messaging has looked around, and does so again after `restMs`: no later than its quorum would run out. */
+/**
+ * Records that messaging has run and will run again within `restMs`, which is no later than its quorum lease expires.
+ */
 export function noteLook({ due }: Shared, restMs: number, now = clocks()): void {
   const rest = BigInt(Math.floor(restMs));
   Atomics.store(due, 0, now[0] + rest);

@@ -1,4 +1,4 @@
-/** What the daemon's main thread and messaging's thread say to each other. Plain data. */
+/** The messages between the daemon's main thread and the messaging thread. All are plain data. */
 import type { EngineEffect, EngineInput, EngineStatus, SavedRecord } from '@systole/messaging';
 import type { AddressTable, MessagingSetup } from '@systole/node';
 import type { QuorumDeviceOptions } from '../quorum-device/open-device.ts';
@@ -9,20 +9,20 @@ import type { LinkSockets } from './udp.ts';
 export interface MessagingThreadData {
   readonly setup: MessagingSetup;
   readonly links: readonly LinkSockets[];
-  /** In their place. */
+  /** Set if Corosync is used instead of `links`. */
   readonly corosync?: CorosyncSettings;
-  /** Where the membership record is kept. */
+  /** The directory of the membership record. */
   readonly folder: string;
-  /** What it held at the start; absent: this node has never run. */
+  /** The membership record at startup. Absent if this node has never run. */
   readonly saved?: SavedRecord;
-  /** The thread asks for real-time scheduling. */
+  /** Whether the thread requests real-time scheduling. */
   readonly isRealtime: boolean;
   readonly shared: Shared;
-  /** The vote of an arbiter or a witness, where one is configured. */
+  /** The arbiter or witness, if one is configured. */
   readonly device?: QuorumDeviceOptions;
 }
 
-/** `view`: the number of the view that a submission is meant for; in any other it is rejected. */
+/** `view` is the view for which a submission is intended; it is rejected in any other. */
 export interface ThreadInput {
   readonly input: EngineInput;
   readonly view?: number;
@@ -31,13 +31,13 @@ export interface ThreadInput {
 export type ToThread =
   | { readonly type: 'inputs'; readonly inputs: readonly ThreadInput[] }
   | { readonly type: 'reconfigure'; readonly setup: MessagingSetup }
-  /** These sockets are to be open, and no others. */
+  /** Opens exactly these sockets and closes all others. */
   | { readonly type: 'links'; readonly id: number; readonly links: readonly LinkSockets[] }
   /** The last good addresses of peers and of the quorum device. */
   | { readonly type: 'addresses'; readonly addresses: AddressTable }
   /** The daemon is stopping: finish the saves of the membership record. */
   | { readonly type: 'flush' }
-  /** Write down what happened lately. */
+  /** Writes the flight recorder to a file. */
   | { readonly type: 'record'; readonly id: number };
 
 export interface MessagingCounters {
@@ -59,19 +59,19 @@ export interface StatusReport {
 }
 
 export type FromThread =
-  /** Sockets are open; nothing is sent or received before `begin`. */
+  /** The sockets are open. Nothing is sent or received before `begin`. */
   | { readonly type: 'started'; readonly status: EngineStatus; readonly scheduling: string }
   | { readonly type: 'failed'; readonly text: string }
   | { readonly type: 'effects'; readonly effects: readonly EngineEffect[] }
-  /** A `StatusReport`. Few are ever read, and a text costs the thread that gets it nothing until then. */
+  /** A `StatusReport` as JSON. Few are ever read, and a string costs the receiver nothing until it is parsed. */
   | { readonly type: 'status'; readonly json: string }
-  /** Whether an arbiter knows only an older cluster key. */
+  /** Whether any arbiter still uses an older cluster key. */
   | { readonly type: 'arbiters'; readonly areBehind: boolean }
   | { readonly type: 'flushed' }
   | { readonly type: 'linksOpen'; readonly id: number }
   /** This machine's address in Corosync's configuration. */
   | { readonly type: 'address'; readonly address: string }
   | { readonly type: 'recorded'; readonly id: number; readonly path?: string; readonly problem?: string }
-  /** What the quorum device says has changed. */
+  /** The quorum device's vote has changed. */
   | { readonly type: 'device'; readonly vote: 'grant' | 'deny' | 'wait'; readonly reason: string }
   | { readonly type: 'problem'; readonly text: string };

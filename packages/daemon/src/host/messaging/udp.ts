@@ -1,13 +1,12 @@
 /**
- * The sockets of a node: two a link. One is bound to the group's address, which on Linux keeps out the datagrams of other
- * groups on the same port, and only listens. The other is bound to the link's own address, sends everything, and
- * receives what peers send to this node alone.
+ * The UDP sockets of one link. One is bound to the multicast group's address and only receives; on Linux, that excludes
+ * other groups on the same port. The other is bound to the link's own address, sends everything, and receives unicast.
  *
- * Where the system can do it, each has a second one beside it for datagrams that can wait. Those wake nobody and are read
- * when this thread has woken for something else (`readAside`).
+ * If the system supports it, each has a companion socket for non-urgent datagrams, which cause no wake-up and are read
+ * when the thread wakes for another reason (`readAside`).
  *
- * Nothing is decided here: every datagram is handed on with the link and the way by which it came, and every error
- * of sending with its code.
+ * This file makes no decisions. It passes on every datagram with its link and delivery method, and every send error
+ * with its code.
  */
 import { createSocket, type RemoteInfo, type Socket, type SocketOptions } from 'node:dgram';
 import { once } from 'node:events';
@@ -18,16 +17,18 @@ import { batchDatagrams, type NativeUdp, nativeUdp } from '@systole/linux/native
 
 export interface LinkSockets {
   readonly link: number;
-  /** This node's address on the link; empty where it is whatever the interface has. */
+  /** This node's address on the link. Empty if the interface's address is used. */
   readonly address: string;
-  /** The interface whose address it is, where that was configured. */
+  /** The interface, if the link is configured by interface. */
   readonly interface?: string;
   readonly port: number;
-  /** Absent where peers are reached one by one. */
+  /** The multicast group. Absent on unicast links. */
   readonly group?: string;
-  /** How many routers a datagram may pass; 1: none. */
+  /** The multicast TTL. With 1, datagrams cross no routers. */
   readonly ttl: number;
-  /** Several nodes share this host: they hear each other's multicast, and their own addresses have a port each. */
+  /**
+   * Whether several nodes share this host. They then receive each other's multicast, and each has its own unicast port.
+   */
   readonly isLoopback: boolean;
 }
 
@@ -37,7 +38,7 @@ export interface Datagram {
   readonly via: 'multicast' | 'unicast';
   readonly from: { readonly host: string; readonly port: number };
   readonly bytes: Uint8Array;
-  /** So long it waited to be read, since it could. */
+  /** For a non-urgent datagram, how long it waited before being read. */
   readonly waitedMs?: number;
 }
 
@@ -52,24 +53,24 @@ const isSame = (one: To, other: To): boolean =>
   one === other || (one !== 'multicast' && other !== 'multicast' && one.host === other.host && one.port === other.port);
 
 export interface UdpEvents {
-  /** What one read of a socket brought: one datagram or more. */
+  /** Called with the datagrams from one socket read. */
   readonly received: (datagrams: readonly Datagram[]) => void;
   /** A send or a socket failed: `ENETUNREACH`, `EPERM`, `EADDRNOTAVAIL`, … */
   readonly failed: (link: number, code: string) => void;
 }
 
-/** Datagrams go to IP addresses only: nothing to look up, and no turn of the event loop to wait for it. */
+/** Destinations are always IP addresses, so skip Node's lookup and the turn of the event loop that it takes. */
 const lookUp: SocketOptions['lookup'] = (host, _options, callback) => callback(null, host, isIP(host));
 
-/** Asked of the kernel for each socket; a backlog of a stalled node must fit. */
+/** The requested receive buffer size. It must hold the backlog of a stalled node. */
 const receiveBufferBytes = 4 * 1024 * 1024;
 
 interface Bound {
   readonly socket: Socket;
   readonly via: Datagram['via'];
-  /** The socket for what can wait. */
+  /** The companion socket for non-urgent datagrams. */
   aside: number | undefined;
-  /** The means to use it for many datagrams at once, where they are to be had. */
+  /** The batched system calls for this socket, if available. */
   native: { readonly calls: NativeUdp; readonly descriptor: number } | undefined;
 }
 
@@ -87,7 +88,7 @@ export class Link {
     this.#events = events;
   }
 
-  /** @throws if the address is not there, the port is taken or the group cannot be joined. */
+  /** @throws if the address is missing, the port is in use, or the group cannot be joined. */
   static async open(options: LinkSockets, events: UdpEvents): Promise<Link> {
     const own = await bind(options.address, options.isLoopback ? 0 : options.port, options, 'unicast', events);
     const link = new Link(options, own, events);
@@ -95,14 +96,14 @@ export class Link {
       if (options.group !== undefined) await link.#join(options.group);
       return link;
     } catch (error) {
-      link.close(); // else its port would be taken at the next attempt
+      link.close(); // otherwise the port would still be in use at the next attempt
       throw error;
     }
   }
 
   async #join(group: string): Promise<void> {
     const { address, port, ttl, isLoopback } = this.options;
-    // IPv6 names an interface by its zone, IPv4 by one of its addresses.
+    // IPv6 identifies an interface by its zone, and IPv4 by one of its addresses.
     const via = isIPv6(address) ? `::%${interfaceOf(address)}` : address;
     const bound = await bind(group, port, this.options, 'multicast', this.#events);
     this.#listening = { bound, group, via };
@@ -113,12 +114,14 @@ export class Link {
     socket.setMulticastLoopback(isLoopback);
   }
 
-  /** The port that peers answer to. */
+  /** The port to which peers reply. */
   get port(): number {
     return this.#own.socket.address().port;
   }
 
-  /** Sends datagrams in their order, those that go the same way together. Answers with whether all have left. */
+  /**
+   * Sends datagrams in order, batching those with the same destination. Returns whether all were sent synchronously.
+   */
   send(datagrams: readonly Outgoing[]): boolean {
     let haveLeft = true;
     let start = 0;
@@ -138,13 +141,13 @@ export class Link {
     const host = to === 'multicast' ? group : knownAddress(to.host, this.#family);
     const port = to === 'multicast' ? this.options.port : to.port;
     if (host === undefined) {
-      // A name that has never resolved is reported by the resolver, and is no fault of the link.
+      // A name that has never resolved is reported by the resolver, and is not a failure of the link.
       if (to === 'multicast') this.#events.failed(link, 'ENOGROUP');
       return false;
     }
     const { socket, native } = this.#own;
     const sent = native?.calls.send(native.descriptor, datagrams, { host, port }) ?? 0;
-    // From the first on that would not go: Node waits where there is no room, and tells what is wrong.
+    // Hand the rest to Node, which waits for buffer space and reports errors.
     for (const bytes of datagrams.slice(sent)) {
       socket.send(bytes, port, host, (error) => {
         if (error !== null) this.#events.failed(link, (error as NodeJS.ErrnoException).code ?? 'UNKNOWN');
@@ -153,7 +156,7 @@ export class Link {
     return sent === datagrams.length;
   }
 
-  /** What could wait, and has come since the last time. */
+  /** Returns the non-urgent datagrams that have arrived since the last call. */
   readAside(): readonly Datagram[] {
     const now = Date.now();
     const sinceMs = Math.max(0, now - this.#readAsideAt);
@@ -166,7 +169,8 @@ export class Link {
         const read = native.calls.receive(aside);
         isMore = read.length === batchDatagrams;
         for (const { from, bytes, arrivedAt = now } of read) {
-          // The wall clock may have been set since. It came after the last look, in any case.
+          // The wall clock may have been set since the datagram arrived, so limit the age to the time since the last
+          // read.
           const waitedMs = Math.min(Math.max(0, Math.floor(now - arrivedAt)), sinceMs);
           datagrams.push({ type: 'datagram', link: this.options.link, via, from, bytes, waitedMs });
         }
@@ -177,7 +181,9 @@ export class Link {
 
   #readAsideAt = 0;
 
-  /** Leaves the group and joins it again: switches that snoop forget members that have been quiet for long. */
+  /**
+   * Leaves and rejoins the multicast group, because switches with IGMP snooping expire members that have been quiet.
+   */
   rejoin(): void {
     if (this.#listening === undefined) return;
     const { bound, group, via } = this.#listening;
@@ -199,7 +205,7 @@ export class Link {
 function close(bound: Bound): void {
   if (bound.aside !== undefined) bound.native?.calls.closeAside(bound.aside);
   bound.aside = undefined;
-  bound.native = undefined; // its number may soon be another file's
+  bound.native = undefined; // the descriptor number may be reused
   bound.socket.close();
 }
 
@@ -233,9 +239,10 @@ async function bind(
   }
   socket.on('error', (error: NodeJS.ErrnoException) => events.failed(link, error.code ?? 'UNKNOWN'));
   socket.on('message', (buffer: Buffer, { address: host, port: from }: RemoteInfo) => {
-    // Code that has met both kinds of bytes is slower, and is compiled anew after each collection that finds no Buffer alive.
+    // Convert to a plain Uint8Array. Code that sees both types is slower, and is recompiled after each collection that
+    // finds no live Buffer.
     const bytes = new Uint8Array(buffer.buffer, buffer.byteOffset, buffer.length);
-    // Where one is, there are more as a rule, and Node would read them one by one.
+    // More datagrams are usually pending, so read them in a batch instead of letting Node read them one by one.
     const more = bound.native?.calls.receive(bound.native.descriptor) ?? [];
     const all = [{ from: { host, port: from }, bytes }, ...more];
     events.received(all.map((one) => ({ type: 'datagram', link, via, from: one.from, bytes: one.bytes })));

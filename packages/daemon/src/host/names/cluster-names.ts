@@ -24,7 +24,7 @@ function fixedHosts({ quorum, site }: DaemonConfiguration): readonly string[] {
 
 async function loadAddresses(store: RecordStore): Promise<AddressTable> {
   const loaded = await store.load(recordName);
-  if (loaded.type !== 'present') return {}; // the name server has the same information
+  if (loaded.type !== 'present') return {}; // the addresses can be resolved again
   const record = JSON.parse(loaded.content) as { readonly format: string; readonly addresses: AddressTable };
   return record.format === format ? record.addresses : {};
 }
@@ -63,7 +63,10 @@ export class ClusterNames {
     listener(this.#table);
   }
 
-  /** Every member resolves all remote nodes: it may have to take one over. Cheap while the arguments stay the same objects. */
+  /**
+   * Updates the watched names. Every member resolves all remote nodes, because it may have to take one over. Cheap if
+   * the arguments are the same objects as before.
+   */
   watch(configuration: Configuration, peerHosts: readonly string[]): void {
     const [before, peersBefore] = this.#watchedFor ?? [];
     if (before?.resources === configuration.resources && peersBefore === peerHosts) return;

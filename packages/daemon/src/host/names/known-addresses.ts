@@ -12,14 +12,17 @@ export function useAddresses(addresses: AddressTable): void {
   table = new Map(Object.entries(addresses));
 }
 
-/** The family of the socket for a host that has one of its own: names are reached over IPv4. */
+/** The socket family for a host that gets its own socket. Host names are reached over IPv4. */
 export const familyOf = (host: string): 4 | 6 => (isIP(host) === 6 ? 6 : 4);
 
-/** `host` itself if it is an IP address, else its last good address of this family; undefined if it has never resolved. */
+/**
+ * `host` itself if it is an IP address, otherwise its last good address of this family. Undefined if it has never
+ * resolved.
+ */
 export const knownAddress = (host: string, family: 4 | 6): string | undefined =>
   table.get(host)?.find((address) => isIP(address) === family) ?? (isIP(host) === 0 ? undefined : host);
 
-/** Answers a `lookup` of a socket with these addresses. Returns false if none fits. */
+/** Completes a socket's `lookup` with these addresses. Returns false if none has the requested family. */
 export function answerLookup(
   addresses: readonly string[],
   { family: wanted, all }: LookupOptions,
@@ -30,12 +33,12 @@ export function answerLookup(
     .filter(({ family }) => (wanted !== 4 && wanted !== 6) || family === wanted);
   const [first] = fitting;
   if (first === undefined) return false;
-  // Sockets expect the answer after `connect` has returned.
+  // Sockets expect the callback after `connect` has returned.
   queueMicrotask(() => (all === true ? callback(null, fitting) : callback(null, first.address, first.family)));
   return true;
 }
 
-/** For TCP connections: asks the system only for a name that has never resolved. */
+/** A `lookup` for TCP connections that asks the system resolver only for names that have never resolved. */
 export const lookUpKnownFirst: LookupFunction = (host, options, callback) => {
   if (!answerLookup(table.get(host) ?? [], options, callback)) lookup(host, options, callback);
 };

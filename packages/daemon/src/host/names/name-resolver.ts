@@ -16,7 +16,7 @@ const freshAnswerMs = 100;
 interface NameResolverParts {
   readonly saved: AddressTable;
   readonly changed: (table: AddressTable) => void;
-  /** Absent: the system's resolver. */
+  /** Default: the system resolver. */
   readonly resolve?: (name: string) => Promise<readonly string[]>;
 }
 
@@ -26,7 +26,7 @@ const systemResolve = async (name: string): Promise<readonly string[]> =>
 export class NameResolver {
   readonly #parts: NameResolverParts;
   readonly #cache: NameCache;
-  /** Each is fulfilled with the error, if there was one. */
+  /** Lookups in progress. Each resolves with its error, if any. */
   readonly #lookups = new Map<string, Promise<Error | undefined>>();
   readonly #alarm = new Alarm(() => this.#lookUpDue());
 

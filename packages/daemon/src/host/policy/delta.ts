@@ -1,19 +1,22 @@
 /**
- * A value, told by what it does not share with an earlier one. To copy a whole CIB to another thread takes as long as to decide
- * about it, and from one question to the next nearly all of its parts are the same objects.
+ * Encodes a value as its differences from an earlier one. Copying a whole CIB to another thread takes as long as a
+ * scheduling run, and between two runs nearly all of its parts are the same objects.
  *
- * Parts are compared by identity, so neither value may ever be changed in place. `diff` of @systole/cib is for people and
- * conflicts: it compares contents, and each of its edits costs a pass through a list.
+ * Parts are compared by identity, so neither value may be mutated. `diff` in @systole/cib serves a different purpose:
+ * it compares contents for display and conflict detection, and each of its edits costs a pass through a list.
  */
 
 export type Delta =
   | { readonly type: 'same' }
   | { readonly type: 'whole'; readonly value: unknown }
   | { readonly type: 'fields'; readonly fields: readonly (readonly [name: string, delta: Delta])[] }
-  /** A number is the place of an element in the earlier list. A delta is from what that has in the same place. */
+  /**
+   * A number is the index of an unchanged element in the earlier list. A delta is relative to the earlier element at
+   * the same index.
+   */
   | { readonly type: 'elements'; readonly elements: readonly (number | Delta)[] };
 
-/** As in `cib.status.nodes[…].history[…]`. What lies deeper is small. */
+/** Reaches `cib.status.nodes[…].history[…]`. Anything deeper is small. */
 const depthMax = 5;
 
 const same: Delta = { type: 'same' };
@@ -42,7 +45,7 @@ export function deltaOf(before: unknown, after: unknown, depth = 0): Delta {
   return { type: 'whole', value: after };
 }
 
-/** The later value, from a copy of the earlier one, which stays as it is. */
+/** Rebuilds the later value from the earlier one, which is not modified. */
 export function withDelta(before: unknown, delta: Delta): unknown {
   switch (delta.type) {
     case 'same':

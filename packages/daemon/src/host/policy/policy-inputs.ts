@@ -1,9 +1,10 @@
 /**
- * Inputs of the policy engine on disk, so that a decision of last night can be looked at and made again. One compressed
- * file each, in a folder of bounded size: the oldest go first. Written by the policy engine's thread, read when a client asks.
+ * Stores the policy engine's inputs on disk, so that a past decision can be inspected and replayed. Each is one
+ * compressed file in a directory of bounded size, from which the oldest are deleted first. The policy thread writes
+ * them, and they are read on request.
  *
- * A file is written aside, flushed and renamed: after a power cut it is there whole or not at all, and what was left aside
- * is removed by the next run. Nothing waits for it: what cannot be written is said, and lost, and the cluster goes on.
+ * Files are written atomically, and the next run removes leftover temporary files. Nothing waits for a write: a failure
+ * is logged, the input is lost, and the cluster continues.
  */
 import { mkdir, readdir, readFile, rename, stat, unlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -16,24 +17,24 @@ const compress = promisify(gzip);
 const decompress = promisify(gunzip);
 
 export interface InputBounds {
-  /** 0: none is kept. */
+  /** 0 disables storing inputs. */
   readonly countMax: number;
   readonly bytesMax: number;
 }
 
-/** Some weeks of a quiet cluster, or the night in which one failed again and again; small beside what a disk has. */
+/** Enough for several weeks of a quiet cluster or one night of repeated failures, and small compared with a disk. */
 export const inputBounds: InputBounds = { countMax: 1000, bytesMax: 64 * 1024 * 1024 };
 
-/** So many may wait for a slow disk; more than that are not kept. Each holds a CIB in memory. */
+/** Maximum number of inputs waiting for a slow disk. Each holds a CIB in memory, so further ones are dropped. */
 const waitingMax = 8;
-/** Unpacked, an input is not larger: the largest CIB that messaging carries, and some room. */
+/** Maximum decompressed size: the largest CIB that messaging carries, plus a margin. */
 const inputBytesMax = 64 * 1024 * 1024;
 const asideEnding = '.new';
 const namePattern = /^(\d{8})_(\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}Z)_(\d+)_(tr_[\w-]+)\.json\.gz$/;
 
 export const inputFolder = (state: string): string => join(state, 'policy-inputs');
 
-/** The serial number first, so that names sort by age whatever the clock did. */
+/** The serial number comes first, so that names sort by age even if the clock was changed. */
 function nameOf({ serial, at, number, transition }: Omit<InputRow, 'bytes'>): string {
   const time = new Date(at).toISOString().replaceAll(':', '-');
   return `${String(serial).padStart(8, '0')}_${time}_${number}_${transition}.json.gz`;
@@ -46,7 +47,7 @@ function readName(name: string): Omit<InputRow, 'bytes'> | undefined {
   return { serial: Number(serial), at, number: Number(number), transition };
 }
 
-/** What is kept in a folder, oldest first; nothing if there is no such folder. @throws if it cannot be read. */
+/** Lists the stored inputs, oldest first. Empty if the directory does not exist. @throws if it cannot be read. */
 export async function listInputs(folder: string): Promise<readonly InputRow[]> {
   const rows: InputRow[] = [];
   for (const name of (await namesIn(folder)).toSorted()) {
@@ -57,13 +58,13 @@ export async function listInputs(folder: string): Promise<readonly InputRow[]> {
   return rows;
 }
 
-/** Undefined: it is not kept, or not any more. @throws SystoleError `failed` if the file is damaged. */
+/** Returns undefined if the input is not stored. @throws SystoleError `failed` if the file is damaged. */
 export async function readInput(folder: string, transition: string): Promise<StoredInput | undefined> {
   const text = await readInputText(folder, transition);
   return text === undefined ? undefined : (JSON.parse(text) as StoredInput);
 }
 
-/** As JSON: the main thread only passes it on, and would be held up by parsing megabytes of it. */
+/** Returns the input as JSON text. The main thread only forwards it, and parsing megabytes would block it. */
 export async function readInputText(folder: string, transition: string): Promise<string | undefined> {
   const name = (await namesIn(folder)).toSorted().findLast((each) => readName(each)?.transition === transition);
   if (name === undefined) return undefined;
@@ -71,7 +72,7 @@ export async function readInputText(folder: string, transition: string): Promise
     const bytes = await decompress(await readFile(join(folder, name)), { maxOutputLength: inputBytesMax });
     return bytes.toString('utf8');
   } catch (error) {
-    if (isMissing(error)) return undefined; // removed meanwhile
+    if (isMissing(error)) return undefined; // deleted in the meantime
     throw new SystoleError('failed', `${join(folder, name)} cannot be read: ${(error as Error).message}`, {
       cause: error,
     });
@@ -81,7 +82,7 @@ export async function readInputText(folder: string, transition: string): Promise
 export class InputStore {
   readonly #folder: string;
   readonly #bounds: InputBounds;
-  /** Oldest first. Known after the first look into the folder; no other part writes there. */
+  /** The stored inputs, oldest first. Read once from the directory, which nothing else writes to. */
   #rows: InputRow[] | undefined;
   #last: Promise<void> = Promise.resolve();
   #waiting = 0;
@@ -91,11 +92,16 @@ export class InputStore {
     this.#bounds = bounds;
   }
 
-  /** Fulfilled when it is on disk, or is not to be kept. @throws if it cannot be written; what was kept before still is. */
+  /**
+   * Resolves once the input is on disk, or immediately if storing is disabled. @throws if it cannot be written; earlier
+   * inputs are unaffected.
+   */
   keep(input: StoredInput): Promise<void> {
     if (this.#bounds.countMax === 0) return Promise.resolve();
     if (this.#waiting >= waitingMax)
-      return Promise.reject(new Error(`${waitingMax} others still wait for the disk of ${this.#folder}`));
+      return Promise.reject(
+        new Error(`${waitingMax} other inputs are still waiting for the disk under ${this.#folder}`),
+      );
     this.#waiting += 1;
     const turn = this.#last.then(() => this.#write(input)).finally(() => (this.#waiting -= 1));
     this.#last = turn.catch(() => undefined);
@@ -104,11 +110,11 @@ export class InputStore {
 
   async #write(input: StoredInput): Promise<void> {
     const rows = (this.#rows ??= await this.#prepare());
-    // Quick rather than small: the thread's next question may be a failover's.
+    // Favour speed over size, because the thread's next request may be for a failover.
     const packed = await compress(JSON.stringify(input), { level: 1 });
     const { bytesMax } = this.#bounds;
     if (packed.length > bytesMax)
-      throw new Error(`it has ${packed.length} bytes, and all together may have ${bytesMax} (policy_inputs.bytes)`);
+      throw new Error(`it has ${packed.length} bytes, but the total limit is ${bytesMax} (policy_inputs.bytes)`);
     const { at, number, transition } = input;
     const row = { serial: (rows.at(-1)?.serial ?? 0) + 1, at, number, transition, bytes: packed.length };
     await this.#removeOldest(rows, packed.length);
@@ -118,15 +124,15 @@ export class InputStore {
       await writeFile(aside, packed, { mode: 0o600, flush: true });
       await rename(aside, path);
     } catch (error) {
-      this.#rows = undefined; // whatever is wrong with the folder: it is looked at anew
-      // A half-written file would only take the room that is missing.
+      this.#rows = undefined; // re-read the directory next time, whatever went wrong
+      // A partial file would only waste space on a full disk.
       await unlink(aside).catch(() => undefined);
       throw error;
     }
     rows.push(row);
   }
 
-  /** Makes room for one of so many bytes. */
+  /** Deletes the oldest inputs to make room for one of this size. */
   async #removeOldest(rows: InputRow[], bytes: number): Promise<void> {
     let sum = rows.reduce((total, row) => total + row.bytes, bytes);
     for (let row = rows[0]; row !== undefined; row = rows[0]) {
@@ -140,7 +146,7 @@ export class InputStore {
   async #prepare(): Promise<InputRow[]> {
     await mkdir(this.#folder, { recursive: true, mode: 0o700 });
     for (const name of await namesIn(this.#folder))
-      if (name.endsWith(asideEnding)) await remove(join(this.#folder, name)); // the previous run ended while it wrote
+      if (name.endsWith(asideEnding)) await remove(join(this.#folder, name)); // left by a run that was interrupted while writing
     return [...(await listInputs(this.#folder))];
   }
 }
@@ -160,7 +166,7 @@ async function sizeOf(path: string): Promise<number | undefined> {
   try {
     return (await stat(path)).size;
   } catch (error) {
-    if (isMissing(error)) return undefined; // removed meanwhile
+    if (isMissing(error)) return undefined; // deleted in the meantime
     throw error;
   }
 }

@@ -1,4 +1,4 @@
-/** What the main thread and the policy engine's thread say to each other. */
+/** The messages between the main thread and the policy thread. */
 import type { Cib } from '@systole/cib';
 import type { KeepInput, ScheduleOutcome } from '@systole/crm';
 import type { Epoch } from '@systole/kernel';
@@ -12,15 +12,15 @@ export interface Question {
   readonly at: Epoch;
 }
 
-/** A question as it is sent: with what leads from the CIB of the one before it to its own. */
+/** A request as it is sent, with the CIB encoded as a delta from the previous request's. */
 export interface SentQuestion extends Omit<Question, 'cib'> {
   readonly delta: Delta;
 }
 
-/** To the thread: a question, or that the last one was worth keeping. */
+/** A message to the thread: a scheduling request, or an instruction to store the last input. */
 export type PolicyInput = SentQuestion | KeepInput;
 
-/** Marks a question that only warms the engine up; its answer is dropped. */
+/** The schedule id of a warm-up request, whose result is discarded. */
 export const warming = -1;
 
 export interface PolicyAnswer {
@@ -29,7 +29,7 @@ export interface PolicyAnswer {
   readonly outcome: ScheduleOutcome;
 }
 
-/** An input could not be kept; nothing else is wrong. */
+/** An input could not be stored. Scheduling is not affected. */
 export interface NotKept {
   readonly type: 'notKept';
   readonly transitionId: string;
@@ -38,13 +38,13 @@ export interface NotKept {
 
 export type PolicyOutput = PolicyAnswer | NotKept;
 
-/** What the thread is told when it starts. */
+/** The thread's startup parameters. */
 export interface PolicySetup {
   readonly node: string;
   readonly release: string;
-  /** For dates in rules. */
+  /** The time zone for dates in rules. */
   readonly timeZone: string;
-  /** Where inputs are kept. */
+  /** The directory for stored inputs. */
   readonly folder: string;
   readonly bounds: InputBounds;
 }

@@ -1,4 +1,4 @@
-/** The policy engine's thread: questions in, answers out; and it keeps the inputs of what is carried out. */
+/** The policy thread. Answers scheduling requests, and stores the inputs of the transitions that are executed. */
 import type { StoredInput } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import type { KeepInput } from '@systole/crm';
@@ -9,19 +9,19 @@ import { withDelta } from './delta.ts';
 import { InputStore } from './policy-inputs.ts';
 import { type PolicyInput, type PolicyOutput, type PolicySetup, type Question, warming } from './policy-protocol.ts';
 
-/** Not longer, so that a real question need not wait. */
+/** Time limit for a warm-up, so that a real request is not delayed. */
 const warmingMs = 150;
 const warmingRounds = 20;
 
 const port = parentPort;
-if (port === null) throw new Error('the policy engine runs as a worker of the daemon');
+if (port === null) throw new Error('the policy engine must run as a worker thread of the daemon');
 const { node, release, timeZone, folder, bounds } = workerData as PolicySetup;
 const store = new InputStore(folder, bounds);
 
-/** The last question that was not for warming up, and what was decided, or what the engine failed with. */
+/** The last real request, with its transition or error message. */
 let last: { readonly question: Question; readonly decided: Transition | string } | undefined;
 
-/** Of the last question, whatever it was for. */
+/** The CIB of the last request, including warm-ups. */
 let received: Cib | undefined;
 
 const tell = (output: PolicyOutput): void => port.postMessage(output);
@@ -37,9 +37,9 @@ port.on('message', (input: PolicyInput) => {
   tell({ type: 'answer', scheduleId, outcome: outcomeOf({ type: 'ask', scheduleId, cib, at }) });
 });
 
-/** Again and again: what runs often is compiled, and that is what the first real question should find. */
+/** Runs the engine repeatedly, so that V8 has compiled it before the first real request. */
 function warm(cib: Question['cib'], at: Question['at']): void {
-  freeMemory(); // before, since it lets go of some compiled code
+  freeMemory(); // do this first, because it discards some compiled code
   const begin = performance.now();
   const question: Question = { type: 'ask', scheduleId: warming, cib, at };
   for (let round = 0; round < warmingRounds && performance.now() - begin < warmingMs; round++) outcomeOf(question);
@@ -60,9 +60,9 @@ function outcomeOf(question: Question): Extract<PolicyOutput, { type: 'answer' }
 
 async function keep({ scheduleId, transitionId, number, cause }: KeepInput): Promise<void> {
   try {
-    if (last?.question.scheduleId !== scheduleId) throw new Error('the policy engine has been started again since');
+    if (last?.question.scheduleId !== scheduleId) throw new Error('the policy engine has been restarted since');
     const { question, decided } = last;
-    last = undefined; // asked once; a large transition need not stay in memory
+    last = undefined; // stored at most once; release the transition's memory
     const input: StoredInput = {
       format: 'systole-input/1',
       transition: transitionId,

@@ -1,13 +1,14 @@
 /**
- * The policy engine in a thread of its own: a large configuration takes it hundreds of milliseconds, and heartbeats must
- * not wait for that. One question at a time; a newer one takes the place of one that still waits.
+ * Runs the policy engine in its own thread, because a large configuration takes hundreds of milliseconds. One request
+ * runs at a time, and a newer request replaces one that is still waiting.
  *
- * On a node that is not the DC the engine would meet its first question in the middle of a failover, with code that has
- * never run: some 80 ms where 10 would do. So it runs on the configuration beforehand, and its answers are dropped (`warm`).
+ * On a node that is not the DC, the first request would come in the middle of a failover and run cold code, taking
+ * about 80 ms instead of 10. The engine is therefore run on the configuration beforehand, and the results are discarded
+ * (`warm`).
  *
  * Each decision has a deadline. A thread that exceeds it is replaced, and the decision counts as failed.
  *
- * The thread has every input already, so it also keeps those that led to a transition (`policy-inputs.ts`).
+ * Since the thread already has every input, it also stores those that led to a transition (`policy-inputs.ts`).
  */
 import type { Cib } from '@systole/cib';
 import type { KeepInput } from '@systole/crm';
@@ -26,8 +27,8 @@ import {
 } from './policy-protocol.ts';
 
 /**
- * A decision creates many short-lived objects. With the small young generation of the daemon's other threads, one about 1000
- * resources takes half as long again; a larger one than this would take the DC past the memory that its unit reserves.
+ * A decision creates many short-lived objects. With the small young generation of the daemon's other threads,
+ * scheduling 1000 resources takes 50% longer. A larger value would push the DC past the memory that its unit reserves.
  */
 export const policyHeap = { maxYoungGenerationSizeMb: 24 } as const;
 
@@ -42,16 +43,16 @@ interface PolicyParts {
   readonly answered: (answer: PolicyAnswer) => void;
   readonly notKept: (notKept: NotKept) => void;
   readonly setup: PolicySetup;
-  /** What the thread runs. */
+  /** The thread's entry point. */
   readonly program?: URL;
   readonly deadlineMs?: number;
 }
 
 export class Policy {
   readonly #parts: PolicyParts;
-  /** Absent after a crash, until the next question. */
+  /** Undefined after a crash, until the next request. */
   #worker: Worker | undefined;
-  /** The CIB of which that thread has a copy. */
+  /** The CIB of which the thread has a copy. */
   #sent: Cib | undefined;
   #asked: Question | undefined;
   #waiting: Question | undefined;
@@ -77,12 +78,12 @@ export class Policy {
     this.#watchDeadline(cib);
   }
 
-  /** Lets the engine get used to this CIB, if it has nothing better to do. */
+  /** Warms the engine up on this CIB, unless it is busy. */
   warm(cib: Cib, at: Epoch): void {
     if (this.#asked === undefined) this.ask({ type: 'ask', scheduleId: warming, cib, at });
   }
 
-  /** What was asked last is carried out: its input goes to the disk. Nothing waits for that. */
+  /** Stores the input of the last request, whose transition is being executed. Nothing waits for the write. */
   keep(keep: KeepInput): void {
     if (this.#worker !== undefined) this.#worker.postMessage(keep);
     else this.#parts.notKept({ type: 'notKept', transitionId: keep.transitionId, problem: 'its thread has died' });
@@ -103,8 +104,8 @@ export class Policy {
       if (output.type === 'answer') this.#take(output);
       else notKept(output);
     });
-    // A crash of the engine costs one answer, not the node. The next question starts it again, and nothing before: one
-    // that cannot even start (its file was missing in a built daemon) would be started for ever, at the cost of a core.
+    // A crash of the engine fails one request, not the node. The thread is restarted only by the next request: if it
+    // cannot start at all, restarting immediately would spin forever.
     worker.on('error', (error) => {
       if (worker === this.#worker) this.#lose(String(error));
     });
@@ -123,7 +124,7 @@ export class Policy {
     }, deadlineMs / deadlineSteps).unref();
   }
 
-  /** The thread is gone, and with it the answer. */
+  /** Handles the loss of the thread, and fails the request in progress. */
   #lose(message: string): void {
     this.#worker = undefined;
     this.#sent = undefined;

@@ -1,6 +1,6 @@
 /**
- * One cluster at the arbiter: opens its members' datagrams, asks the core (`ArbiterServer`), saves each grant before a member is
- * told of it, and answers to the address that the member's last datagram came from.
+ * Serves one cluster at the arbiter. Decrypts the members' datagrams, passes them to `ArbiterServer`, saves each grant
+ * before announcing it, and replies to the address of each member's last datagram.
  */
 import type { Random } from '@systole/kernel';
 import { arbiterId, type ClusterKey, cryptoSeal, ArbiterChannel, type DatagramRefusal } from '@systole/messaging';
@@ -32,7 +32,10 @@ export class ArbiterService {
   readonly #alarm = new Alarm(() => this.#queue(() => this.#server.step({ type: 'tick' }, this.#now())));
   readonly #refusals = new Map<DatagramRefusal | 'malformed', number>();
   #turn: Promise<void> = Promise.resolve();
-  /** A grant whose save has failed. The core already counts on it, so no verdict may leave until it is on disk. */
+  /**
+   * A grant whose save has failed. The state machine already relies on it, so no verdict may be sent until it is on
+   * disk.
+   */
   #unsaved: ArbiterEffect | undefined;
 
   private constructor(parts: ArbiterServiceOptions, saved: GrantRecord | undefined) {
@@ -50,10 +53,10 @@ export class ArbiterService {
     this.#server = new ArbiterServer(saved, this.#now());
   }
 
-  /** @throws Error if the record of the last grant is damaged: to forget a grant could give the vote twice. */
+  /** @throws Error if the record of the last grant is damaged, because forgetting a grant could give the vote twice. */
   static async open(parts: ArbiterServiceOptions): Promise<ArbiterService> {
     const loaded = await parts.store.load(recordOf(parts.cluster));
-    if (loaded.type === 'damaged') throw new Error(`${loaded.message}; wait a minute, then remove both`);
+    if (loaded.type === 'damaged') throw new Error(`${loaded.message}; wait a minute, then remove both files`);
     const saved = loaded.type === 'present' ? (JSON.parse(loaded.content) as GrantRecord) : undefined;
     return new ArbiterService(parts, saved);
   }
@@ -62,7 +65,7 @@ export class ArbiterService {
     return this.#refusals;
   }
 
-  /** Takes any datagram; answers whether it was of this cluster. */
+  /** Handles a datagram. Returns false if it does not belong to this cluster. */
   received(datagram: Uint8Array, from: Address): boolean {
     const now = this.#now();
     const isConfirmed = (body: Uint8Array): boolean => this.#server.isConfirmed(decodeReport(body), now);
@@ -87,18 +90,21 @@ export class ArbiterService {
     return this.#turn;
   }
 
-  /** One step at a time, each carried out to its end, so that no verdict overtakes the record it rests on. */
+  /**
+   * Runs steps one at a time and to completion, so that no verdict is sent before the record that it depends on is
+   * saved.
+   */
   #queue(step: () => readonly ArbiterEffect[]): void {
     this.#turn = this.#turn.then(async () => {
       try {
         if (this.#unsaved !== undefined) await this.#carryOut(this.#unsaved);
         for (const effect of step()) await this.#carryOut(effect);
       } catch (error) {
-        // The grant is not on disk, so it was not told; the members ask again.
-        this.#parts.log('arbiter.notSaved', `cannot keep the grant: ${String(error)}`, {
+        // The grant is not on disk, so it was not announced. The members will ask again.
+        this.#parts.log('arbiter.notSaved', `cannot save the grant: ${String(error)}`, {
           cluster: this.#parts.cluster,
         });
-        return; // until the next report
+        return; // retried on the next report
       }
       const wakeAt = this.#server.wakeAt(this.#now());
       if (wakeAt !== undefined) this.#alarm.set(wakeAt - this.#now());

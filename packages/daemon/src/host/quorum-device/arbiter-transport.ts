@@ -1,6 +1,6 @@
 /**
- * A member's way to its arbiters: the sockets, the clock and the heuristics around `ArbiterConnection`. Runs in messaging's
- * thread, since quorum waits for it. Heuristics are commands of the operator's: all must succeed.
+ * The sockets, clock and heuristics around `ArbiterConnection`. Runs in the messaging thread, because quorum depends on
+ * it. Heuristics are commands configured by the operator, all of which must succeed.
  */
 import { execFile } from 'node:child_process';
 import { createSocket, type Socket } from 'node:dgram';
@@ -12,20 +12,20 @@ import { familyOf, knownAddress } from '../names/known-addresses.ts';
 import { Alarm, systemClock } from '@systole/linux/system/clock';
 import type { QuorumDeviceTransport, QuorumDeviceEvents } from './device-transport.ts';
 
-/** Plain data, handed to the thread. */
+/** Plain data that is passed to the thread. */
 export interface ArbiterTransportOptions extends Pick<
   ArbiterConnectionOptions,
   'cluster' | 'self' | 'keys' | 'device'
 > {
   readonly arbiters: readonly { readonly host: string; readonly port: number }[];
-  /** Each a program with its arguments; run at every change of the view and every 30 s. */
+  /** Each is a program with its arguments. They run on every view change and every 30 s. */
   readonly heuristics: readonly (readonly string[])[];
 }
 
-/** A heuristic that takes longer has failed. */
+/** A heuristic that takes longer counts as failed. */
 const heuristicMs = 1000;
 const heuristicsEveryMs = 30_000;
-/** An arbiter that has not answered for so long is told of: each of its answers is due within a quarter of a second. */
+/** An arbiter is reported as unresponsive after this long. It normally replies within 250 ms. */
 const silentMs = 5000;
 
 export class ArbiterTransport implements QuorumDeviceTransport {
@@ -35,7 +35,7 @@ export class ArbiterTransport implements QuorumDeviceTransport {
   readonly #events: QuorumDeviceEvents;
   #areBehind = false;
   #judging: NodeJS.Timeout | undefined;
-  /** When each arbiter was heard last, and who has been silent since. */
+  /** When each arbiter last replied. `#silent` has those reported as unresponsive. */
   readonly #heardAt: number[];
   readonly #silent = new Set<number>();
   readonly #alarm = new Alarm(() => this.#carryOut(this.#voter.tick(systemClock.now())));
@@ -59,7 +59,7 @@ export class ArbiterTransport implements QuorumDeviceTransport {
         if (effects.length > 0) this.#heardAt[arbiter] = systemClock.now();
         this.#carryOut(effects);
       });
-      socket.on('error', () => undefined); // an arbiter out of reach gives no vote; the next report tries again
+      socket.on('error', () => undefined); // an unreachable arbiter gives no vote; the next report retries
       return socket;
     });
     if (heuristics.length > 0) this.#judging = setInterval(() => void this.#judge(), heuristicsEveryMs);
@@ -71,7 +71,7 @@ export class ArbiterTransport implements QuorumDeviceTransport {
     for (const socket of this.#sockets) socket.close();
   }
 
-  /** The cluster's keys are others now. */
+  /** Switches to a new set of cluster keys. */
   useKeys(keys: readonly ClusterKey[]): void {
     this.#voter.useKeys(keys);
     this.#tellWhetherBehind();
@@ -85,7 +85,7 @@ export class ArbiterTransport implements QuorumDeviceTransport {
         this.#silent.add(arbiter);
         const problem =
           knownAddress(host, familyOf(host)) === undefined ? 'has no known IP address' : 'does not answer';
-        this.#events.told('wait', `the arbiter at ${host} ${problem}: its vote will be missing where it is needed`);
+        this.#events.told('wait', `the arbiter at ${host} ${problem}: its vote will be missing if it is needed`);
       } else {
         this.#silent.delete(arbiter);
         this.#events.told('grant', `the arbiter at ${host} answers again`);
@@ -99,7 +99,7 @@ export class ArbiterTransport implements QuorumDeviceTransport {
     this.#areBehind = areBehind;
   }
 
-  /** To be told whenever the engine's view, its activity or its base may have changed. */
+  /** Call whenever the engine's view, activity or voter base may have changed. */
   look(status: EngineStatus): void {
     const effects = this.#voter.look(status, systemClock.now());
     if (effects === undefined) return;

@@ -1,18 +1,18 @@
-/** What gives a vote beside the nodes, as messaging's thread sees it: an arbiter, a shared disk, an object behind HTTP. */
+/** The messaging thread's interface to a quorum device: an arbiter, a shared disk or an HTTP object. */
 import type { ClusterKey, EngineInput, EngineStatus } from '@systole/messaging';
 
 export interface QuorumDeviceTransport {
-  /** To be told whenever the engine's view, its activity or its base may have changed. */
+  /** Call whenever the engine's view, activity or voter base may have changed. */
   look(status: EngineStatus): void;
-  /** The cluster's keys are others now. */
+  /** Switches to a new set of cluster keys. */
   useKeys(keys: readonly ClusterKey[]): void;
   close(): void;
 }
 
 export interface QuorumDeviceEvents {
   readonly give: (input: EngineInput) => void;
-  /** An arbiter answers under another key than the one that the cluster seals with; or none does any more. */
+  /** Reports whether any arbiter replies with a key other than the cluster's primary key. */
   readonly behind: (areBehind: boolean) => void;
-  /** What the device says has changed. */
+  /** The device's vote has changed. */
   readonly told: (vote: 'grant' | 'deny' | 'wait', reason: string) => void;
 }

@@ -1,4 +1,7 @@
-/** The thread that a hanging path to the witness's disk may stop: one request at a time, each answered when it is done. */
+/**
+ * The thread that accesses the witness disk, and the only one that a hung storage path can block. It handles one
+ * request at a time.
+ */
 import { parentPort, workerData } from 'node:worker_threads';
 import type { DiskAnswer, DiskRequest } from '@systole/node';
 import { WitnessArea } from './witness-area.ts';
@@ -25,11 +28,11 @@ function answer(request: DiskRequest): DiskAnswer {
     if (header.cluster !== cluster) throw new Error(`the disk is the witness of the cluster ${header.cluster}`);
     place = header.nodes.indexOf(self);
     if (place < 0)
-      throw new Error('this node has no slot on the disk; "systoled --config FILE --make-witness" gives it one');
+      throw new Error('this node has no slot on the disk; create one with "systoled --config FILE --make-witness"');
     return { type: 'read', nodes: header.nodes, slots };
   } catch (error) {
     area?.close();
-    area = undefined; // a disk that comes back is another file
+    area = undefined; // reopen next time: a disk that returns may be a different device
     return { type: 'failed', problem: (error as Error).message };
   }
 }

@@ -1,4 +1,7 @@
-/** A member's way to the witness on a shared disk: the core decides (`@systole/quorum`), a thread of its own reads and writes. */
+/**
+ * The transport to a witness on a shared disk. `@systole/quorum` makes the decisions, and a separate thread does the
+ * I/O.
+ */
 import { Worker } from 'node:worker_threads';
 import { type DeviceOptions, DiskWitness } from '@systole/quorum';
 import type { NodeId } from '@systole/kernel';
@@ -28,7 +31,7 @@ export class DiskWitnessTransport extends WitnessTransport<DiskRequest, DiskAnsw
       workerData: { path, cluster, self } satisfies DiskThreadData,
     });
     this.#thread.on('message', (answer: DiskAnswer) => this.answered(answer));
-    // Without its thread there is no vote; the node itself can do without.
+    // Losing the thread loses the vote, but the node can keep running.
     this.#thread.on('error', (error: Error) => this.answered({ type: 'failed', problem: String(error) }));
   }
 

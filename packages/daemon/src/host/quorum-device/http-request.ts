@@ -17,7 +17,7 @@ export interface WitnessResponse {
   readonly body: string;
 }
 
-/** The object is a few hundred bytes; what is longer is none of ours. */
+/** Maximum response size. A valid object has only a few hundred bytes. */
 const bodyMax = 16_384;
 const redirectsMax = 5;
 const redirects: ReadonlySet<number> = new Set([301, 302, 307, 308]);

@@ -1,4 +1,4 @@
-/** A member's way to the witness behind HTTP: the core decides (`@systole/quorum`), here its requests are made. */
+/** The transport to an HTTP witness. `@systole/quorum` makes the decisions, and this file makes the requests. */
 import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type DeviceOptions, HttpWitness } from '@systole/quorum';
@@ -12,12 +12,12 @@ export interface HttpWitnessTransportOptions {
   readonly cluster: string;
   readonly self: NodeId;
   readonly url: string;
-  /** File with what goes behind `Authorization: Bearer`; read for each request, so that it may be changed. */
+  /** The file with the bearer token. It is read for each request, so the token can be rotated. */
   readonly tokenFile?: string;
   readonly device: DeviceOptions;
 }
 
-/** A third of the lease: two more attempts fit into it. */
+/** The request timeout is a third of the lease, which leaves time for two more attempts. */
 const requestMs = 5000;
 const tokenWaitMs = 200;
 
@@ -56,7 +56,7 @@ export class HttpWitnessTransport extends WitnessTransport<HttpRequest, HttpAnsw
     }
   }
 
-  /** While the file's disk does not answer, the token that was read last is used. */
+  /** Reads the token file. If its disk is slow, the last token is used. */
   async #readToken(): Promise<string | undefined> {
     const { tokenFile } = this.#options;
     if (tokenFile === undefined) return undefined;
@@ -71,17 +71,17 @@ const isOk = (status: number): boolean => status >= 200 && status < 300;
 
 function readAnswer({ status, etag, body }: WitnessResponse): HttpAnswer {
   if (status === 404) return { type: 'read', etag: undefined, body: '' };
-  if (!isOk(status)) return { type: 'failed', problem: `GET is answered with ${status}` };
-  // Without one, or with a weak one, the server cannot compare and swap: two could write at once.
+  if (!isOk(status)) return { type: 'failed', problem: `GET returned status ${status}` };
+  // Compare-and-swap needs a strong ETag. Without one, two partitions could both write.
   if (etag === undefined || etag.startsWith('W/'))
-    return { type: 'failed', problem: 'the server gives no strong ETag' };
+    return { type: 'failed', problem: 'the server returned no strong ETag' };
   return { type: 'read', etag, body };
 }
 
 function writeAnswer({ status, etag }: WitnessResponse): HttpAnswer {
   if (status === 412 || status === 409) return { type: 'changed' };
-  if (!isOk(status)) return { type: 'failed', problem: `PUT is answered with ${status}` };
+  if (!isOk(status)) return { type: 'failed', problem: `PUT returned status ${status}` };
   return etag === undefined
-    ? { type: 'failed', problem: 'the server gives no ETag for what it stored' }
+    ? { type: 'failed', problem: 'the server returned no ETag for the stored object' }
     : { type: 'written', etag };
 }

@@ -1,13 +1,13 @@
-/** `systoled --config FILE --make-witness`: makes the area of the witness on the shared disk that the file names. */
+/** `systoled --config FILE --make-witness`: initializes the witness area on the configured shared disk. */
 import process from 'node:process';
 import { NodeIds, SystoleError } from '@systole/kernel';
 import type { DaemonConfiguration } from '../../configuration/configuration.ts';
 import { WitnessArea } from './witness-area.ts';
 
-/** With a slot for each node of the file. `isForced`: also where the disk holds something else. Answers with the exit code. */
+/** Creates a slot for each configured node, and returns the exit code. `isForced` overwrites other content. */
 export function makeWitness({ wireName: cluster, nodes, quorum }: DaemonConfiguration, isForced: boolean): number {
   const path = quorum.device?.disk;
-  if (path === undefined) throw new SystoleError('invalid', 'the file names no disk (quorum.device.disk)');
+  if (path === undefined) throw new SystoleError('invalid', 'no witness disk is configured (quorum.device.disk)');
   const ids = NodeIds.of(nodes);
   if (!ids.ok) throw new SystoleError('invalid', ids.error);
   let area: WitnessArea | undefined;

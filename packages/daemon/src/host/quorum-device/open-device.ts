@@ -1,11 +1,11 @@
-/** Opens the way to whichever quorum device is configured. */
+/** Opens the transport to the configured quorum device. */
 import type { Random } from '@systole/kernel';
 import { ArbiterTransport, type ArbiterTransportOptions } from './arbiter-transport.ts';
 import type { QuorumDeviceTransport, QuorumDeviceEvents } from './device-transport.ts';
 import { DiskWitnessTransport, type DiskWitnessTransportOptions } from './disk-transport.ts';
 import { HttpWitnessTransport, type HttpWitnessTransportOptions } from './http-transport.ts';
 
-/** Plain data, handed to the thread. */
+/** Plain data that is passed to the thread. */
 export type QuorumDeviceOptions =
   | ({ readonly kind: 'arbiter' } & ArbiterTransportOptions)
   | ({ readonly kind: 'disk' } & DiskWitnessTransportOptions)

@@ -1,4 +1,4 @@
-/** What the parts of the node have to be told of quorum, made from the node's file. */
+/** Converts the quorum section of the configuration file to the settings of the node and the messaging thread. */
 import { type DeviceSettings, quorumOptions, type TieBreaker } from '@systole/quorum';
 import type { DaemonConfiguration } from '../../configuration/configuration.ts';
 import { addressOf, arbiterPort } from '../../configuration/address.ts';
@@ -42,7 +42,7 @@ function deviceSettings(written: WrittenDevice): DeviceSettings {
   };
 }
 
-/** How messaging's thread reaches the quorum device, where the node's file names one. */
+/** The options with which the messaging thread reaches the quorum device, if one is configured. */
 export function quorumDeviceOptions(
   configuration: DaemonConfiguration,
   setup: MessagingSetup,

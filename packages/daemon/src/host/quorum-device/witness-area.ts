@@ -1,7 +1,7 @@
 /**
- * A witness's area on a shared disk, read and written past the page cache: what another machine wrote must be seen, and
- * what is written must be there when the call returns. Every call may hang for as long as a path to the disk does, so this
- * runs in a thread of its own.
+ * The witness area on a shared disk. It is accessed with direct I/O, so that other machines' writes are visible and
+ * this one's are durable on return. Any call can block for as long as the storage path hangs, so this runs in its own
+ * thread.
  */
 import {
   AREA_BYTES,
@@ -23,12 +23,14 @@ export class WitnessArea {
     this.#file = file;
   }
 
-  /** False: the file system knows no direct access, as on tmpfs. Then only processes of this machine see each other. */
+  /**
+   * False if the file system does not support direct I/O, as with tmpfs. Writes are then visible only on this machine.
+   */
   get isDirect(): boolean {
     return this.#file.isDirect;
   }
 
-  /** @throws where it cannot be opened, or is too small. */
+  /** @throws if the disk cannot be opened or is too small. */
   static open(path: string): WitnessArea {
     const file = DirectFile.open(path, AREA_BYTES);
     const bytes = file.fileBytes ?? Number.POSITIVE_INFINITY;
@@ -37,12 +39,12 @@ export class WitnessArea {
     throw new Error(`${path} has ${bytes} bytes; a witness needs ${AREA_OFFSET + AREA_BYTES}`);
   }
 
-  /** The header and all slots, as they are on the disk now. @throws Error if this is no witness. */
+  /** Reads the header and all slots. @throws Error if the disk has no witness area. */
   read(): { readonly header: WitnessHeader; readonly slots: readonly Uint8Array[] } {
     const area = this.#file.read(AREA_OFFSET, AREA_BYTES);
     const header = decodeHeader(area.slice(0, SLOT_BYTES));
     if (header === undefined)
-      throw new Error('there is no witness on this disk; "systoled --config FILE --make-witness" makes one');
+      throw new Error('there is no witness on this disk; create one with "systoled --config FILE --make-witness"');
     const slots = header.nodes.map((_, index) => {
       const at = slotOffset(index) - AREA_OFFSET;
       return area.slice(at, at + SLOT_BYTES);
@@ -55,16 +57,16 @@ export class WitnessArea {
   }
 
   /**
-   * Makes a witness, or gives the nodes that have none a slot behind the others. The slots that are in use stay.
-   * @throws Error where another cluster uses it, unless `isForced`; and in any case where slots for fencing reach into it.
+   * Creates the witness area, or appends slots for nodes that have none. Existing slots are kept. @throws Error if
+   * another cluster uses the disk, unless `isForced`, and always if fencing slots overlap the area.
    */
   make(wanted: WitnessHeader, isForced: boolean): WitnessHeader {
     const mailboxes = decodeMailboxHeader(this.#file.read(0, headerBytesMax));
-    // As sbd itself makes them on a disk with sectors of 4096 bytes: 2 MiB.
+    // On a disk with 4096-byte sectors, sbd's own layout takes 2 MiB and so overlaps.
     if (mailboxes.ok && slotsEnd(mailboxes.value) > AREA_OFFSET) {
       const { slots, sectorBytes } = mailboxes.value;
-      const what = `${slots} slots of two sectors of ${sectorBytes} bytes, which reach into the witness's place`;
-      const cure = 'zero its first sector with all daemons stopped and let "systole sbd device add" make them anew';
+      const what = `${slots} slots of two sectors of ${sectorBytes} bytes, which overlap the witness area`;
+      const cure = 'stop all daemons, zero its first sector, and recreate the slots with "systole sbd device add"';
       throw new Error(`this disk fences nodes with ${what}; use another disk, or ${cure}`);
     }
     const area = this.#file.read(AREA_OFFSET, AREA_BYTES);
@@ -72,11 +74,11 @@ export class WitnessArea {
     if (before !== undefined && before.cluster !== wanted.cluster && !isForced)
       throw new Error(`this disk is the witness of the cluster ${before.cluster}; --force takes it over`);
     if (before === undefined && area.some((byte) => byte !== 0) && !isForced)
-      throw new Error(`there is something on this disk, at ${AREA_OFFSET} bytes; --force overwrites it`);
+      throw new Error(`this disk contains data at offset ${AREA_OFFSET}; --force overwrites it`);
     const isSame = before?.cluster === wanted.cluster;
     const kept = isSame ? before.nodes : [];
     const header = { ...wanted, nodes: [...kept, ...wanted.nodes.filter((node) => !kept.includes(node))] };
-    if (header.nodes.length > SLOTS_MAX) throw new Error(`a witness has ${SLOTS_MAX} slots`);
+    if (header.nodes.length > SLOTS_MAX) throw new Error(`a witness has at most ${SLOTS_MAX} slots`);
     const empty = new Uint8Array(SLOT_BYTES);
     for (let index = kept.length; index < SLOTS_MAX; index += 1) this.writeSlot(index, empty);
     this.#file.write(AREA_OFFSET, encodeHeader(header));

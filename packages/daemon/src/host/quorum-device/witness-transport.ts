@@ -1,4 +1,4 @@
-/** What the ways to a witness have in common: the clock around `WitnessConnection`, and where its effects go. */
+/** The base class of the witness transports: the timer for `WitnessConnection` and the dispatch of its effects. */
 import type { ClusterKey, EngineStatus } from '@systole/messaging';
 import { type WitnessCore, WitnessConnection, type WitnessConnectionEffect } from '@systole/node';
 import { Alarm, systemClock } from '@systole/linux/system/clock';
@@ -15,7 +15,7 @@ export abstract class WitnessTransport<Request extends object, Answer> implement
     this.#events = events;
   }
 
-  /** Its answer goes to `answered`, however late it comes. */
+  /** Starts a request. The reply must be passed to `answered`, however late it is. */
   protected abstract ask(request: Request): void;
 
   protected answered(answer: Answer): void {
@@ -28,7 +28,7 @@ export abstract class WitnessTransport<Request extends object, Answer> implement
   }
 
   useKeys(_keys: readonly ClusterKey[]): void {
-    // a witness knows none
+    // Witnesses do not use the cluster keys.
   }
 
   close(): void {

@@ -1,6 +1,6 @@
 /**
- * The socket that Pacemaker's helper programs ask on a remote node (`packages/ra/helpers`). What they ask goes to the member
- * that holds the node, and is answered there.
+ * The socket that the Pacemaker-compatible programs (`packages/ra/helpers`) use on a remote node. Calls are forwarded
+ * to the member that holds the node.
  */
 import { chmodSync, existsSync, mkdirSync, unlinkSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
@@ -8,17 +8,18 @@ import type { Server as Listener } from 'node:net';
 import { dirname } from 'node:path';
 import { routes } from '@systole/api';
 
-/** What agents ask fits many times. Whole configurations are changed on members. */
+/** Far more than agents need. Whole configurations must be changed on a member. */
 const bodyBytesMax = 1024 * 1024;
-const tooLarge = 'e a call of more than 1 MiB is made on a member of the cluster, not on a remote node\nx 64\n';
+const tooLarge =
+  'e calls larger than 1 MiB are not supported on a remote node: run the command on a member of the cluster\nx 64\n';
 
-/** `ask`: the body of a call → the text of its answer, or undefined where nobody can be asked. */
+/** `ask` maps the body of a call to the text of its reply, or to undefined if no member is connected. */
 export async function serveAgents(path: string, ask: (body: string) => Promise<string | undefined>): Promise<Server> {
   const server = createServer((request, response) => {
     if (request.method !== 'POST' || request.url !== routes.agentCommand) {
       response
         .writeHead(404, { 'content-type': 'text/plain' })
-        .end('this is a remote node: ask a member of the cluster\n');
+        .end('this is a remote node: run the command on a member of the cluster\n');
       return;
     }
     const parts: Buffer[] = [];
@@ -42,10 +43,10 @@ export async function serveAgents(path: string, ask: (body: string) => Promise<s
   return server;
 }
 
-/** On a Unix socket for this user alone. */
+/** Listens on a Unix socket that only this user can access. */
 export async function listenOnPath(server: Listener, path: string): Promise<void> {
   mkdirSync(dirname(path), { recursive: true });
-  if (existsSync(path)) unlinkSync(path); // left by the run before
+  if (existsSync(path)) unlinkSync(path); // left by the previous run
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
     server.listen(path, resolve);

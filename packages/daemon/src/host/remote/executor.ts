@@ -1,4 +1,4 @@
-/** Runs the executor of a remote node: gives it what happens on this machine and its links, and does what it wants. */
+/** Hosts a remote node's executor: feeds it local and network events, and executes its effects. */
 import type { Socket } from 'node:net';
 import { type Instant, unreachable } from '@systole/kernel';
 import type { RemoteEffect, RemoteInput, RemoteNode, RemoteRecord } from '@systole/remote/remote-node';
@@ -30,7 +30,7 @@ export class Executor {
     this.#agents = new AgentHost(parts, (input) => this.give(input));
   }
 
-  /** Rejected when a rule that must hold does not. */
+  /** Starts the executor. Rejects if an invariant is violated. */
   run(): Promise<never> {
     const failed = new Promise<never>((_, reject) => {
       this.#failed = reject;
@@ -40,7 +40,7 @@ export class Executor {
     return failed;
   }
 
-  /** On behalf of an agent; undefined: no member can be asked now. */
+  /** Forwards an agent's call to the holder. Resolves to undefined if no member is connected. */
   ask(call: unknown): Promise<unknown> {
     this.#count += 1;
     const id = `ask${this.#count}`;
@@ -65,7 +65,10 @@ export class Executor {
     return this.#parts.clock.now();
   }
 
-  /** A member has connected. `intercept`: takes a message that is not for the node, and says whether it has. */
+  /**
+   * Accepts a member's connection. `intercept` may consume a message that is meant for the host, and returns whether it
+   * did.
+   */
   accept(socket: Socket, intercept?: (message: unknown) => boolean): void {
     this.#count += 1;
     const link = this.#count;
@@ -156,7 +159,7 @@ export class Executor {
       await this.#parts.save(record);
       this.give({ type: 'obeyedSaved', isOk: true });
     } catch (error) {
-      this.#parts.log.error({ event: 'record.failed', err: error }, 'could not keep whom this node obeys');
+      this.#parts.log.error({ event: 'record.failed', err: error }, "could not save this node's holder and term");
       this.give({ type: 'obeyedSaved', isOk: false });
     }
   }

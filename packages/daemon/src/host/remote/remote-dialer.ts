@@ -1,4 +1,4 @@
-/** A member's links to remote nodes, as its node asks for them. */
+/** Opens a member's links to remote nodes and executes the node's link effects. */
 import type { LookupFunction, Socket } from 'node:net';
 import { connect } from 'node:tls';
 import type { RemoteReach } from '@systole/api';
@@ -10,13 +10,13 @@ import { keyLines, primaryFirst } from '../../configuration/key-file.ts';
 import { connectToReplica, replicaProblem } from '../replica/replica-socket.ts';
 import { handshakeProblem, identityOf, readFrames, sendFrame, tlsOptions } from './remote-tls.ts';
 
-/** Who has not answered by then is no remote node, or is not there. */
+/** Timeout for the first reply on a new link. */
 const dialMs = 3000;
 
 interface Link {
   readonly socket: Socket;
   readonly node: string;
-  /** It has shown its key, and is told new ones. A replica has none. */
+  /** Whether the peer has authenticated with its key, and so is sent new keys. Bundle replicas have no key. */
   hasKey: boolean;
 }
 
@@ -31,10 +31,10 @@ export class RemoteDialer {
   readonly #links = new Map<number, Link>();
   #keys: readonly ClusterKey[];
   #looks = 0;
-  /** Which of the keys each node was reached with last: one that was away knows only an older one. */
+  /** The key that last worked for each node. A node that was offline during a rotation has only an older one. */
   readonly #keyOf = new Map<string, number>();
 
-  /** `cluster`: the name by which it is known on the wire. `replicaSockets`: the folder below which replicas listen. */
+  /** `cluster` is the cluster's wire name. `replicaSockets` is the directory that contains the replicas' sockets. */
   constructor(
     cluster: string,
     keys: readonly ClusterKey[],
@@ -49,7 +49,7 @@ export class RemoteDialer {
     this.#give = give;
   }
 
-  /** The cluster has other keys now. Nodes that are connected learn theirs at once. */
+  /** Switches to a new set of cluster keys, and sends connected nodes their derived keys immediately. */
   useKeys(keys: readonly ClusterKey[]): void {
     this.#keys = keys;
     for (const { socket, node, hasKey } of this.#links.values()) if (hasKey) this.#tellKeys(socket, node);
@@ -66,7 +66,7 @@ export class RemoteDialer {
     }
   }
 
-  /** Whether the node answers from here, and whom it obeys. Takes nothing. */
+  /** Checks whether the node responds and which member holds it, without taking it over. */
   async look({
     node,
     server,
@@ -111,7 +111,7 @@ export class RemoteDialer {
     socket.on('error', (error) => over(replicaProblem(error)));
   }
 
-  /** Tells what arrives on a link, and its end. @returns what ends it. */
+  /** Forwards a link's messages and its closure to the node. @returns A function that closes the link. */
   #follow(link: number, held: Link, where: string, give: Give): (reason: string, isRefused?: boolean) => void {
     const { socket } = held;
     this.#links.set(link, held);
@@ -138,7 +138,7 @@ export class RemoteDialer {
       port,
       lookup: this.#lookup,
       ...tlsOptions,
-      checkServerIdentity: () => undefined, // whoever has the key is the node
+      checkServerIdentity: () => undefined, // the pre-shared key authenticates the node
       pskCallback: () => ({ psk: secret, identity: identityOf(this.#cluster, node, id) }),
     });
     const held: Link = { socket, node, hasKey: false };
@@ -152,7 +152,7 @@ export class RemoteDialer {
     });
     socket.on('error', (error: NodeJS.ErrnoException) => {
       const isUnknown = /HANDSHAKE_FAILURE|DECRYPT_ERROR/.test(error.code ?? '');
-      // Another of the cluster's keys may be the one that the node has.
+      // The node may have another of the cluster's keys, so try the next one.
       const next = ordered[(ordered.indexOf(key) + 1) % ordered.length];
       if (isUnknown && next !== undefined) this.#keyOf.set(node, next.id);
       over(handshakeProblem(error, node, where, id), error.code === 'ECONNREFUSED');

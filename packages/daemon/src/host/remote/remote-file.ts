@@ -1,4 +1,7 @@
-/** The file of a remote node, `remote.yaml`: who it is, its key, and what becomes of its services when nobody is heard. */
+/**
+ * A remote node's configuration file, `remote.yaml`: its identity, its key, and what happens to its services when it
+ * loses contact.
+ */
 import { hostname } from 'node:os';
 import { remotePort } from '@systole/cib';
 import { formatDuration, type Result } from '@systole/kernel';
@@ -57,10 +60,10 @@ export interface RemoteSettings {
   readonly warnings?: readonly string[];
 }
 
-/** Less would stop services for a restart of a member's daemon. */
+/** A shorter time would stop services whenever a member's daemon restarts. */
 const lostAfterMinMs = 15_000;
 
-/** All that is wrong, with its lines. */
+/** Reads the file, and reports all problems with their line numbers. */
 export function readRemoteFile(path: string): Result<RemoteSettings, readonly string[]> {
   const read = loadSettings(remoteSchema, path);
   if (!read.ok) return read;

@@ -1,4 +1,4 @@
-/** Where a remote node hears members: a TCP port, for those who have its key. */
+/** The TCP port on which a remote node accepts connections from members that have its key. */
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import type { ClusterKey } from '@systole/messaging';
 import { keyLines, writeKeyRing } from '../../configuration/key-file.ts';
@@ -7,7 +7,7 @@ import type { Executor } from './executor.ts';
 import type { RemoteSettings } from './remote-file.ts';
 import { identityOf, tlsOptions } from './remote-tls.ts';
 
-/** `known`: the keys in its file. @throws where the port is taken. */
+/** `known` has the keys from the node's key file. @throws if the port is in use. */
 export async function listenForMembers(
   executor: Executor,
   { cluster, node, address, port, key: keyFile }: RemoteSettings,
@@ -15,16 +15,19 @@ export async function listenForMembers(
   log: Logger,
 ): Promise<Server> {
   let keys = known;
-  /** The cluster has changed its key, and this node's with it. Both count until a link with the new one has stood. */
+  /**
+   * Stores the keys sent after a cluster key rotation. Old and new are both accepted until the member withdraws the old
+   * one.
+   */
   const takeKeys = async (told: Keys['keys']): Promise<void> => {
     const next = told.map(({ id, primary, key }): ClusterKey => ({ id, primary, key: Buffer.from(key, 'hex') }));
     if (next.length === 0 || keyLines(next).join() === keyLines(keys).join()) return;
     try {
       await writeKeyRing(keyFile, { keys: next });
       keys = next;
-      log.info({ event: 'key.changed' }, 'this node has the new key of the cluster');
+      log.info({ event: 'key.changed' }, 'this node has received the new cluster key');
     } catch (error) {
-      log.error({ event: 'key.failed', err: error }, 'the new key could not be written: copy the file by hand');
+      log.error({ event: 'key.failed', err: error }, 'could not write the new key: copy the key file manually');
     }
   };
   const intercept = (message: unknown): boolean => {
@@ -38,7 +41,10 @@ export async function listenForMembers(
     executor.accept(socket, intercept),
   );
   server.on('tlsClientError', (error: NodeJS.ErrnoException, socket) => {
-    log.warn({ event: 'link.refused', from: socket.remoteAddress, code: error.code }, 'a handshake failed: other key?');
+    log.warn(
+      { event: 'link.refused', from: socket.remoteAddress, code: error.code },
+      'TLS handshake failed: the peer may have a different key',
+    );
   });
   server.maxConnections = 256;
   await new Promise<void>((resolve, reject) => {
@@ -53,7 +59,7 @@ interface Keys {
   readonly keys: readonly { readonly id: number; readonly primary: boolean; readonly key: string }[];
 }
 
-/** Told by a member's host, and not by its node, which knows no keys of others. */
+/** Recognizes a key update. The member's host sends it, because its node logic has no access to derived keys. */
 const isKeys = (message: unknown): message is Keys =>
   typeof message === 'object' &&
   message !== null &&

@@ -1,19 +1,19 @@
 /**
- * Links between members and remote nodes are TLS 1.3 with a key that both have, and messages in frames: four bytes of length,
- * then JSON. The exchange is ephemeral, so that what was recorded stays secret when a key is lost.
+ * Links between members and remote nodes use TLS 1.3 with a pre-shared key. Each message is a frame: a four-byte length
+ * followed by JSON. The key exchange is ephemeral, which gives forward secrecy.
  */
 import type { Socket } from 'node:net';
 
-/** Such keys are bound to SHA-256: with TLS_AES_256_GCM_SHA384 alone there is no handshake. */
+/** Pre-shared keys are bound to SHA-256, so the handshake fails if only TLS_AES_256_GCM_SHA384 is offered. */
 export const tlsOptions = {
   minVersion: 'TLSv1.3',
   ciphers: 'TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256',
 } as const;
 
-/** Whose key is meant, and which: `CLUSTER/NODE/KEY`. */
+/** The PSK identity: `CLUSTER/NODE/KEY`. */
 export const identityOf = (cluster: string, node: string, key: number): string => `${cluster}/${node}/${key}`;
 
-/** A node that runs a thousand resources tells of all of them in one frame. */
+/** Large enough for a node to report a thousand resources in one frame. */
 export const frameBytesMax = 16 * 1024 * 1024;
 
 export function sendFrame(socket: Pick<Socket, 'write'>, message: object): void {
@@ -23,7 +23,7 @@ export function sendFrame(socket: Pick<Socket, 'write'>, message: object): void 
   socket.write(Buffer.concat([head, body]));
 }
 
-/** Cuts what arrives into messages. `failed`: what comes is no frame, and the link is of no use any more. */
+/** Splits a stream into messages. `failed` is called on an invalid frame, after which the link is unusable. */
 export function readFrames(socket: Socket, read: (message: unknown) => void, failed: (reason: string) => void): void {
   let parts: Buffer[] = [];
   let size = 0;
@@ -41,7 +41,7 @@ export function readFrames(socket: Socket, read: (message: unknown) => void, fai
       if (isHead) {
         wanted = taken.readUInt32BE();
         if (wanted > frameBytesMax || wanted === 0) {
-          failed(`a frame of ${wanted} bytes`);
+          failed(`invalid frame length: ${wanted} bytes`);
           return;
         }
       } else {
@@ -50,7 +50,7 @@ export function readFrames(socket: Socket, read: (message: unknown) => void, fai
         try {
           message = JSON.parse(taken.toString('utf8'));
         } catch {
-          failed(`no JSON: ${JSON.stringify(taken.subarray(0, 80).toString('latin1'))}`);
+          failed(`invalid JSON: ${JSON.stringify(taken.subarray(0, 80).toString('latin1'))}`);
           return;
         }
         read(message);
@@ -60,13 +60,13 @@ export function readFrames(socket: Socket, read: (message: unknown) => void, fai
   });
 }
 
-/** What OpenSSL says of a handshake, in words that say what to do. */
+/** Translates a connection or TLS handshake error into a message for operators. */
 export function handshakeProblem(error: NodeJS.ErrnoException, node: string, where: string, key: number): string {
   const { code = '', message } = error;
   if (/DECRYPT_ERROR|BINDER/.test(code))
-    return `${node} has another key: systole remote key ${node}, then copy the file`;
+    return `${node} has a different key: run systole remote key ${node}, then copy the file to it`;
   if (/HANDSHAKE_FAILURE/.test(code)) return `${where} does not know ${node} of this cluster with key ${key}`;
-  if (/^ERR_SSL|EPROTO/.test(code)) return `${where} is no systole-remote`;
+  if (/^ERR_SSL|EPROTO/.test(code)) return `${where} is not a systole-remote service`;
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') return `no address for ${node}`;
   if (code === 'ECONNREFUSED') return 'connection refused';
   return message;

@@ -1,4 +1,4 @@
-/** Puts together the executor of a remote node or a replica, from what its last run has left, and runs it. */
+/** Assembles the executor of a remote node or bundle replica from its saved state, and runs it. */
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import type { Server } from 'node:net';
@@ -24,11 +24,11 @@ interface ExecutorSetup {
   readonly settings: Pick<RemoteSettings, 'node' | 'state' | 'run' | 'socket' | 'onLost' | 'lostAfterMs'>;
   readonly places: AgentPlaces;
   readonly log: Logger;
-  /** Lets members in. */
+  /** Starts accepting connections from members. */
   readonly listen: (executor: Executor) => Promise<Server>;
 }
 
-/** Fulfilled after SIGTERM or SIGINT; rejected when a rule that must hold does not. */
+/** Resolves after SIGTERM or SIGINT. Rejects if an invariant is violated. */
 export async function runExecutor({ settings, places, log, listen }: ExecutorSetup): Promise<void> {
   const store = await RecordStore.open(settings.state, (text) => log.error({ event: 'record.damaged' }, text));
   const previousRun = new PreviousRun(settings.run);
@@ -83,5 +83,5 @@ export async function runExecutor({ settings, places, log, listen }: ExecutorSet
   server.close();
   agents.close();
   executor.close();
-  log.info({ event: 'remote.stopped' }, 'the executor has stopped; services of this machine go on');
+  log.info({ event: 'remote.stopped' }, 'the executor has stopped; services on this machine keep running');
 }

@@ -1,7 +1,8 @@
 /**
- * Where a remote node records the member and the term that it obeys. A new holder waits for this, and the node is fenced if no
- * member can take it over in time. So the record is written to the run directory, which is in memory and survives a restart of
- * the executor, and a slow or failed state disk is waited for only briefly. It matters only after a reboot, when nothing runs.
+ * Stores a remote node's current holder and term. A new holder waits for this write, and the node is fenced if no
+ * member can take it over in time. The record is therefore written to the run directory, which is in memory and
+ * survives a restart of the executor, and a slow or failed state disk is awaited only briefly. The disk copy matters
+ * only after a reboot, when nothing is running.
  */
 import { rmSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -32,12 +33,12 @@ export class TermRecord {
     this.#copy = join(parts.run, 'term.json');
   }
 
-  /** Undefined: the node has never obeyed anybody, or an operator has removed the record. */
+  /** Returns undefined if the node has never had a holder, or if an operator has removed the record. */
   async load(hasBooted: boolean): Promise<RemoteRecord | undefined> {
     const { store, log } = this.#parts;
     const saved = await store.load(recordName);
     if (saved.type === 'damaged')
-      log.error({ event: 'record.damaged' }, `${saved.message}; whom this node obeyed is forgotten`);
+      log.error({ event: 'record.damaged' }, `${saved.message}; this node's last holder and term are lost`);
     if (saved.type !== 'present') return undefined;
     const newer = hasBooted ? undefined : await readFile(this.#copy, 'utf8').catch(() => undefined);
     return JSON.parse(newer ?? saved.content) as RemoteRecord;

@@ -1,4 +1,4 @@
-/** Where a replica of a bundle and its host find each other's files. `packages/daemon/container/init` knows the same places. */
+/** The paths that a bundle replica and its host share. `packages/daemon/container/init` uses the same ones. */
 import { join } from 'node:path';
 
 /** In the container: Node, the executor, our agents and helper programs. */
@@ -6,14 +6,14 @@ export const runtimeInside = '/usr/lib/systole-container';
 
 export const nodeInside = join(runtimeInside, 'node');
 
-/** In the container: the folder that it shares with its host. */
+/** In the container: the directory that it shares with its host. */
 export const sharedInside = '/run/systole';
 
-/** The same folder on the host. */
+/** The same directory on the host. */
 export const sharedFolder = (sockets: string, node: string): string => join(sockets, encodeURIComponent(node));
 
-/** In that folder: where the executor listens. */
+/** The executor's socket in that directory. */
 export const linkSocket = 'link.sock';
 
-/** In the container's environment: the name of its node. */
+/** The environment variable that holds the replica's node name. */
 export const nodeVariable = 'SYSTOLE_NODE_NAME';

@@ -1,7 +1,7 @@
 /**
- * What replicas of bundles get of their host, so that an image needs neither Node nor a fitting libc: Node with its libraries, and
- * this release's programs. It is a copy, made once for all containers of the host, whichever way Systole was installed. So an upgrade
- * changes nothing under a container that runs.
+ * The runtime that the host mounts into bundle replicas, so that an image needs neither Node nor a compatible libc. It
+ * contains Node, its libraries and this release's programs. It is a copy, shared by all containers on the host, so an
+ * upgrade does not change files under a running container.
  */
 import { createHash } from 'node:crypto';
 import {
@@ -22,19 +22,19 @@ import { basename, dirname, isAbsolute, join } from 'node:path';
 import process from 'node:process';
 import { bootId } from '@systole/linux/system/boot';
 
-/** Files and folders of the host, by their place in the runtime. */
+/** Maps paths in the runtime to their sources on the host. */
 type Sources = ReadonlyMap<string, string>;
 
 export interface Runtime {
   readonly folder: string;
-  /** What is mounted into it and not copied: the sources of a checkout. */
+  /** Paths that are mounted instead of copied, when running from a source checkout. */
   readonly mounted: Sources;
 }
 
-/** A runtime that no container uses is kept so long: its first may be about to start. */
+/** An unused runtime is kept this long, because its first container may be about to start. */
 const unusedMs = 10 * 60_000;
 
-/** `runtimes`: the folder for them. `packages`: that of the installed programs. */
+/** `runtimes` is the directory that holds the runtimes, and `packages` that of the installed programs. */
 export function provideRuntime(runtimes: string, packages: string): Runtime {
   const root = dirname(packages);
   const below = (places: readonly string[]): Sources =>
@@ -63,7 +63,7 @@ function nodeFiles(): Sources {
   ]);
 }
 
-/** Another one after an upgrade; and after a boot, since the copy is not flushed to the disk. */
+/** The name changes after an upgrade, and after a reboot, because the copy is not flushed to disk. */
 function nameFor(sources: Sources): string {
   const versions = [...sources.values()].map((path) => `${path} ${statSync(path).ctimeMs}`);
   return createHash('sha256')
@@ -72,7 +72,7 @@ function nameFor(sources: Sources): string {
     .slice(0, 16);
 }
 
-/** It is there whole or not at all. */
+/** Creates the runtime atomically. */
 function assemble(folder: string, copied: Sources, mounted: Sources): void {
   const draft = mkdtempSync(`${folder}.`);
   try {
@@ -83,7 +83,7 @@ function assemble(folder: string, copied: Sources, mounted: Sources): void {
     renameSync(draft, folder);
   } catch (error) {
     rmSync(draft, { recursive: true, force: true });
-    // Another replica has started at the same time.
+    // Another replica may have created it concurrently.
     if (!existsSync(folder)) throw error;
   }
 }
@@ -104,7 +104,7 @@ function mountsOf(pid: string): string {
   try {
     return readFileSync(`/proc/${pid}/mountinfo`, 'latin1');
   } catch (error) {
-    if (['ENOENT', 'ESRCH', 'EINVAL'].includes((error as NodeJS.ErrnoException).code ?? '')) return ''; // it has ended
+    if (['ENOENT', 'ESRCH', 'EINVAL'].includes((error as NodeJS.ErrnoException).code ?? '')) return ''; // the process has exited
     throw error;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Runs agents on this machine, for a member's node and for a remote node alike. The next run of the program is left notes about
- * them, and what resources consist of is watched.
+ * Runs agents on this machine, for members and remote nodes alike. Records them for the daemon's next run, and watches
+ * the processes, addresses and mounts of their resources.
  */
 import { type ProcessEnded, type ProcessGone, type StartProcess, stuckInWords, unreachable } from '@systole/kernel';
 import {
@@ -26,20 +26,20 @@ export interface AgentHostParts {
   readonly log: Logger;
   readonly previousRun: PreviousRun;
   readonly readSecrets: ReadSecrets;
-  /** The folder of the helper programs that agents call. */
+  /** The directory of the helper programs that agents call. */
   readonly helpers: string;
-  /** How agents are started. */
+  /** The launcher that starts agents. */
   readonly launch: Launch;
-  /** Undefined: not to be had here, and what runs is looked at now and then. */
+  /** Undefined if kernel events are unavailable, in which case resources are polled. */
   readonly kernelEvents: KernelEvents | undefined;
 }
 
-/** What is wanted beside the start of an agent. */
+/** The agent-related effects other than starting a process. */
 type AgentEffect =
   | Extract<LrmEffect, { readonly type: 'killProcess' | 'watchResource' | 'readSecrets' }>
   | { readonly type: 'saveResource'; readonly resource: string; readonly saved?: SavedResource };
 
-/** What is told of agents. */
+/** The agent-related inputs for the node. */
 export type AgentNews = ProcessEnded | ProcessGone | SecretsRead | Hint;
 
 export class AgentHost {
@@ -49,7 +49,7 @@ export class AgentHost {
   readonly #runner: ProcessRunner;
   readonly #watch: ResourceWatch;
 
-  /** `counters`: figures that somebody shows, and that are counted on here. */
+  /** `counters` is updated in place, for metrics. */
   constructor(
     parts: AgentHostParts,
     give: (news: AgentNews) => void,
@@ -64,7 +64,7 @@ export class AgentHost {
       give(result);
     };
     this.#runner = new ProcessRunner(ended, helpers, launch);
-    // One that only looks, and is over in a moment, would be over before the next run of this program.
+    // Record a monitor only once it has run for a while. A short one would be over before the daemon could restart.
     this.#runner.lasts = (id) => {
       if (isMonitor(id)) this.#noteProcess(id);
     };
@@ -85,7 +85,7 @@ export class AgentHost {
     });
   }
 
-  /** `mayOutliveUs`: the next run of this program has to know of it if this one dies. */
+  /** If `mayOutliveUs` is set, the process is recorded so that the next run finds it after a crash. */
   start(effect: StartProcess, mayOutliveUs: boolean): void {
     const program = withSecrets(effect, this.#parts.readSecrets);
     if (program.type === 'processEnded') {
@@ -110,7 +110,8 @@ export class AgentHost {
         break;
       case 'saveResource': {
         const { resource, saved } = effect;
-        // Without the record the next run knows only how the resource is configured then, not how it was started.
+        // Without this record, the next run knows only the resource's current configuration, not the one it was started
+        // with.
         this.#note({ resource }, () => previousRun.saveResource(resource, saved));
         break;
       }
@@ -140,16 +141,19 @@ export class AgentHost {
     this.#note({ process: id }, () => previousRun.processStuck(id, processes));
   }
 
-  /** Services go on where the run folder is full. */
+  /** Logs write errors and continues, so that a full run directory does not affect services. */
   #note(about: Readonly<Record<string, string>>, write: () => void): void {
     try {
       write();
     } catch (error) {
       this.#counters.savesFailed += 1;
-      this.#parts.log.error({ event: 'run.failed', ...about, err: error }, 'could not write to the run folder');
+      this.#parts.log.error({ event: 'run.failed', ...about, err: error }, 'could not write to the run directory');
     }
   }
 }
 
-/** Of a resource manager's programs those that change something. What only looks is noted when it has run for a while. */
+/**
+ * Whether a resource manager's process changes a resource. Read-only processes are recorded only after they have run
+ * for a while.
+ */
 export const changesResource = (processId: string): boolean => !readsDescription(processId) && !isMonitor(processId);

@@ -1,9 +1,8 @@
 /**
- * Watches what the resources that run here consist of, and tells the node when something of it ends: processes that their
- * agents have left behind or that the service manager runs for them, addresses, mounts. What follows from it is the local
- * resource manager's business.
+ * Watches the components of the resources that run here, and notifies the node when one disappears: processes started
+ * by their agents or by systemd, addresses, and mounts. The local resource manager decides what follows.
  *
- * The kernel says when to look. Without the optional package koffi it cannot, and everything is looked at twice a second.
+ * Kernel events trigger the checks. Without the optional package koffi, everything is polled twice a second.
  */
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -13,12 +12,12 @@ import { isOver, type ProcessStat, statOf } from '@systole/linux/processes/proce
 import type { ServiceManager } from './service-manager.ts';
 import { ThingWatch, type ThingWatchParts } from './thing-watch.ts';
 
-/** How often is looked without the kernel's word. */
+/** Polling interval without kernel events. */
 const lookEveryMs = 500;
 
 type WatchedProcess = ProcessStat & { readonly pid: number };
 
-/** After a search, for each process that it looked at: so searches never take more than a twentieth of a core. */
+/** Pause after a scan, per process scanned. This limits scanning to a twentieth of a core. */
 const restMsAProcess = 0.2;
 
 export interface ResourceWatchParts extends ThingWatchParts {
@@ -27,13 +26,13 @@ export interface ResourceWatchParts extends ThingWatchParts {
 
 export class ResourceWatch {
   readonly #parts: ResourceWatchParts;
-  /** Asked for, and processes not looked for yet. */
+  /** Resources whose processes have not been searched for yet. */
   #wanted = new Map<string, WatchResource & { readonly begin: number | undefined }>();
   #isSearching = false;
-  /** By process id and start. */
+  /** The watched processes, by pid and start time. */
   readonly #processes = new Map<string, { readonly resource: string; readonly process: WatchedProcess }>();
   readonly #things: ThingWatch;
-  /** Only where the kernel does not say when to look. */
+  /** Used only without kernel events. */
   #lookTimer: NodeJS.Timeout | undefined;
   #isClosed = false;
 
@@ -42,7 +41,7 @@ export class ResourceWatch {
     this.#things = new ThingWatch(parts);
   }
 
-  /** Never fails: what cannot be watched is monitored all the same. */
+  /** Starts watching a resource. Never fails, since the resource's monitor runs regardless. */
   watch(wanted: WatchResource): void {
     this.#things.watch(wanted);
     if (this.#parts.events === undefined) this.#lookTimer ??= setInterval(() => this.#lookAtAll(), lookEveryMs).unref();
@@ -57,9 +56,9 @@ export class ResourceWatch {
     this.#parts.events?.close();
   }
 
-  // -- processes ------------------------------------------------------------------------------
+  // ---- processes ----
 
-  /** One search serves all that have been asked for until it begins. */
+  /** Finds the processes of the pending resources. One scan serves all that are pending when it starts. */
   async #search(): Promise<void> {
     this.#isSearching = true;
     try {
@@ -76,7 +75,7 @@ export class ResourceWatch {
         await sleep(lookedAt * restMsAProcess, undefined, { ref: false });
       }
     } catch (error) {
-      this.#parts.problem(`what resources consist of cannot be found: ${String(error)}`);
+      this.#parts.problem(`cannot find the processes of resources: ${String(error)}`);
     } finally {
       this.#isSearching = false;
     }
@@ -91,7 +90,7 @@ export class ResourceWatch {
       this.#parts.tell(resource, `process ${one.name} (${one.pid}) ended`);
     };
     const { events } = this.#parts;
-    // It may have ended since it was found.
+    // The process may have exited since it was found.
     if (events !== undefined && (!events.onEnd(one.pid, ended) || statOf(one.pid)?.startTicks !== one.startTicks))
       ended();
   }

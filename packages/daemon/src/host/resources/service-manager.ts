@@ -1,4 +1,7 @@
-/** What systemd knows of a unit's processes: the services that it starts are its children, and have no mark of ours. */
+/**
+ * Asks systemd for a unit's main process. Services that systemd starts are its children and do not carry the daemon's
+ * mark.
+ */
 import { existsSync } from 'node:fs';
 import type { Launch } from '@systole/linux/processes/launch';
 import { ProcessRunner } from '@systole/linux/processes/process-runner';
@@ -22,7 +25,7 @@ export class ServiceManager {
     );
   }
 
-  /** Undefined: there is no systemd, or no such unit, or the unit has no main process. */
+  /** Returns undefined without systemd, or if the unit does not exist or has no main process. */
   async mainProcessOf(unit: string): Promise<(ProcessStat & { readonly pid: number }) | undefined> {
     const program = ['/usr/bin/systemctl', '/bin/systemctl'].find((path) => existsSync(path));
     if (program === undefined || !existsSync('/run/systemd/system')) return undefined;
@@ -38,7 +41,7 @@ export class ServiceManager {
       killAfterMs: 0,
       outputLimitBytes: 1024,
     });
-    // Where systemd does not answer, the agent will say so.
+    // If systemd does not respond, the agent will report that.
     const pid = Number(await answer);
     const stat = pid > 0 ? statOf(pid) : undefined;
     return stat === undefined ? undefined : { ...stat, pid };

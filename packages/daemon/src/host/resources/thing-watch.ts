@@ -1,23 +1,23 @@
-/** Watches the addresses and mounts that resources' parameters name, and tells when one that was there is gone. */
+/** Watches the addresses and mounts named in resource parameters, and reports when one disappears. */
 import type { WatchResource } from '@systole/lrm';
 import type { KernelEvents } from '@systole/linux/native/kernel-events';
 import { presentThings, type Thing, thingsNamed } from './things.ts';
 
-/** Changes may come in floods, on a machine with many containers: not more than one look in so long. */
+/** Minimum interval between checks. A machine with many containers can produce floods of changes. */
 const lookPauseMs = 50;
 
 export interface ThingWatchParts {
   readonly events: KernelEvents | undefined;
   readonly tell: (resource: string, what: string) => void;
-  /** Something cannot be watched. */
+  /** Reports that something cannot be watched. */
   readonly problem: (text: string) => void;
 }
 
 export class ThingWatch {
   readonly #parts: ThingWatchParts;
-  /** By resource: what its parameters name, and what of that was there at the last look. */
+  /** For each resource, its parameter values and the targets that were present at the last check. */
   readonly #resources = new Map<string, { readonly values: readonly string[]; readonly there: readonly Thing[] }>();
-  /** Of which something has been there: all others are no business of the cluster's. */
+  /** The kinds of target that some resource has used. Changes to other kinds are ignored. */
   readonly #kinds = new Set<Thing['kind']>();
   #lastLook = -Infinity;
   #timer: NodeJS.Timeout | undefined;
@@ -51,16 +51,19 @@ export class ThingWatch {
       if (kind === 'address') events?.onNetworkChange(changed);
       else events?.onMountChange(changed);
     } catch (error) {
-      problem(`a lost ${kind} is noticed at the next monitor only: ${String(error)}`);
+      problem(`a lost ${kind} will be noticed only by the next monitor: ${String(error)}`);
     }
   }
 
-  /** Undefined: the system does not tell, as when too many files are open. Then nothing is known to be gone. */
+  /**
+   * Returns undefined if the targets cannot be listed, for example with too many open files. Nothing is then reported
+   * as lost.
+   */
   #present(kinds: ReadonlySet<Thing['kind']>): readonly Thing[] | undefined {
     try {
       return presentThings(kinds);
     } catch (error) {
-      this.#parts.problem(`lost addresses and mounts are noticed at the next monitor only: ${String(error)}`);
+      this.#parts.problem(`lost addresses and mounts will be noticed only by the next monitor: ${String(error)}`);
       return undefined;
     }
   }

@@ -1,13 +1,13 @@
-/** Addresses and mounts that this machine has now, and which of them a resource's parameters name. */
+/** Lists this machine's addresses and mounts, and matches them against a resource's parameters. */
 import { readFileSync } from 'node:fs';
 import { isIPv6, SocketAddress } from 'node:net';
 import { networkInterfaces } from 'node:os';
 
 export interface Thing {
   readonly kind: 'address' | 'mount';
-  /** The address, or the folder. */
+  /** The address or mount point. */
   readonly name: string;
-  /** What is to be said when it is not there any more. */
+  /** The message to report when it disappears. */
   readonly loss: string;
 }
 
@@ -15,7 +15,7 @@ export function presentThings(kinds: ReadonlySet<Thing['kind']>): readonly Thing
   return [...(kinds.has('address') ? addresses() : []), ...(kinds.has('mount') ? mounts() : [])];
 }
 
-/** Of links that are up. */
+/** The addresses of interfaces that are up. */
 const addresses = (): readonly Thing[] =>
   Object.entries(networkInterfaces()).flatMap(([link, found = []]) =>
     found.map(({ address }) => ({
@@ -35,16 +35,16 @@ function mounts(): readonly Thing[] {
   });
 }
 
-/** A value may have a prefix length, an IPv6 address another spelling, and a folder a slash at its end. */
+/** Normalizes a parameter value, which may have a prefix length, a different IPv6 notation or a trailing slash. */
 const nameIn = (value: string): string => {
   if (value.startsWith('/')) return value.replace(/(?<=.)\/+$/, '');
   const address = value.replace(/\/\d+$/, '');
   return isIPv6(address) ? new SocketAddress({ address, family: 'ipv6' }).address : address;
 };
 
-/** Those that are there and that one of the values is. */
+/** The present targets that match one of the values. */
 export function thingsNamed(values: readonly string[], present: readonly Thing[]): readonly Thing[] {
   const named = new Set(values.map(nameIn));
-  // Several mounts may lie on one folder, and one address on several links.
+  // Deduplicate: a directory can have several mounts, and an address can be on several interfaces.
   return [...new Map(present.filter(({ name }) => named.has(name)).map((thing) => [thing.name, thing])).values()];
 }

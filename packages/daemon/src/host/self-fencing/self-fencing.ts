@@ -1,6 +1,6 @@
 /**
- * Self-fencing: the machine's watchdog, and the shared disks through which others can fence this node. Feeds the one for as long as
- * the node may live, and watches the others. `docs/how-to/fencing.md` says what an operator has to set up.
+ * Self-fencing. Feeds the machine's watchdog for as long as the node may keep running, and watches the shared disks
+ * through which others can fence it. `docs/how-to/fencing.md` describes the setup.
  */
 import process from 'node:process';
 import type { SelfFencingReport } from '@systole/api';
@@ -16,9 +16,12 @@ import { WatchdogFeeder, feedEveryMs, type WatchdogFeederParts } from '@systole/
 import type { Logger } from '@systole/linux/system/log';
 import { Watchdog } from './watchdog.ts';
 
-/** Where the driver does not tell: what most drivers begin with, and more than any operator would wait. */
+/**
+ * The assumed timeout if the driver does not report one: the default of most drivers, and longer than any operator
+ * would choose.
+ */
 const unknownCountdownS = 60;
-/** A note on the disks takes a look and a write; a disk that hangs must not hold up the daemon's end. */
+/** Timeout for writing a note to the disks, so that a hung disk does not block shutdown. */
 const noteWithinMs = 3000;
 
 interface SelfFencingSettings {
@@ -27,16 +30,16 @@ interface SelfFencingSettings {
   readonly watchdogS?: number;
   readonly disks?: DiskSettings;
   readonly hasBooted: boolean;
-  /** Keeps which disks bear a note of this node. */
+  /** Stores the record of which disks carry a note of this node. */
   readonly store: NoteStore;
-  /** Absent: the machine's own. */
+  /** Default: the real watchdog device. */
   readonly openWatchdog?: (path: string, wantedS?: number) => Promise<Pick<Watchdog, 'countdownS' | 'feed' | 'disarm'>>;
-  /** The file that resets the machine when it is written (sysrq); absent: the kernel's. */
+  /** The sysrq file that resets the machine when written. Default: the kernel's. */
   readonly trigger?: string;
   readonly log: Logger;
-  /** Leave the cluster in order: a message on a disk says so. */
+  /** Leaves the cluster gracefully, as requested by a message on a disk. */
   readonly leave: (reason: string) => void;
-  /** Stop without leaving: this machine is to go down. */
+  /** Stops without leaving, because this machine is about to be reset. */
   readonly fail: (reason: string) => void;
 }
 
@@ -58,7 +61,7 @@ export class SelfFencing {
     this.#disks = disks;
   }
 
-  /** Looks at the disks. @throws SystoleError if a message there keeps this node from starting. */
+  /** Reads the disks. @throws SystoleError if a message there prevents this node from starting. */
   static async prepare(settings: SelfFencingSettings): Promise<SelfFencing> {
     const { disks, node, hasBooted, log, trigger = sysrqTrigger } = settings;
     const notes = await WatchdogNotes.load(settings.store);
@@ -81,17 +84,17 @@ export class SelfFencing {
       {
         problem: (disk, text) => log.error({ event: 'disk.failed', disk }, `${disk}: ${text}`),
         ready: (disk, uuid) => {
-          // Seen late: at the start it could not be read.
+          // A disk that was unreadable at startup may turn out to have been replaced.
           const other = exchanged(inherited, disk, uuid);
           if (other !== undefined) settings.leave(other);
         },
         remark: (disk, text) => log.info({ event: 'disk.message', disk }, `${disk}: ${text}`),
-        leave: (from) => settings.leave(`${from} asked for it by a message on a shared disk`),
+        leave: (from) => settings.leave(`${from} requested it with a message on a shared disk`),
         dying: (reason) => {
           later.resetReason = reason;
           if (later.self !== undefined) later.self.#dying(reason);
         },
-        died: (error) => settings.fail(`a thread that watches a disk has died: ${error.message}`),
+        died: (error) => settings.fail(`a disk watcher thread has died: ${error.message}`),
       },
     );
     const self = new SelfFencing(settings, notes, watch);
@@ -114,8 +117,8 @@ export class SelfFencing {
   }
 
   /**
-   * Arms the watchdog; from here on it is fed for as long as the node may live.
-   * @throws SystoleError if a disk says more of this node than is true, and that cannot be changed.
+   * Arms the watchdog and starts feeding it. @throws SystoleError if a disk has a note that this node cannot honour and
+   * cannot replace.
    */
   async begin(node: WatchdogFeederParts['node'], isQuorumHeldNow: () => boolean): Promise<void> {
     const { watchdog: path, watchdogS, disks, log } = this.#settings;
@@ -124,7 +127,7 @@ export class SelfFencing {
       const watchdog = await this.#openWatchdog(path, wantedS);
       this.#watchdog = watchdog;
       const countdown =
-        watchdog.countdownS === undefined ? 'its driver does not tell when' : `${watchdog.countdownS} s`;
+        watchdog.countdownS === undefined ? 'its driver does not report the timeout' : `${watchdog.countdownS} s`;
       log.info({ event: 'watchdog.armed', device: path }, `the watchdog is armed: ${countdown}`);
     }
     const countdownS = this.#watchdog?.countdownS ?? wantedS ?? unknownCountdownS;
@@ -136,7 +139,7 @@ export class SelfFencing {
       isQuorumHeldNow,
       nowMs: monotonicMs,
       die: (reason) => {
-        log.fatal({ event: 'node.reset' }, `${reason}: this machine goes down`);
+        log.fatal({ event: 'node.reset' }, `${reason}: this machine is going down`);
         const problem = resetMachine(disks?.timeoutAction ?? 'reset', this.#settings.trigger);
         this.#dying(problem === undefined ? reason : `${reason}; ${problem}`);
       },
@@ -146,14 +149,15 @@ export class SelfFencing {
       this.#feeding = setInterval(() => this.#feeder?.feedIfAllowed(), feedEveryMs);
     if (this.#resetReason !== undefined) this.#feeder.withhold();
     if (this.#disks === undefined) return;
-    // A look that began just before the message counts for so long; then nothing feeds, and the countdown runs out.
+    // A read that began just before a message was written counts for `reachS`. Then feeding stops and the watchdog
+    // timeout runs.
     const deathS = this.#disks.reachS + countdownS;
     const note = { isArmed: this.#watchdog?.countdownS !== undefined, deathS };
-    // Until it is noted, messages prove nothing; the node may join meanwhile.
+    // The node may join before the note is written, because until then messages do not count as fencing.
     void this.#note(this.#disks, note);
     const problem = (await this.#untrue(this.#disks, note)) ?? this.#resetReason;
     if (problem === undefined) return;
-    // After a boot nothing has run here yet, so that this machine need not go down for it.
+    // After a reboot nothing has run here yet, so the watchdog can be disarmed instead of resetting the machine.
     this.#stopFeeding(this.#settings.hasBooted && this.#resetReason === undefined);
     await this.#disks.close();
     throw new SystoleError('refused', problem);
@@ -167,19 +171,26 @@ export class SelfFencing {
     return openWatchdog === undefined ? Watchdog.open(path, wantedS) : openWatchdog(path, wantedS);
   }
 
-  /** Tells those who write messages whether this node has a watchdog. */
+  /** Notes on the disks whether this node has a watchdog, for peers that write messages. */
   async #note(disks: DiskWatch, note: WatcherNote): Promise<void> {
     const { log } = this.#settings;
     const isNoted = await disks.note(note, noteWithinMs);
     if (!note.isArmed) {
-      const text = 'no watchdog, or one whose countdown is unknown: messages on the disks prove nothing of this node';
+      const text =
+        "no watchdog, or one with an unknown timeout: messages on the disks cannot confirm this node's fencing";
       log.warn({ event: 'disk.unarmed' }, text);
     } else if (!isNoted) {
-      log.warn({ event: 'disk.unnoted' }, 'too few disks could be written: messages on them prove nothing yet');
+      log.warn(
+        { event: 'disk.unnoted' },
+        "too few disks could be written: messages on them cannot confirm this node's fencing yet",
+      );
     }
   }
 
-  /** Notes of the previous run that are not true of this one must be gone from the disks before the node joins. */
+  /**
+   * Checks that the previous run's notes which this run cannot honour have been replaced. The node must not join before
+   * that.
+   */
   async #untrue(disks: DiskWatch, note: WatcherNote): Promise<string | undefined> {
     const untrue = this.#inherited.filter(({ deathS }) => !note.isArmed || note.deathS > deathS);
     const left = await disks.unnoted(
@@ -189,8 +200,8 @@ export class SelfFencing {
     const [disk] = left;
     if (disk !== undefined) {
       return (
-        `${left.join(' and ')} may still say that a watchdog resets this node in time, written by its previous run; that is no ` +
-        `longer so, and cannot be replaced. ${remedyFor(disk)}; or give the node back its watchdog`
+        `${left.join(' and ')} may still say that a watchdog resets this node in time, as noted by its previous run; that is no ` +
+        `longer true, and the note cannot be replaced. ${remedyFor(disk)}; or restore the node's watchdog`
       );
     }
     return this.#exchanged();
@@ -218,11 +229,14 @@ export class SelfFencing {
     };
   }
 
-  /** First the disks are told that this node has no watchdog, then it is disarmed: peers could rely on it in between. */
+  /**
+   * Revokes the notes on the disks before disarming the watchdog. In the other order, peers could rely on a disarmed
+   * watchdog.
+   */
   async end(hasLeftInOrder: boolean): Promise<void> {
     if (hasLeftInOrder && this.#disks !== undefined) {
       await this.#disks.note({ isArmed: false, deathS: 0 }, noteWithinMs);
-      // One that cannot be written now keeps its note, and the next start will ask for it.
+      // A disk that cannot be written now keeps its note, which the next start must deal with.
       const left = await this.#disks.unnoted(
         this.#notes.notes.map(({ disk }) => disk),
         noteWithinMs,
@@ -237,21 +251,23 @@ export class SelfFencing {
   }
 }
 
-/** Why this node must not run, where another disk is now at the path of one that holds its note. */
+/**
+ * Explains why this node must not run if a disk that carries its note has been replaced by another at the same path.
+ */
 function exchanged(inherited: readonly WatchdogNote[], disk: string, uuid: string): string | undefined {
   if (!inherited.some((left) => left.disk === disk && left.uuid !== uuid)) return undefined;
   return (
-    `another disk stands at ${disk} than the one on which the previous run of this node noted its watchdog, or it was made ` +
-    `anew; a reset message on the old one would count, and this node would not read it. ${remedyFor('the old one')}`
+    `the disk at ${disk} is not the one on which the previous run of this node noted its watchdog, or it was ` +
+    `reinitialized; a reset message on the old one would count as fencing, but this node would not read it. ${remedyFor('the old one')}`
   );
 }
 
-/** Peers fence this node, and will take its silence for its reset. */
+/** Resets the machine, because peers are fencing this node and will assume that it has reset. */
 export function resetSelf(reason: string, log: Logger): void {
   log.fatal({ event: 'node.reset' }, `resetting this machine: ${reason}`);
   const problem = resetMachine('reset');
   if (problem !== undefined) {
-    log.fatal({ event: 'node.reset' }, `${problem}; the watchdog must do it`);
+    log.fatal({ event: 'node.reset' }, `${problem}; waiting for the watchdog to reset the machine`);
   }
-  process.exit(70); // the watchdog is fed no more, and resets the machine
+  process.exit(70); // the watchdog is no longer fed and will reset the machine
 }

@@ -1,20 +1,20 @@
 /**
- * The machine's watchdog: while it is open it must be fed, else the machine resets. So a node whose daemon hangs, or has
- * lost quorum and cannot stop its services, goes down by itself, within a time that its peers know.
+ * The machine's watchdog device. While it is open it must be fed, or the machine resets. A node whose daemon hangs, or
+ * that has lost quorum and cannot stop its services, therefore resets itself within a time that its peers know.
  *
- * Reads of its countdown and setting it take ioctl, hence the optional package koffi, or sysfs. Without both the countdown
- * stays the driver's and is not known here: then nothing that relies on it is promised.
+ * Reading and setting the timeout requires ioctl (through the optional package koffi) or sysfs. Without either, the
+ * driver's timeout applies but is unknown here, so no promise that depends on it is made.
  */
 import { closeSync, constants, fstatSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { watchdogControl } from '@systole/linux/native/watchdog-control';
 import { deviceNumber } from '@systole/linux/system/device-number';
 
-/** `/dev/watchdog` is the first watchdog under a number of its own, without attributes. */
+/** `/dev/watchdog` is an alias for the first watchdog, with its own device number and no sysfs attributes. */
 const [legacyMajor, legacyMinor] = [10, 130];
 
 export class Watchdog {
   readonly path: string;
-  /** Seconds from the last feeding to the reset, if they are known. */
+  /** The timeout in seconds, if known. */
   readonly countdownS: number | undefined;
   readonly #file: number;
 
@@ -25,14 +25,14 @@ export class Watchdog {
   }
 
   /**
-   * From here on the machine resets unless `feed` is called in time. The countdown is set to `wantedS` where that is
-   * possible; drivers round. @throws if the device cannot be opened.
+   * Opens and thereby arms the watchdog. The timeout is set to `wantedS` if possible; drivers may round it. @throws if
+   * the device cannot be opened.
    */
   static async open(path: string, wantedS?: number): Promise<Watchdog> {
     const { calls: control } = await watchdogControl();
     const file = openSync(path, constants.O_WRONLY);
     if (wantedS !== undefined) control?.setCountdown(file, wantedS);
-    // One that stops with the daemon does not reset a node whose daemon has died: nothing may rely on it.
+    // A watchdog that stops on close does not reset a node whose daemon has died, so nothing may rely on it.
     if (control?.stopsWhenClosed(file) === true) return new Watchdog(path, file, undefined);
     return new Watchdog(path, file, control?.countdownS(file) ?? countdownInSysfs(file));
   }
@@ -41,7 +41,7 @@ export class Watchdog {
     writeSync(this.#file, '.');
   }
 
-  /** Stops the countdown, for a daemon that leaves in order. Drivers built with `nowayout` go on all the same. */
+  /** Stops the watchdog for a graceful shutdown. Drivers built with `nowayout` keep running regardless. */
   disarm(): void {
     writeSync(this.#file, 'V');
     closeSync(this.#file);
@@ -53,7 +53,7 @@ function countdownInSysfs(file: number): number | undefined {
     const text = readFileSync(`${folderOf(deviceNumber(fstatSync(file, { bigint: true }).rdev))}/timeout`, 'utf8');
     return Number(text) > 0 ? Number(text) : undefined;
   } catch {
-    return undefined; // a kernel without it
+    return undefined; // the kernel does not expose it
   }
 }
 

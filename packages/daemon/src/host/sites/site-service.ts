@@ -1,6 +1,6 @@
 /**
- * The tickets of this site: hears and asks the other sites and the arbiters, and writes what comes of it into the CIB. All nodes of
- * a site are heard by all; only its DC acts, and only while it holds quorum.
+ * Manages this site's tickets: exchanges messages with the other sites and the arbiters, and writes the results to the
+ * CIB. Messages go to all nodes of a site, but only its DC acts, and only while it has quorum.
  */
 import { createSocket, type Socket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
@@ -27,7 +27,7 @@ interface SiteServiceOptions {
   readonly random: Random;
   readonly timeZone: string;
   readonly request: (request: NodeRequest) => Promise<Answer>;
-  /** Messaging's own word, at this moment. */
+  /** Checks quorum directly with the messaging thread. */
   readonly isQuorumHeldNow: () => boolean;
   readonly record: (
     level: 'warn' | 'info',
@@ -37,7 +37,7 @@ interface SiteServiceOptions {
   ) => void;
 }
 
-/** Questions of one DC are numbered within this, and a later DC's are all higher: it leads a later view. */
+/** The range of request numbers per view. A later DC has a later view, so its numbers are always higher. */
 const numbersPerView = 1_000_000;
 const attemptsMax = 5;
 const pinPatienceMs = 5000;
@@ -51,7 +51,7 @@ export class SiteService {
   readonly #heardAt = new Map<string, number>();
   #tickets: { readonly view: number; readonly machine: SiteTickets } | undefined;
   #read: { readonly cib: Cib; readonly isSettled: boolean; readonly tickets: readonly SiteTicket[] } | undefined;
-  /** What was looked at last: nothing is done while it is the same. */
+  /** The state at the last check. Nothing is done while it is unchanged. */
   #seen: readonly unknown[] = [];
 
   private constructor(parts: SiteServiceOptions) {
@@ -66,7 +66,7 @@ export class SiteService {
     });
   }
 
-  /** @throws Error where the port is taken. */
+  /** @throws Error if the port is in use. */
   static async open(parts: SiteServiceOptions): Promise<SiteService> {
     const service = new SiteService(parts);
     for (const socket of service.#sockets) {
@@ -74,7 +74,7 @@ export class SiteService {
         socket.once('error', reject);
         socket.bind(parts.settings.port, () => {
           socket.off('error', reject);
-          socket.on('error', () => undefined); // a site out of reach: it is asked again
+          socket.on('error', () => undefined); // requests to an unreachable site are repeated
           resolve();
         });
       });
@@ -87,7 +87,7 @@ export class SiteService {
     for (const socket of this.#sockets) socket.close();
   }
 
-  /** After every turn of the daemon. */
+  /** Call after every turn of the daemon. */
   look(): void {
     const { node } = this.#parts;
     const { configuration, status } = node.cib;
@@ -187,7 +187,7 @@ export class SiteService {
     for (const { host, port } of this.#parts.settings.voters[to] ?? []) {
       const socket = this.#sockets.find((one) => (one.address().family === 'IPv6') === isIPv6(host));
       const address = knownAddress(host, familyOf(host));
-      if (address !== undefined) socket?.send(this.#channel.seal(message), port, address, () => undefined); // asked again a second later
+      if (address !== undefined) socket?.send(this.#channel.seal(message), port, address, () => undefined); // repeated a second later
     }
   }
 
@@ -211,12 +211,17 @@ export class SiteService {
       record('info', 'ticket.granted', `this site has the ticket ${ticket}`, { ticket });
     if (isDone && change.isGranted === false) {
       const why = typeof change.note === 'string' ? `: ${change.note}` : '';
-      record('warn', 'ticket.lost', `this site does not have the ticket ${ticket} any more${why}`, { ticket });
+      record('warn', 'ticket.lost', `this site no longer has the ticket ${ticket}${why}`, { ticket });
     }
     if (isDone && change.isPinned === true)
-      record('info', 'ticket.pinned', `ticket ${ticket} is pinned: no other site takes it, even if its lease ends`, {
-        ticket,
-      });
+      record(
+        'info',
+        'ticket.pinned',
+        `ticket ${ticket} is pinned: no other site will take it, even if its lease expires`,
+        {
+          ticket,
+        },
+      );
     if (isDone && change.isPinned === false)
       record('info', 'ticket.released', `ticket ${ticket} is no longer pinned to this site`, { ticket });
     if (this.#tickets?.machine === machine) this.#give({ type: 'changed', number, isDone });

@@ -1,14 +1,14 @@
 /**
- * Sealed datagrams about tickets, between any of the machines that have the sites' key. Each remote socket has a channel of its own for
- * what it sends: runs of daemons come and go, and none may be mistaken for a replay of another.
+ * Encrypted datagrams about tickets, between any machines that have the site key. Each remote socket gets its own
+ * receive channel, so that one daemon run is never mistaken for a replay of another.
  */
 import type { Random } from '@systole/kernel';
 import { ArbiterChannel, arbiterId, type ClusterKey, cryptoSeal } from '@systole/messaging';
 import { decodeTicketMessage, encodeTicketMessage, type TicketMessage } from '@systole/quorum';
 
-/** All that have the key are one group, whatever their clusters are called. */
+/** All holders of the key form one group, regardless of their cluster names. */
 const groupName = 'systole-sites';
-/** Seven voters of 32 nodes each fit; the one that was heard longest ago is forgotten first. */
+/** Enough for seven voters of 32 nodes each. The least recently heard is evicted. */
 const remotesMax = 256;
 
 export class TicketChannel {
@@ -34,7 +34,10 @@ export class TicketChannel {
     return this.#own.seal(encodeTicketMessage(message));
   }
 
-  /** `foreign`: of another group, or of a cluster that asks its arbiter. */
+  /**
+   * Decrypts a datagram, or returns why it was rejected. `foreign` means that it is not ticket traffic, for example a
+   * cluster's report to its arbiter.
+   */
   open(datagram: Uint8Array, from: { readonly address: string; readonly port: number }): TicketMessage | string {
     const remote = `${from.address} ${from.port}`;
     const channel = this.#remotes.get(remote) ?? this.#channel();

@@ -1,4 +1,4 @@
-/** An arbiter's vote about tickets: keeps each new loan on its disk before it tells of it. */
+/** An arbiter's vote on tickets. Saves each new lease to disk before announcing it. */
 import type { Random } from '@systole/kernel';
 import type { ClusterKey } from '@systole/messaging';
 import { type TicketLoan, TicketVoter } from '@systole/quorum';
@@ -12,7 +12,7 @@ interface Address {
 }
 
 interface VoterServiceOptions {
-  /** As the sites call it. */
+  /** This arbiter's name in the sites' configuration. */
   readonly name: string;
   readonly keys: readonly ClusterKey[];
   readonly store: RecordStore;
@@ -28,7 +28,7 @@ export class VoterService {
   readonly #parts: VoterServiceOptions;
   readonly #channel: TicketChannel;
   readonly #voter: TicketVoter;
-  /** One record has all tickets: one is written after the other. */
+  /** Serializes writes, because all tickets share one record. */
   #turn: Promise<void> = Promise.resolve();
 
   private constructor(parts: VoterServiceOptions, saved: readonly TicketLoan[]) {
@@ -37,17 +37,17 @@ export class VoterService {
     this.#voter = new TicketVoter(parts.name, saved, parts.clock.now());
   }
 
-  /** @throws Error if the record of what is lent is damaged: to forget it could lend a ticket twice. */
+  /** @throws Error if the record of leases is damaged, because forgetting one could grant a ticket twice. */
   static async open(parts: VoterServiceOptions): Promise<VoterService> {
     const loaded = await parts.store.load(record);
     if (loaded.type === 'damaged') {
-      throw new Error(`${loaded.message}; wait until every ticket's time is over, then remove both`);
+      throw new Error(`${loaded.message}; wait until all ticket leases have expired, then remove both files`);
     }
     const saved = loaded.type === 'present' ? (JSON.parse(loaded.content) as readonly TicketLoan[]) : [];
     return new VoterService(parts, saved);
   }
 
-  /** Takes any datagram; answers whether it was for this vote. */
+  /** Handles a datagram. Returns false if it is not about tickets. */
   received(datagram: Uint8Array, from: Address): boolean {
     const message = this.#channel.open(datagram, from);
     if (typeof message === 'string') return message !== 'foreign';
@@ -74,14 +74,14 @@ export class VoterService {
       await store.save(record, JSON.stringify([...others, loan]));
     } catch (error) {
       this.#voter.drop(ticket);
-      log('ticket.notSaved', `cannot keep what becomes of the ticket ${ticket}: ${String(error)}`, fields);
+      log('ticket.notSaved', `cannot save the lease of ticket ${ticket}: ${String(error)}`, fields);
       return;
     }
     this.#voter.keep(loan, clock.now(), number);
     const what =
       state === 'lent'
-        ? `is ${loan.pin === undefined ? 'lent' : 'pinned'} to ${site}`
-        : `was given back by ${site}${to === undefined ? '' : `, for ${to}`}`;
+        ? `is ${loan.pin === undefined ? 'leased' : 'pinned'} to ${site}`
+        : `was released by ${site}${to === undefined ? '' : `, for ${to}`}`;
     log('ticket.lent', `the ticket ${ticket} ${what}`, fields);
     answer();
   }

@@ -1,6 +1,6 @@
 /**
- * The record of the CIB as it stands on the disk. With remote nodes the entries have another name there: the first release does
- * not look at the format, and must not start on it (`node/src/routing/remote-nodes-requirement.ts`).
+ * Serializes the CIB record. With remote nodes, `entries` is stored under a different name: the first release does not
+ * check the format, and this makes it refuse the record (`node/src/routing/remote-nodes-requirement.ts`).
  */
 import { bundlesCibFormat, cibFormat, type CibRecord } from '@systole/node';
 import { refuseLater } from './format.ts';
@@ -11,7 +11,7 @@ export function writeCib(record: CibRecord): string {
   return JSON.stringify({ ...rest, notDelivered: entries });
 }
 
-/** Undefined: it is not what this program writes. @throws SystoleError if a later release has written it. */
+/** Returns undefined if the text is not a CIB record. @throws SystoleError if a later release wrote it. */
 export function readCib(text: string): CibRecord | undefined {
   const { notDelivered, ...rest } = JSON.parse(text) as Partial<CibRecord> & { notDelivered?: CibRecord['entries'] };
   refuseLater(rest.format, bundlesCibFormat, 'the CIB on disk');

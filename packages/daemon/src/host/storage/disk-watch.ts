@@ -8,10 +8,10 @@ import { type DiskProbe, DiskVerdict } from '@systole/node';
 import { systemClock } from '@systole/linux/system/clock';
 import { errorText } from '@systole/linux/system/error-text';
 
-/** Beside what the records take now: a configuration may grow, and the journal writes as well. */
+/** Free space required beyond the current records, for a growing configuration and the journal. */
 const spareBytes = 256 * 1024;
 
-/** Whether the next CIB would fit: all its copies are written aside while the old ones still exist. */
+/** Whether the next CIB would fit. All its copies are written as temporary files while the old ones still exist. */
 async function hasRoom(folder: string): Promise<boolean> {
   const { bsize, bfree, bavail } = await statfs(folder);
   let needed = spareBytes;
@@ -49,9 +49,9 @@ export async function probeDisk(folder: string): Promise<DiskProbe> {
 
 interface DiskWatchParts {
   readonly folder: string;
-  /** What the last attempt to save a record failed with; undefined once one has succeeded. */
+  /** The error of the last attempt to save a record, or undefined if it succeeded. */
   readonly saveProblem: () => string | undefined;
-  /** Absent: `probeDisk`. */
+  /** Default: `probeDisk`. */
   readonly probe?: (folder: string) => Promise<DiskProbe>;
 }
 
@@ -76,7 +76,7 @@ export class DiskWatch {
     return Math.max(this.#lastFlushMs, systemClock.now() - (this.#probingSince ?? Infinity));
   }
 
-  /** Starts a probe, unless the previous one is still running. Fulfilled when `health` is up to date. */
+  /** Starts a probe, unless the previous one is still running. Resolves once `health` is up to date. */
   async check(): Promise<void> {
     const { folder, saveProblem, probe = probeDisk } = this.#parts;
     if (this.#probingSince !== undefined)

@@ -1,12 +1,12 @@
 /**
- * What happened, for the timeline and for clients that listen: the newest in memory, the rest in the journal on disk.
- * Numbers grow by one and never start again.
+ * The node's events, for the timeline and for subscribers. The newest are in memory, and the rest in the journal on
+ * disk. Event numbers increase by one and continue across restarts.
  */
 import type { EventRow } from '@systole/api';
 import { printable } from '@systole/kernel';
 import type { Journal } from './journal.ts';
 
-/** So many events are kept in memory. */
+/** Number of events kept in memory. */
 const eventsMax = 5000;
 
 export class EventLog {
@@ -15,14 +15,14 @@ export class EventLog {
   readonly #journal: Journal | undefined;
   readonly #listeners = new Set<(row: EventRow) => void>();
 
-  /** Without a journal what is older than this process is unknown. */
+  /** Without a journal, only this process's events are available. */
   constructor(journal?: Journal, earlier: readonly EventRow[] = []) {
     this.#journal = journal;
     this.#rows = [...earlier];
     this.#next = (earlier.at(-1)?.number ?? 0) + 1;
   }
 
-  /** Goes on where the previous run of this daemon ended. */
+  /** Continues the log of the daemon's previous run. */
   static async open(journal: Journal): Promise<EventLog> {
     return new EventLog(journal, await journal.read(0, eventsMax));
   }
@@ -32,18 +32,18 @@ export class EventLog {
     this.#next += 1;
     this.#rows.push(numbered);
     this.#journal?.append(numbered);
-    // Cut in large steps, so that each event does not move all others.
+    // Trim in large steps, so that the array is not copied for every event.
     if (this.#rows.length > 2 * eventsMax) this.#rows = this.#rows.slice(-eventsMax);
     for (const listener of this.#listeners) listener(numbered);
   }
 
-  /** From number `since` on, oldest first. */
+  /** The events from number `since` on, oldest first. */
   from(since: number): readonly EventRow[] {
     const first = this.#rows.findIndex(({ number }) => number >= since);
     return first < 0 ? [] : this.#rows.slice(Math.max(first, this.#rows.length - eventsMax));
   }
 
-  /** Since a time (milliseconds since 1970), as far back as the journal goes; the newest `max`. */
+  /** The newest `max` events since a time in milliseconds since the Unix epoch, as far back as the journal reaches. */
   async since(time: number, max: number): Promise<readonly EventRow[]> {
     const [oldest] = this.#rows;
     const isInMemory = oldest === undefined || oldest.number === 1 || oldest.at < time;
@@ -51,7 +51,7 @@ export class EventLog {
     return await this.#journal.read(time, max);
   }
 
-  /** Returns how to stop listening. */
+  /** Subscribes to new events. Returns a function that unsubscribes. */
   listen(listener: (row: EventRow) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

@@ -1,6 +1,6 @@
 /**
- * Every stored format is named with its version, as `systole-cib/1`. A release reads those up to its own; what a later one
- * wrote is left as it is, for guessing at it would lose what the other release kept there.
+ * Every stored format has a versioned name, such as `systole-cib/1`. A release reads versions up to its own. Data from
+ * a later release is left untouched, because guessing at it could destroy information.
  */
 import { SystoleError } from '@systole/kernel';
 
@@ -9,12 +9,12 @@ export const membershipFormat = 'systole-membership/1';
 
 const versionOf = (format: string): number => Number(/(\d+)$/.exec(format)?.[1] ?? 0);
 
-/** @throws SystoleError if `found` is later than `own`. */
+/** @throws SystoleError if `found` is newer than `own`. */
 export function refuseLater(found: string | undefined, own: string, where: string): void {
   if (found === undefined || versionOf(found) <= versionOf(own)) return;
   throw new SystoleError(
     'refused',
-    `${where} has the format ${found}, and this release knows ${own}: a later release wrote it. Nothing was changed; install ` +
+    `${where} has the format ${found}, but this release supports only ${own}: a later release wrote it. Nothing was changed; install ` +
       'that release again on this node',
   );
 }

@@ -1,9 +1,10 @@
 /**
- * What happened on this node, on disk: one JSON line an event, in two files of bounded size. When the newer is full it
- * becomes the older, and what the older held is gone. So a restart forgets nothing that `history` and `availability`
- * tell of, and a node that lives for years fills no disk.
+ * The event journal on disk: one JSON line per event, in two files of bounded size. When the newer file is full, it
+ * replaces the older. `history` and `availability` thus survive restarts, and a long-running node does not fill its
+ * disk.
  *
- * Nothing waits for a line to be on the disk: a power cut may cost the last moments of a story that its peers tell as well.
+ * Writes are not flushed or awaited. A power failure may lose the last few events, which the node's peers usually also
+ * have.
  */
 import { createReadStream, mkdirSync, statSync } from 'node:fs';
 import { appendFile, rename, stat, utimes } from 'node:fs/promises';
@@ -11,13 +12,13 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { EventRow } from '@systole/api';
 
-/** Bytes of each of the two files: some twenty thousand events, in a quiet cluster many months. */
+/** The size limit of each file: about 20,000 events, or many months of a quiet cluster. */
 export const journalFileBytes = 4 * 1024 * 1024;
 
-/** So exactly it is known when a node was last alive, if its machine dies. */
+/** The interval of liveness marks, and so the precision with which a machine's time of death is known. */
 export const touchEveryMs = 30_000;
 
-/** Events that may wait in memory for a slow or hung disk. */
+/** Maximum size of the events that wait in memory for a slow or hung disk. */
 const waitingBytesMax = 4 * 1024 * 1024;
 
 const names = ['journal.1.jsonl', 'journal.jsonl'] as const;
@@ -35,7 +36,7 @@ export class Journal {
   #isFailing = false;
   #isTouching = false;
 
-  /** `problem` is told when lines cannot be written; events are then lost, and nothing else. */
+  /** `problem` is called when lines cannot be written. Those events are lost, with no other effect. */
   constructor(folder: string, problem: (error: Error) => void, fileBytes = journalFileBytes) {
     this.#folder = folder;
     this.#problem = problem;
@@ -46,19 +47,19 @@ export class Journal {
   append(row: EventRow): void {
     const line = `${JSON.stringify(row)}\n`;
     if (this.#waitingBytes > waitingBytesMax)
-      return this.#failed(new Error('the disk does not keep up; events are dropped'));
+      return this.#failed(new Error('the disk cannot keep up; events are being dropped'));
     this.#waiting.push(line);
     this.#waitingBytes += line.length;
     this.#writing ??= this.#writeWaiting();
   }
 
-  /** Events since a time (milliseconds since 1970), oldest first, the newest `max` of them. */
+  /** The newest `max` events since a time in milliseconds since the Unix epoch, oldest first. */
   async read(since: number, max: number): Promise<readonly EventRow[]> {
     const lines: string[] = [];
     for (const name of names) {
       for await (const line of linesOf(join(this.#folder, name))) {
         lines.push(line);
-        // Cut in large steps, so that each line does not move all others.
+        // Trim in large steps, so that the array is not copied for every line.
         if (lines.length > 2 * max) lines.splice(0, lines.length - max);
       }
     }
@@ -68,9 +69,9 @@ export class Journal {
     });
   }
 
-  /** Says that this node lives, for `lastAlive`. */
+  /** Updates the file's modification time, which `lastAlive` reads. */
   async touch(): Promise<void> {
-    if (this.#isTouching) return; // the disk hangs
+    if (this.#isTouching) return; // the previous update is stuck on a hung disk
     this.#isTouching = true;
     const now = new Date();
     try {
@@ -82,7 +83,9 @@ export class Journal {
     }
   }
 
-  /** When the previous run of this daemon was last alive; milliseconds since 1970. Undefined: there was none. */
+  /**
+   * When the daemon's previous run was last alive, in milliseconds since the Unix epoch. Undefined if there was none.
+   */
   lastAlive(): number | undefined {
     try {
       return statSync(join(this.#folder, names[1])).mtimeMs;
@@ -91,7 +94,7 @@ export class Journal {
     }
   }
 
-  /** Fulfilled when all lines are in their files. */
+  /** Resolves once all lines have been written. */
   async close(): Promise<void> {
     await this.#writing;
   }
@@ -105,7 +108,7 @@ export class Journal {
         await this.#write(lines);
         this.#isFailing = false;
       } catch (error) {
-        this.#bytes = undefined; // tried again with the next event: a full disk may have room by then
+        this.#bytes = undefined; // retried with the next event, when a full disk may have room again
         this.#failed(error as Error);
       }
     }
@@ -147,7 +150,7 @@ async function* linesOf(path: string): AsyncGenerator<string> {
   }
 }
 
-/** A line that a power cut has torn is left out. */
+/** Returns undefined for a line that a power failure has truncated. */
 function readRow(line: string): EventRow | undefined {
   try {
     const row = JSON.parse(line) as Partial<EventRow>;

@@ -1,7 +1,8 @@
 /**
- * A note beside the node's file: that this node has been a member of its cluster, the epoch of the newest configuration
- * that it has seen, and on which machine. So a state folder that is empty, or replaced by an old copy, is known for what it is, and
- * so is a whole disk that was copied; nodes that lost theirs found no new cluster while another still has the configuration.
+ * A note next to the configuration file that records that this node has been a member, the newest configuration epoch
+ * that it has seen, and the machine's identity. It reveals a state directory that was emptied or restored from an old
+ * backup, and a disk that was cloned. Nodes that have lost their state thus do not form a new cluster while another
+ * node still has the configuration.
  */
 import { readFile } from 'node:fs/promises';
 import type { CibVersion } from '@systole/cib';
@@ -9,7 +10,7 @@ import { replaceFile } from '@systole/linux/system/replace-file';
 
 const format = 'systole-member/1';
 
-/** A change is noted so long after it came: several make one note, and one that was cut off by its view's end is none. */
+/** Delay before noting a change. It batches changes, and skips one that was cut off by the end of its view. */
 const noteAfterMs = 1000;
 
 type Epochs = Pick<CibVersion, 'adminEpoch' | 'epoch'>;
@@ -17,7 +18,7 @@ type Epochs = Pick<CibVersion, 'adminEpoch' | 'epoch'>;
 export interface Noted {
   readonly wasMember: boolean;
   readonly seen?: Epochs;
-  /** It was another machine that noted this: the disk, or a copy of it, has come from there. */
+  /** Set if another machine wrote the note, which means that the disk was moved or cloned. */
   readonly isFromElsewhere?: true;
 }
 
@@ -30,27 +31,31 @@ export class MemberNote {
   #last: Promise<void> | undefined;
   #noting: NodeJS.Timeout | undefined;
 
-  /** `of`: cluster and node, and the machine's identity, where it has one. `failed` hears that the note cannot be written; the node goes on without it. */
+  /**
+   * `of` identifies the cluster, the node and, if known, the machine. `failed` is called if the note cannot be written;
+   * the node continues without it.
+   */
   constructor(
     nodeFile: string,
     of: { readonly cluster: string; readonly node: string; readonly machine?: string | undefined },
     failed: (error: Error) => void,
   ) {
-    // What makes a node's file anew removes the note (`cluster init`, `cluster join`): that node has not been a member.
+    // `cluster init` and `cluster join` delete the note when they recreate the configuration file, because the node
+    // starts afresh.
     this.#path = `${nodeFile}.member`;
     this.#of = `${format} ${of.cluster} ${of.node}`;
     this.#machine = of.machine;
     this.#failed = failed;
   }
 
-  /** A note of another cluster, or of a node that this machine once was, does not count. */
+  /** Reads the note. A note for another cluster or another node name is ignored. */
   async read(): Promise<Noted> {
     const text = await readFile(this.#path, 'utf8').catch(() => '');
     const [of, ...lines] = text.split('\n');
     if (of !== this.#of) return { wasMember: false };
     const [, machine = this.#machine] = /^machine (\w+)$/mu.exec(lines.join('\n')) ?? [];
     const isFromElsewhere = machine !== this.#machine && this.#machine !== undefined;
-    // Else the next CIB of the cluster that is on disk here has the note written anew.
+    // Otherwise the note is rewritten when the cluster's CIB is next saved here.
     if (lines.includes(this.#machineLine)) this.#last = Promise.resolve();
     const known = { wasMember: true, ...(isFromElsewhere ? { isFromElsewhere } : {}) } as const;
     const [, adminEpoch, epoch] = /^cib (\d+)\.(\d+)$/mu.exec(lines.join('\n')) ?? [];
@@ -63,13 +68,16 @@ export class MemberNote {
     return this.#machine === undefined ? '' : `machine ${this.#machine}`;
   }
 
-  /** Fulfilled when it is on disk that this node is a member, or that cannot be: the same promise for all who ask. */
+  /**
+   * Records that this node is a member. All callers share one promise, which resolves once the write has finished or
+   * failed.
+   */
   write(): Promise<void> {
     this.#last ??= this.#write();
     return this.#last;
   }
 
-  /** The members have this configuration. Nothing waits for the note. */
+  /** Notes the version of a configuration that the members have. Nothing waits for the write. */
   saw({ adminEpoch, epoch }: Epochs): void {
     if (this.#seen?.adminEpoch === adminEpoch && this.#seen.epoch === epoch) return;
     this.#seen = { adminEpoch, epoch };

@@ -1,4 +1,4 @@
-/** What this node remembers of what happened: its events and their journal, and when it was last alive. */
+/** This node's history: its events, their journal, and when it was last alive. */
 import { join } from 'node:path';
 import type { EventRow } from '@systole/api';
 import { systemClock } from '@systole/linux/system/clock';
@@ -7,12 +7,12 @@ import { Journal, touchEveryMs } from './journal.ts';
 import type { Logger } from '@systole/linux/system/log';
 
 interface NodeHistoryOptions {
-  /** The daemon's state folder. */
+  /** The daemon's state directory. */
   readonly state: string;
   readonly node: string;
-  /** The machine has booted since this daemon last ran. */
+  /** Whether the machine has rebooted since the daemon last ran. */
   readonly hasBooted: boolean;
-  /** What it had on disk and has lost, a sentence each. */
+  /** Descriptions of the stored state that was lost, one sentence each. */
   readonly losses: readonly string[];
   readonly log: Logger;
 }
@@ -30,7 +30,7 @@ export class NodeHistory {
 
   static async open({ state, node, hasBooted, losses, log }: NodeHistoryOptions): Promise<NodeHistory> {
     const journal = new Journal(join(state, 'journal'), (error) => {
-      log.error({ event: 'journal.failed', err: error }, 'could not write down what happens here');
+      log.error({ event: 'journal.failed', err: error }, 'could not write to the event journal');
     });
     const lastAlive = journal.lastAlive();
     const events = await EventLog.open(journal);
@@ -49,9 +49,9 @@ export class NodeHistory {
   }
 }
 
-/** The first event of a run: what `availability` needs to know of the time before it. */
+/** The first event of a run, with what `availability` needs to know about the preceding gap. */
 function startOf(node: string, hasRebooted: boolean, lastAlive: number | undefined): Omit<EventRow, 'number'> {
-  const booted = hasRebooted && lastAlive !== undefined ? ', the machine has booted' : '';
+  const booted = hasRebooted && lastAlive !== undefined ? ' after a reboot' : '';
   const alive = lastAlive === undefined ? '' : `; it was last alive ${new Date(lastAlive).toISOString()}`;
   return {
     at: systemClock.wall(),

@@ -1,9 +1,9 @@
-/** Reads a small file as far as its disk gives it back: a sector that cannot be read is damage like any other. */
+/** Reads a small file despite I/O errors. An unreadable sector is treated like any other corruption. */
 import { type FileHandle, open } from 'node:fs/promises';
 
 const blockBytes = 4096;
 
-/** Undefined: there is none. What cannot be read is filled with a value that no record has. */
+/** Returns undefined if the file does not exist. Unreadable blocks are filled with a byte that no record contains. */
 export async function readDisk(path: string): Promise<Uint8Array | undefined> {
   let file: FileHandle;
   try {

@@ -1,8 +1,8 @@
 /**
- * What must survive, on disk: each record in two files, NAME and NAME.copy, and the one before it in NAME.previous. A record
- * is written aside, flushed, renamed over the old one, and the folder flushed: after a power cut each file holds the old
- * record or the new one, never half of one. After a save either file may be lost, or replaced by an old
- * copy, and the record is still there. `node/src/storage/records.ts` says what stands in a file.
+ * Durable records. Each is stored in two files, NAME and NAME.copy, and its previous version in NAME.previous. A save
+ * writes temporary files, flushes them, renames them and flushes the directory, so after a power failure each file has
+ * either the old or the new record. After a save, the record survives the loss of either file or its replacement by an
+ * old copy. `node/src/storage/records.ts` defines the encoding.
  */
 import { constants } from 'node:fs';
 import { access, mkdir, readdir, rename, unlink, writeFile } from 'node:fs/promises';
@@ -15,26 +15,28 @@ import { flushFolder } from '@systole/linux/system/replace-file';
 
 export type Loaded =
   | { readonly type: 'present'; readonly content: string }
-  /** Never written. */
+  /** The record was never written. */
   | { readonly type: 'missing' }
-  /** Written, and not what was written: half a record, or a flipped bit. `previous`: the record before it. */
+  /** The record is truncated or corrupt. `previous` is its last older version, if that is readable. */
   | { readonly type: 'damaged'; readonly message: string; readonly previous?: string };
 
-/** Of the folder as a whole: raised when an earlier release could not make sense of what is in it. */
+/** The format of the directory as a whole. Increase it when an earlier release could not interpret the contents. */
 const folderFormat = 'systole-state/1';
 const formatFile = 'format';
 const aside = '.new';
 
-/** Records by name in one folder. Saves of one name happen one after the other, and one that has to wait is replaced by a newer one. */
+/**
+ * Named records in one directory. Saves of the same name are serialized, and a waiting save is replaced by a newer one.
+ */
 export class RecordStore {
   readonly #folder: string;
   readonly #complain: (text: string) => void;
   readonly #last = new Map<string, Promise<void>>();
-  /** The content of the save that waits for its turn, by name. */
+  /** The content of the waiting save, by name. */
   readonly #waiting = new Map<string, string>();
-  /** Of the newest whole record by name; 0: there is none, or it was not counted. */
+  /** The serial number of the newest intact record, by name. 0 if there is none, or it has no serial number. */
   readonly #serials = new Map<string, number>();
-  /** Records of which one file is not what was written. */
+  /** The records that have a damaged file. */
   readonly #harmed = new Set<string>();
   #prepared: Promise<void> | undefined;
 
@@ -44,9 +46,9 @@ export class RecordStore {
   }
 
   /**
-   * Makes the folder if need be, readable for its owner only, and writes nothing there before the first `save`. `complain`
-   * hears of damage that cost nothing yet.
-   * @throws SystoleError if it cannot be made, read or written, or a later release has written it.
+   * Opens the directory, creating it with mode 0700 if necessary. Nothing is written before the first `save`.
+   * `complain` is called for damage that has not lost any data. @throws SystoleError if the directory cannot be
+   * created, read or written, or if a later release wrote it.
    */
   static async open(folder: string, complain: (text: string) => void): Promise<RecordStore> {
     try {
@@ -60,7 +62,10 @@ export class RecordStore {
     return new RecordStore(folder, complain);
   }
 
-  /** Fulfilled when this record, or a newer one, is on disk. @throws if it is not: ENOSPC, EIO, …; then the old record still stands. */
+  /**
+   * Resolves once this record or a newer one is on disk. @throws on ENOSPC, EIO and the like, in which case the old
+   * record is intact.
+   */
   save(name: string, content: string): Promise<void> {
     const last = this.#last.get(name) ?? Promise.resolve();
     const isReplacing = this.#waiting.has(name);
@@ -77,12 +82,12 @@ export class RecordStore {
     return turn;
   }
 
-  /** Fulfilled when the saves that were asked for so far have succeeded or failed. */
+  /** Resolves once all saves requested so far have succeeded or failed. */
   async idle(): Promise<void> {
     await Promise.allSettled(this.#last.values());
   }
 
-  /** @throws SystoleError if a later release has written it. */
+  /** @throws SystoleError if a later release wrote the record. */
   async load(name: string): Promise<Loaded> {
     const paths = this.#paths(name);
     const [path] = paths;
@@ -93,7 +98,7 @@ export class RecordStore {
     if (isDamaged) this.#harmed.add(name);
     if (newest !== undefined) {
       if (isDamaged && !(await this.#wasInterrupted(name, newest.serial)))
-        this.#complain(`${path} or its copy is damaged, missing or old; the newer is used: look after the disk`);
+        this.#complain(`${path} or its copy is damaged, missing or old; using the newer one. Check the disk`);
       return { type: 'present', content: newest.text };
     }
     const before = await readDisk(`${path}${previous}`);
@@ -101,12 +106,15 @@ export class RecordStore {
     if (!isDamaged && before === undefined) return { type: 'missing' };
     return {
       type: 'damaged',
-      message: `${path} and its copy are ${isDamaged ? 'damaged: what is there is not what was written' : 'gone'}`,
+      message: `${path} and its copy are ${isDamaged ? 'damaged: their contents differ from what was written' : 'missing'}`,
       ...(previousRecord === undefined ? {} : { previous: previousRecord.text }),
     };
   }
 
-  /** The daemon was killed between the renames of a save: the copy's replacement is still there, and the disk is not at fault. */
+  /**
+   * Whether the daemon was killed between the two renames of a save. The copy's temporary file then still exists, and
+   * the disk is not at fault.
+   */
   async #wasInterrupted(name: string, serial: number): Promise<boolean> {
     const bytes = await readDisk(`${this.#paths(name)[1]}${aside}`);
     return bytes !== undefined && (decodeRecord(bytes)?.serial ?? 0) >= serial;
@@ -115,7 +123,7 @@ export class RecordStore {
   async #write(name: string, text: string): Promise<void> {
     this.#prepared ??= this.#prepare();
     await this.#prepared.catch((error: unknown) => {
-      this.#prepared = undefined; // tried again with the next record
+      this.#prepared = undefined; // retried with the next record
       throw error;
     });
     if (!this.#serials.has(name)) await this.load(name);
@@ -126,18 +134,19 @@ export class RecordStore {
     const written = await Promise.allSettled(paths.map((one) => write(`${one}${aside}`, bytes)));
     const failed = written.find((one) => one.status === 'rejected');
     if (failed !== undefined) {
-      // A half-written file would only take the room that is missing.
+      // A partial file would only waste space on a full disk.
       await Promise.allSettled(paths.map((one) => unlink(`${one}${aside}`)));
       throw failed.reason;
     }
-    // The copy stands while the first is away. What is damaged takes no good record's place.
+    // The copy covers the moment in which the first file is renamed away. A damaged file must not replace a good
+    // previous version.
     if (!this.#harmed.delete(name)) await rename(path, `${path}${previous}`).catch(unlessMissing);
     for (const one of paths) await rename(`${one}${aside}`, one);
     await flushFolder(this.#folder);
     this.#serials.set(name, serial);
   }
 
-  /** Says what format the folder has, and removes what the previous run left half written. */
+  /** Writes the directory's format file and removes the previous run's temporary files. */
   async #prepare(): Promise<void> {
     for (const name of await readdir(this.#folder))
       if (name.endsWith(aside)) await unlink(join(this.#folder, name)).catch(unlessMissing);
@@ -149,11 +158,11 @@ export class RecordStore {
   }
 }
 
-/** For a caller that cannot start without it. */
+/** The error for a caller that cannot start without durable storage. */
 export const notKept = (folder: string, error: Error): SystoleError =>
   new SystoleError(
     'failed',
-    `what must survive cannot be kept in ${folder}: ${error.message}. Make room there, or mend its disk`,
+    `cannot store state in ${folder}: ${error.message}. Free some space there, or repair its disk`,
     { cause: error },
   );
 

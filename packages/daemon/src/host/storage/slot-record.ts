@@ -1,11 +1,11 @@
 /**
- * A small record that is written often and must be written even when the disk is full: two files of a fixed size,
- * overwritten where they stand, first one and a moment later the other. A write that is cut short damages only its own
- * slot, and the other still holds the record before it; at rest both hold the newest, so that a file that is lost costs
- * nothing. What has rotted since it was written is another matter: each slot holds its record twice.
+ * A small record that is written often and must be writable even on a full disk. It has two files of fixed size that
+ * are overwritten in place, one shortly after the other. An interrupted write damages only its own slot, while the
+ * other still has the previous record. When idle, both have the newest, so losing a file loses nothing. Each slot also
+ * holds its record twice, against later corruption.
  *
- * Rejected: writing aside and renaming. It needs a new block each time, which a full disk does not have, and flushes
- * twice; membership would stand still while the disk is full.
+ * Writing a temporary file and renaming it would need a new block and two flushes each time, so membership changes
+ * would stall on a full disk.
  */
 import { constants } from 'node:fs';
 import { type FileHandle, mkdir, open } from 'node:fs/promises';
@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import { decodeSlot, encodeSlot, newestSlot, slotBytes, type SlotsRead } from '@systole/node';
 import { readDisk } from './read-disk.ts';
 
-/** After the last write the other slot follows: not at once, for a change of the membership writes several times. */
+/** Delay before the second slot is updated. A membership change writes several times in quick succession. */
 const followMs = 100;
 
 export class SlotRecord {
@@ -27,13 +27,13 @@ export class SlotRecord {
     this.#counter = counter;
   }
 
-  /** What `NAME.0` and `NAME.1` hold, without touching them. */
+  /** Reads `NAME.0` and `NAME.1` without modifying them. */
   static async read(folder: string, name: string): Promise<SlotsRead> {
     const slots = [0, 1].map(async (index) => decodeSlot((await readDisk(pathOf(folder, name, index))) ?? nothing));
     return newestSlot(await Promise.all(slots));
   }
 
-  /** Opens `NAME.0` and `NAME.1` in `folder`, taking their room on the disk now. Also gives what they hold. */
+  /** Opens `NAME.0` and `NAME.1`, preallocates their space, and returns their content. */
   static async open(folder: string, name: string): Promise<SlotsRead & { readonly record: SlotRecord }> {
     await mkdir(folder, { recursive: true, mode: 0o700 });
     const found = await SlotRecord.read(folder, name);
@@ -51,7 +51,7 @@ export class SlotRecord {
     return { ...found, record };
   }
 
-  /** Fulfilled when the content is on disk. @throws on EIO and the like, and where it does not fit a slot. */
+  /** Resolves once the content is on disk. @throws on an I/O error, or if the content does not fit a slot. */
   save(content: string): Promise<void> {
     clearTimeout(this.#following);
     const turn = this.#turn.catch(() => undefined).then(() => this.#write(content));
@@ -66,7 +66,8 @@ export class SlotRecord {
   }
 
   async #write(content: string): Promise<void> {
-    // Counts only once it is on disk: another attempt goes to the same slot, and the other keeps the last record.
+    // Advance the counter only after a successful write, so that a retry uses the same slot and the other keeps the
+    // last record.
     const counter = this.#counter + 1;
     const bytes = encodeSlot({ counter, content });
     const [even, odd] = this.#slots;
@@ -74,9 +75,9 @@ export class SlotRecord {
     await writeSlot(first, bytes);
     this.#counter = counter;
     clearTimeout(this.#following);
-    // It keeps its thread alive: messaging's would else rest through it (`native/event-loop.ts`).
+    // The timer must stay referenced, or the messaging thread would sleep through it (`native/event-loop.ts`).
     this.#following = setTimeout(() => {
-      // A disk that fails says so at the next save.
+      // Errors are ignored here; a failing disk is reported by the next save.
       this.#turn = this.#turn.catch(() => undefined).then(() => writeSlot(second, bytes).catch(() => undefined));
     }, followMs);
   }
@@ -91,7 +92,7 @@ async function writeSlot(slot: FileHandle, bytes: Uint8Array): Promise<void> {
   await slot.datasync();
 }
 
-/** The kernel may write a part and say so only in its count; the reason comes with the next attempt. */
+/** Repeats short writes. The kernel reports the error only on the following attempt. */
 async function writeWhole(file: FileHandle, bytes: Uint8Array, position: number): Promise<void> {
   for (let done = 0; done < bytes.length;) {
     const { bytesWritten } = await file.write(bytes, done, bytes.length - done, position + done);

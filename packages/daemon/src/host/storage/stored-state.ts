@@ -1,4 +1,4 @@
-/** What this machine has kept of the cluster: read, checked and judged before anything is written. */
+/** Reads and validates this machine's stored cluster state before anything is written. */
 import type { StateRecord } from '@systole/messaging';
 import type { FencingEvent } from '@systole/stonith';
 import {
@@ -16,8 +16,8 @@ import { notKept, type RecordStore } from './record-store.ts';
 import { SlotRecord } from './slot-record.ts';
 
 /**
- * Where a slot of the membership record is lost, it may have held a later one than is left. This node then goes on with
- * numbers of views that the other has not reached, so that none of its promises is given twice.
+ * If a slot of the membership record is lost, it may have held a newer record than the one that remains. The node then
+ * skips this many view numbers, so that it never makes the same promise twice.
  */
 const numbersAhead = 1000;
 
@@ -27,11 +27,11 @@ interface StoredStateOptions {
   readonly folder: string;
   readonly store: RecordStore;
   readonly note: MemberNote;
-  /** Hears of damage that cost nothing yet. */
+  /** Called for damage that has not lost any data. */
   readonly complain: (text: string) => void;
 }
 
-/** @throws SystoleError if a later release has written any of it. */
+/** @throws SystoleError if a later release wrote any of the state. */
 export async function readStoredState({ folder, store, note, complain }: StoredStateOptions): Promise<StoredState> {
   const cib = await loadCib(store, complain);
   const membership = await loadMembership(folder, complain);
@@ -39,7 +39,10 @@ export async function readStoredState({ folder, store, note, complain }: StoredS
   return { ...knownAtStart({ cib, membership, ...(await note.read()) }), fencing };
 }
 
-/** At its very first start: from now on an empty record is one that was lost. @throws SystoleError if it cannot be written. */
+/**
+ * Writes the initial CIB record at the very first start, so that a missing record later means data loss. @throws
+ * SystoleError if it cannot be written.
+ */
 export async function beginCib(
   { folder, store }: Pick<StoredStateOptions, 'folder' | 'store'>,
   { cib, hasLostCib }: KnownAtStart,
@@ -57,22 +60,21 @@ async function loadCib(store: RecordStore, complain: (text: string) => void): Pr
   const text = loaded.type === 'present' ? loaded.content : loaded.previous;
   const content = text === undefined ? undefined : readCib(text);
   if (loaded.type === 'present' && content !== undefined) return { type: 'present', content };
-  if (loaded.type === 'present') complain('the record of the CIB is whole, and not what this program writes');
+  if (loaded.type === 'present') complain('the CIB record is intact, but does not have the expected structure');
   return { type: 'damaged', ...(content === undefined ? {} : { previous: content }) };
 }
 
 async function loadMembership(folder: string, complain: (text: string) => void): Promise<Found<StateRecord>> {
   const { content, isDamaged, mayBeOld } = await SlotRecord.read(folder, 'membership');
   if (content === undefined) return { type: isDamaged ? 'damaged' : 'missing' };
-  if (isDamaged)
-    complain('a copy of the membership record is damaged or missing; another is used: look after the disk');
+  if (isDamaged) complain('a copy of the membership record is damaged or missing; using another one. Check the disk');
   const { format, ...record } = JSON.parse(content) as StateRecord & { readonly format?: string };
   refuseLater(format, membershipFormat, 'the membership record on disk');
   const highestNumber = record.highestNumber + (mayBeOld ? numbersAhead : 0);
   return { type: 'present', content: { ...record, highestNumber } };
 }
 
-/** What is lost of it the peers may know, and nothing depends on it. */
+/** Loads the fencing history. Damage is tolerated: peers may have the history, and no decision depends on it. */
 async function loadFencing(store: RecordStore, complain: (text: string) => void): Promise<readonly FencingEvent[]> {
   const loaded = await store.load('fencing');
   if (loaded.type === 'damaged') complain(loaded.message);
@@ -82,6 +84,6 @@ async function loadFencing(store: RecordStore, complain: (text: string) => void)
     readonly format: string;
     readonly history: readonly FencingEvent[];
   };
-  refuseLater(format, fencingFormat, 'the history of fencing on disk');
+  refuseLater(format, fencingFormat, 'the fencing history on disk');
   return history;
 }

@@ -14,7 +14,7 @@ const message: AlertMessage = {
   cluster: 'web',
   node: 'n2',
   subject: 'web: n1 is lost – ungehört',
-  text: 'n1 is lost: heartbeat timeout\n.\n  → what came of it: systole history node n1',
+  text: 'n1 is lost: heartbeat timeout\n.\n  → for details: systole history node n1',
   events: [],
   omitted: 0,
 };
@@ -54,7 +54,7 @@ test('an answer that is none of success is a failure, a redirect too', async () 
   expect(await send(hook)).toBe('1: HTTP 302: answer 302');
   expect(await send({ ...hook, to: 'chat' })).toMatch(/^1: .*chat.* is no address/);
   expect(await send({ by: 'systole:pigeon', to: 'x' })).toBe(
-    '1: systole:pigeon is unknown; there are systole:webhook and systole:mail',
+    '1: unknown sender systole:pigeon; the built-in senders are systole:webhook and systole:mail',
   );
 }, 30_000);
 

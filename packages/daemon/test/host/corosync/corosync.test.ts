@@ -16,7 +16,9 @@ describe('a node over Corosync', () => {
   test('takes no part where Corosync has another name for it, and says both lists', () => {
     const { refusal } = disagreements({ machines, ringStandsMs: 8030 }, 2, file);
 
-    expect(refusal).toMatch(/this machine is n2 in corosync.conf, and n1 in its own file.*has n1, n2; .*has n1, n2/);
+    expect(refusal).toMatch(
+      /this machine is n2 in corosync.conf, but n1 in its configuration file.*has n1, n2; .*has n1, n2/,
+    );
   });
 
   test('says whom Corosync does not know', () => {
@@ -29,7 +31,7 @@ describe('a node over Corosync', () => {
   test('says which time to set where a ring may stand for longer than a node may be silent', () => {
     const { warnings } = disagreements({ machines, ringStandsMs: 20_000 }, 1, file);
 
-    expect(warnings).toEqual([expect.stringMatching(/set it to 25s in the files of all nodes/)]);
+    expect(warnings).toEqual([expect.stringMatching(/set it to 25s in every node's configuration file/)]);
   });
 
   test('hears what its process writes, however the pipe cuts it', () => {

@@ -180,7 +180,7 @@ test('an input that cannot be kept is told, and the engine goes on', async () =>
     await expect.poll(() => lost.length, { timeout: 25_000 }).toBe(2);
     const problems = new Map(lost.map(({ transitionId, problem }) => [transitionId, problem]));
     expect(problems.get('tr_lost')).toMatch(/EEXIST|ENOTDIR/);
-    expect(problems.get('tr_never')).toMatch(/started again/);
+    expect(problems.get('tr_never')).toMatch(/restarted/);
 
     policy.ask({ type: 'ask', scheduleId: 5, cib: cibWithWork(), at });
     await expect.poll(() => answers.length, { timeout: 25_000 }).toBe(2);

@@ -135,7 +135,7 @@ describe('a witness on a disk', () => {
     const header = { ...defaultDiskTimes, sectorBytes: 4096, uuid: '01'.repeat(16) };
     const asSbd = encodeHeader({ ...header, slots: 255 });
     writeFileSync(path, asSbd, { flag: 'r+' });
-    expect(() => make(path, 'demo', [1, 2], true)).toThrow(/255 slots .* reach into the witness's place/);
+    expect(() => make(path, 'demo', [1, 2], true)).toThrow(/255 slots .* overlap the witness area/);
     expect(
       readFileSync(path)
         .subarray(4096)

@@ -25,7 +25,7 @@ test('a call of an agent is answered by whoever holds the node; one that is too 
     });
   try {
     expect(await post('9:crm_node,,')).toBe('o n2\nx 0\n');
-    expect(await post('x'.repeat(1024 * 1024 + 1))).toMatch(/^e .*more than 1 MiB.*\nx 64\n$/);
+    expect(await post('x'.repeat(1024 * 1024 + 1))).toMatch(/^e .*larger than 1 MiB.*\nx 64\n$/);
     expect(asked).toEqual(['9:crm_node,,']);
   } finally {
     server.close();

@@ -55,9 +55,9 @@ test('what is wrong is said with what to do', async () => {
   const ssh = await portOf(createServer((socket) => socket.end('SSH-2.0-OpenSSH\r\n')) as unknown as Server);
   const look = async (port: number) => (await dialer().look({ node: 'r1', server: '127.0.0.1', port })).problem;
 
-  expect(await look(other)).toBe('r1 has another key: systole remote key r1, then copy the file');
+  expect(await look(other)).toBe('r1 has a different key: run systole remote key r1, then copy the file to it');
   expect(await look(stranger)).toBe(`127.0.0.1:${stranger} does not know r1 of this cluster with key 3`);
-  expect(await look(ssh)).toBe(`127.0.0.1:${ssh} is no systole-remote`);
+  expect(await look(ssh)).toBe(`127.0.0.1:${ssh} is not a systole-remote service`);
   closing.splice(0).forEach((close) => close());
   expect(await look(ssh)).toBe('connection refused');
 });

@@ -59,6 +59,6 @@ test('a replica is reached by its own socket, and by no link to another', async 
   const heard = async (node: string): Promise<string> => String(await once(connectToReplica(sockets, node), 'data'));
 
   expect(await heard('web-0')).toBe('hello');
-  await expect(heard('web-1')).rejects.toThrow('is no socket');
+  await expect(heard('web-1')).rejects.toThrow('is not a socket');
   await expect(heard('web-2')).rejects.toThrow('ENOENT');
 });

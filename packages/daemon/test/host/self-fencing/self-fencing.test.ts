@@ -144,7 +144,10 @@ describe('a note of a watchdog on a disk', () => {
     const disk = newDisk();
     const machine = new Machine();
     const run = await machine.start({ disks: [disk], countdownS: 3, save: () => Promise.reject(new Error('ENOSPC')) });
-    await vi.waitFor(() => expect(machine.said.join()).toContain('not noted, since that cannot be recorded'), 20_000);
+    await vi.waitFor(
+      () => expect(machine.said.join()).toContain('watchdog note not written, because it cannot be recorded'),
+      20_000,
+    );
     await run.end(true);
     expect(noteOn(disk)?.isArmed ?? false).toBe(false);
   });
@@ -206,8 +209,8 @@ describe('the next run after one that broke off', () => {
     const machine = new Machine();
     await machine.breakOff(disk);
     renameSync(disk, `${disk}.away`);
-    await expect(machine.start({})).rejects.toThrow(/cannot be taken back: .*bring .* back/);
-    await expect(machine.start({ disks: [newDisk()], countdownS: 3 })).rejects.toThrow('cannot be taken back');
+    await expect(machine.start({})).rejects.toThrow(/cannot be revoked: .*restore access to/);
+    await expect(machine.start({ disks: [newDisk()], countdownS: 3 })).rejects.toThrow('cannot be revoked');
     renameSync(`${disk}.away`, disk);
     await machine.start({});
     expect(noteOn(disk)?.isArmed).toBe(false);
@@ -221,7 +224,7 @@ describe('the next run after one that broke off', () => {
       await machine.breakOff(disk);
       makeSlots(disk);
       const started = machine.start(how === 'watched' ? { disks: [disk], countdownS: 3 } : {});
-      await expect(started).rejects.toThrow(/another disk .*remove the files disk-notes/);
+      await expect(started).rejects.toThrow(/is not the one .*delete the files disk-notes/);
       for (const file of ['disk-notes', 'disk-notes.copy', 'disk-notes.previous'])
         rmSync(join(machine.state, file), { force: true });
       await machine.start(how === 'watched' ? { disks: [disk], countdownS: 3 } : {});
@@ -236,7 +239,7 @@ describe('the next run after one that broke off', () => {
     await machine.start({ disks: [disk], countdownS: 3 });
     newDiskFile(folder, disk.slice(folder.length + 1));
     makeSlots(disk);
-    await vi.waitFor(() => expect(machine.said.join()).toContain('leaves: another disk stands'), 20_000);
+    await vi.waitFor(() => expect(machine.said.join()).toContain('leaves: the disk at'), 20_000);
   });
 
   test('finds its slot where it is now, and leaves the slots of others alone', async () => {

@@ -75,7 +75,7 @@ describe('the record store', () => {
       await harms[harm as keyof typeof harms](join(folder, 'state', file));
       store = await RecordStore.open(join(folder, 'state'), complain);
       expect(await store.load('cib')).toEqual({ type: 'present', content: 'new' });
-      expect(complaints.join()).toContain('look after the disk');
+      expect(complaints.join()).toContain('Check the disk');
       await store.save('cib', 'newer');
       complaints.length = 0;
       expect(await store.load('cib')).toEqual({ type: 'present', content: 'newer' });
@@ -111,7 +111,9 @@ describe('the record store', () => {
     await store.save('cib', 'content');
     const path = join(folder, 'state', 'cib');
     await writeFile(path, 'systole-record-2 of another kind');
-    await expect(store.load('cib')).rejects.toThrow(/systole-record-2, and this release knows systole-record-1/);
+    await expect(store.load('cib')).rejects.toThrow(
+      /systole-record-2, but this release supports only systole-record-1/,
+    );
     await writeFile(join(folder, 'state', 'format'), 'systole-state/2\n');
     await expect(RecordStore.open(join(folder, 'state'), complain)).rejects.toThrow(
       /systole-state\/2.*systole-state\/1/,

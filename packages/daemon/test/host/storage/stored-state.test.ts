@@ -119,11 +119,15 @@ describe('a state folder', () => {
   });
 
   test.for([
-    ['the CIB', () => saveAll({ format: 'systole-cib/4' }), /systole-cib\/4, and this release knows systole-cib\/3/],
+    [
+      'the CIB',
+      () => saveAll({ format: 'systole-cib/4' }),
+      /systole-cib\/4, but this release supports only systole-cib\/3/,
+    ],
     [
       'the membership record',
       () => saveAll({}, { format: 'systole-membership/3' }),
-      /systole-membership\/3, and this release knows systole-membership\/1/,
+      /systole-membership\/3, but this release supports only systole-membership\/1/,
     ],
   ] as const)('in which a later release has written %s is left as it is', async ([, save, refusal]) => {
     await save();
@@ -135,12 +139,12 @@ describe('a state folder', () => {
   test('that cannot be written keeps a new node from starting, with what to do', async () => {
     const { store, known } = await start();
     await rm(folder, { recursive: true });
-    await expect(beginCib({ folder, store }, known)).rejects.toThrow(/cannot be kept in .*ENOENT.*Make room there/);
+    await expect(beginCib({ folder, store }, known)).rejects.toThrow(/cannot store state in .*ENOENT.*Free some space/);
   });
 
   test('with a record that is whole and makes no sense is taken for damaged', async () => {
     await saveAll({ entries: undefined });
     expect((await start()).known).toMatchObject({ hasLostCib: true });
-    expect(complaints.join()).toContain('not what this program writes');
+    expect(complaints.join()).toContain('does not have the expected structure');
   });
 });
