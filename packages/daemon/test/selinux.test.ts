@@ -60,7 +60,7 @@ describe.skipIf(tools.areMissing)(`the SELinux module${tools.note}`, () => {
     compile(clusterTypes);
     expect(typeOf('/usr/lib/systole/packages/ra/helpers/crm_mon')).toBe('bin_t');
     expect(typeOf('/usr/lib/systole/packages/stonith/agents/fence_disk')).toBe('bin_t');
-    expect(typeOf(setting('systole-console.service', 'ExecStart')[0] ?? '')).toBe('default_t');
+    expect(typeOf(setting('systole-console.service', 'ExecStart')[0] ?? '')).toBe('bin_t');
   });
 
   test('has no effect in a policy without the cluster domain', () => {
