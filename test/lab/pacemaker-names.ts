@@ -12,7 +12,7 @@ export function pacemakerNames(): Disposable & { readonly prepare: string } {
     writeFileSync(join(names, name), `#!/bin/sh\nexec ${path} "$@"\n`, { mode: 0o755 });
   const helpers = join(root, 'packages', 'ra', 'helpers');
   for (const name of readdirSync(helpers))
-    if (/^(?:crm|cib|corosync|stonith|attrd|pacemaker)/.test(name)) offer(name, join(helpers, name));
+    if (/^(?:crm|cib|corosync|stonith|attrd|iso8601|pacemaker)/.test(name)) offer(name, join(helpers, name));
   offer('crm', join(programs, 'crm'));
   mkdirSync(join(names, 'etc'));
   symlinkSync('/run/systole/corosync.conf', join(names, 'etc', 'corosync.conf'));

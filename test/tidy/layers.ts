@@ -46,7 +46,7 @@ export const folders: Readonly<Record<string, readonly string[]>> = {
     'shell',
     'render',
   ],
-  compat: ['.', 'monitor', 'call'],
+  compat: ['.', 'simulate', 'monitor', 'call'],
   crm: ['.', 'dc', 'replication', 'member', 'status', 'context'],
   daemon: [
     '.',

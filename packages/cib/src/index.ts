@@ -176,14 +176,14 @@ export {
   watchdogTimeoutMs,
 } from './options/read.ts';
 export { type Assignment, withAssignment, withPairsChanged } from './options/write.ts';
-export { addDuration, parseDateTime } from './rules/calendar.ts';
+export { addDuration, dateFields, parseDateTime } from './rules/calendar.ts';
 export { compareValues, compareVersionTexts } from './rules/compare.ts';
 export { specificationProblem } from './rules/date-specification.ts';
 export { evaluateRule, type RuleContext } from './rules/evaluate.ts';
 export { byPrecedence, mergeSets, valuesOf } from './rules/merge-sets.ts';
 export { references } from './rules/references.ts';
 export { editCib, editSelected, type SelectedEdit, type XmlEdit, type XmlEditProblem } from './xml/edit.ts';
-export { exportCib, exportConfiguration, schemaWritten } from './xml/export.ts';
+export { exportCib, exportConfiguration, pacemakerFeatureSet, schemaWritten } from './xml/export.ts';
 export { importCib, type Imported, lossesOf } from './xml/import.ts';
 export { parseRole } from './xml/reading.ts';
 export { selectPaths, selectXml } from './xml/select.ts';

@@ -10,26 +10,33 @@ import type { Program } from './call/program.ts';
 import { runProgram } from './call/run-program.ts';
 import { attributeOptions, failcountOptions, updaterOptions } from './attributes.ts';
 import { cibadmin, cibOptions, crmDiff, diffOptions } from './cib.ts';
-import { crmadmin, crmError, crmNode } from './cluster.ts';
+import { crmError } from './crm-error.ts';
+import { crmNode } from './crm-node.ts';
+import { crmadmin } from './crmadmin.ts';
 import { cfgtool, cmapctl, quorumtool } from './corosync.ts';
-import { stonithAdmin } from './fencing.ts';
+import { iso8601 } from './iso8601.ts';
 import { dlmTool } from './locks.ts';
 import { crmMon } from './monitor/crm-mon.ts';
 import { daemonMetadata } from './option-descriptions.ts';
 import { crmResource, resourceOptions } from './resources.ts';
-import { crmSimulate } from './simulate.ts';
+import { crmRule } from './rule.ts';
+import { crmSimulate } from './simulate/crm-simulate.ts';
+import { stonithAdmin } from './stonith-admin.ts';
 import { crmTicket, ticketOptions } from './tickets.ts';
 import { crmVerify } from './verify.ts';
 
 export const programs: ReadonlyMap<string, Program> = new Map([
   ['corosync-cfgtool', cfgtool],
   ['corosync-quorumtool', quorumtool],
+  ['crm_error', crmError],
   ['crm_mon', crmMon],
   ['crm_node', crmNode],
+  ['crm_rule', crmRule],
   ['crm_simulate', crmSimulate],
   ['crm_verify', crmVerify],
   ['crmadmin', crmadmin],
   ['dlm_tool', dlmTool],
+  ['iso8601', iso8601],
   ['pacemaker-based', daemonMetadata],
   ['pacemaker-controld', daemonMetadata],
   ['pacemaker-fenced', daemonMetadata],
@@ -55,7 +62,6 @@ const selfParsing: ReadonlyMap<string, SelfParsing> = new Map<string, SelfParsin
   ['crm_ticket', [crmTicket, ticketOptions]],
 
   ['corosync-cmapctl', [cmapctl]],
-  ['crm_error', [crmError]],
 ]);
 
 export async function runAgentCommand(call: AgentCall, context: CommandContext): Promise<CommandOutput> {
@@ -98,9 +104,18 @@ export function readCall(body: Uint8Array): Result<AgentCall, string> {
 
 /**
  * Encodes the response for a helper script. The first letter of each line gives its meaning: `r` a file to send, `w` the file for
- * standard output, `e` standard error, `o` standard output, `c` the CIB file, `g` the graph file, `x` the exit status.
+ * standard output, `e` standard error, `o` standard output, `c` the CIB file, `f` the name of a file to write
+ * and `F` its content, `x` the exit status.
  */
-export function encodeOutput({ code, out, errors, files = {}, destination, wantedFile }: CommandOutput): string {
+export function encodeOutput({
+  code,
+  out,
+  errors,
+  files = {},
+  writes,
+  destination,
+  wantedFile,
+}: CommandOutput): string {
   const lines = (mark: string, ...texts: readonly (string | undefined)[]): readonly string[] =>
     texts.flatMap((text) => text?.split('\n') ?? []).map((line) => `${mark} ${line}`);
   return `${[
@@ -109,7 +124,7 @@ export function encodeOutput({ code, out, errors, files = {}, destination, wante
     ...errors.flatMap((text) => lines('e', text)),
     ...out.flatMap((text) => lines('o', text)),
     ...lines('c', files.cib?.trimEnd()),
-    ...lines('g', files.graph?.trimEnd()),
+    ...[...(writes ?? [])].flatMap(([path, content]) => [...lines('f', path), ...lines('F', content.trimEnd())]),
     `x ${code}`,
   ].join('\n')}\n`;
 }

@@ -1,36 +1,52 @@
-/** `crm_verify`: whether a configuration breaks a rule, or the policy engine finds errors in it. `systole verify` looks for more, as people want it. */
+/** `crm_verify`: checks a configuration for errors. `systole verify` checks more, and suggests remedies. */
+import { emptyCib, exportCib } from '@systole/cib';
 import { configurationViolations } from '@systole/diagnostics/lint/rules';
-import { readConstraints } from '@systole/pe';
-import { type Call, defineProgram } from './call/program.ts';
+import { readClusterState, readConstraints } from '@systole/pe';
 import { type CommandContext, type CommandOutput, exitCodes, failure, success } from './call/command-context.ts';
-import { withCibFile } from './call/offline-cib.ts';
+import { cibFromText, forPlanning, inputText, isOffline } from './call/input-cib.ts';
+import { type Call, defineProgram } from './call/program.ts';
 
-const verifyOptions = {
+const options = {
   live: ['flag', '-L', '--live-check'],
+  xmlFile: ['value', '-x', '--xml-file'],
+  xmlPipe: ['flag', '-p', '--xml-pipe'],
   cibText: ['value', '-X', '--xml-text', '--cib-text'],
+  save: ['value', '-S', '--save-xml'],
   quiet: ['flag', '-q', '--quiet'],
   verbose: ['flag', '-V', '--verbose'],
 } as const;
 
-function runCrmVerify(call: Call<keyof typeof verifyOptions>, live: CommandContext): CommandOutput {
-  const { args } = call;
-  const text = args.value('cibText');
-  if (!args.has('live') && text === undefined) {
-    return failure(exitCodes.usage, 'what is to be checked? use -L for the cluster, -x for a file');
+function run({ args }: Call<keyof typeof options>, context: CommandContext): CommandOutput {
+  const source = args.last(['live', 'xmlFile', 'xmlPipe', 'cibText']);
+  if (source === undefined && (!isOffline(context) || context.cib === emptyCib)) {
+    return failure(exitCodes.usage, 'no configuration source given; use --live-check or --xml-file');
   }
-  const given = withCibFile(live, text);
-  if (!given.ok) return failure(exitCodes.invalidConfiguration, given.error);
-  const state = given.value.clusterState();
-  const violations = configurationViolations(given.value.cib.configuration);
-  const messages = [...violations, ...state.messages, ...readConstraints(state).messages];
-  const told = args.has('verbose') ? messages.map((one) => `${one.level}: ${one.text}`) : [];
-  if (!messages.some(({ level }) => level === 'error')) return { ...success(), errors: told };
-  const hint = args.has('verbose') ? '' : '; -V tells them, and systole verify what to do';
-  return failure(exitCodes.invalidConfiguration, ...told, `the configuration has errors${hint}`);
+  const path = source === 'xmlFile' ? args.value('xmlFile') : source === 'xmlPipe' ? '-' : undefined;
+  const text = path === undefined ? args.value('cibText') : inputText(path, context);
+  if (typeof text === 'object') return { ...text, code: exitCodes.error };
+  const cib = cibFromText(text, context, exitCodes.invalidConfiguration);
+  if ('code' in cib) return cib;
+
+  const destination = args.value('save');
+  const saved = destination === undefined ? {} : { writes: new Map([[destination, text ?? exportCib(cib)]]) };
+  // Failed operations are not errors of the configuration.
+  const planned = { ...forPlanning(cib, text === undefined && !isOffline(context)), status: emptyCib.status };
+  const state = readClusterState(planned, context.wall, context);
+  const messages = [
+    ...configurationViolations(cib.configuration),
+    ...state.messages,
+    ...readConstraints(state).messages,
+  ];
+  const details = args.has('verbose') ? messages.map(({ level, text: message }) => `${level}: ${message}`) : [];
+  if (!messages.some(({ level }) => level === 'error')) return { ...success(), errors: details, ...saved };
+  const verdict = 'Errors found during check: config not valid';
+  const hint = args.has('verbose') ? [] : ['-V may provide more details'];
+  return { ...failure(exitCodes.invalidConfiguration, ...details, verdict, ...hint), ...saved };
 }
 
 export const crmVerify = defineProgram({
-  options: verifyOptions,
+  options,
+  formats: ['xml'],
   ignored: { quiet: 'details are printed only with --verbose' },
-  run: runCrmVerify,
+  run,
 });

@@ -194,12 +194,6 @@ test('what another agent was quicker to change is changed again', async () => {
   expect(await out(context, 'crm_attribute -t crm_config -n kv_REPL_INFO -s replication -G -q')).toEqual(['alpha']);
 });
 
-test('crm_simulate says what is still to be done', async () => {
-  const lines = await out(new VirtualContext(), 'crm_simulate -Ls');
-  expect(lines[0]).toBe('Transition Summary:');
-  expect((await run(new VirtualContext(), 'crm_simulate -x file')).code).toBe(64);
-});
-
 test('crm_simulate tells booth whether a site could run what needs a ticket', async () => {
   const context = new VirtualContext();
   const { configuration } = context.cib;

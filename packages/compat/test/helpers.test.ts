@@ -127,7 +127,7 @@ describe('a helper program', () => {
     });
     expect(readFileSync(file, 'utf8')).toContain('cli-prefer-web');
     expect(await call('crm_simulate', ['-Sx', file, '-O', after, '--save-graph', graph])).toMatchObject({ code: 0 });
-    expect(readFileSync(graph, 'utf8')).toMatch(/operation="start" [^>]*on_node="alpha">\s*<primitive id="web"/u);
+    expect(readFileSync(graph, 'utf8')).toMatch(/operation="start" [^>]*on_node="alpha"[^>]*>\s*<primitive id="web"/u);
     expect((await call('crm_resource', ['-r', 'web', '-WQ'], { CIB_file: after })).stdout).toBe('alpha\n');
     expect(context.cib).toBe(cib);
     expect(await call('crm_simulate', ['-x', join(folder, 'none.xml')])).toMatchObject({ code: 66 });

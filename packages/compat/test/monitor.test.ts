@@ -29,7 +29,7 @@ describe('XML', () => {
       /resource.*id="db".* role="(Promoted|Master)".* active="true".* orphaned="false".* failed="false"/,
     );
     expect(xml).toMatch(/<node name="beta" .* online="true"/);
-    expect(xml.startsWith('<?xml version="1.0"?>\n<pacemaker-result ')).toBe(true);
+    expect(xml.startsWith('<pacemaker-result ')).toBe(true);
     expect(await out('-1X')).toContain('<crm_mon version="2.1.5">');
   });
 

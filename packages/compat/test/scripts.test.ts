@@ -134,7 +134,7 @@ test('stonith_admin confirms, cleans its history and lists devices', async () =>
     { type: 'confirmDown', target: 'beta', user: 'unknown' },
     { type: 'cleanFencingHistory' },
   ]);
-  expect(await run('stonith_admin -L')).toMatchObject({ code: 0, out: [] });
+  expect(await run('stonith_admin -L')).toMatchObject({ code: 0, out: ['0 fence devices found'] });
 });
 
 test('cibadmin compares by digests, prints an empty CIB, and upgrades nothing without being forced', async () => {

@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import process from 'node:process';
+import { buffer } from 'node:stream/consumers';
 import { offlineContext } from '@systole/compat/call/offline-cib';
 import { exitCodes, failure } from '@systole/compat/call/command-context';
 import { encodeOutput, readCall, runAgentCommand } from '@systole/compat/run';
@@ -21,7 +22,7 @@ function readFile(path: string): Result<string, string> {
   }
 }
 
-const call = readCall(readFileSync(0));
+const call = readCall(await buffer(process.stdin));
 const context = offlineContext({
   self: process.env['SYSTOLE_NODE_NAME'] ?? hostname(),
   timeZone: Intl.DateTimeFormat().resolvedOptions().timeZone,

@@ -8,8 +8,10 @@
 LC_ALL=C
 export LC_ALL
 
-# Files for the CIB and the transition graph that an answer may have.
-cib_output= graph_output=
+# The file that receives a changed CIB.
+cib_output=
+# The file that the daemon has asked for.
+wanted=
 
 # A shadow copy that its user keeps as a file, as Puppet does for pcs.
 if [ -n "$CIB_shadow_dir" ] && [ -f "$CIB_shadow_dir/shadow.$CIB_shadow" ]; then
@@ -38,16 +40,17 @@ netstrings() {
 # Whether these arguments need no cluster: they bring their own CIB, or ask about the program itself.
 is_offline() {
 	case ${0##*/} in
-	crm_diff) return 0 ;;
+	crm_diff | crm_error | iso8601) return 0 ;;
+	crm_rule | crm_simulate | crm_verify) [ -S "$socket" ] && [ -z "$wanted" ] || return 0 ;;
 	esac
 	for word; do
 		case ${0##*/}:$word in
-		*:--cib-text | *:--cib-text=* | *:--edit-cib-text | crm_verify:-X* | crm_verify:--xml-text*) return 0 ;;
+		*:--cib-text | *:--cib-text=* | *:--edit-cib-text | crm_verify:-X* | crm_verify:--xml-text* | crm_rule:-X* | crm_rule:--xml-text*) return 0 ;;
 		esac
 	done
 	[ ! -S "$socket" ] || return 1
 	case ${0##*/}:$1 in
-	pacemaker-*:* | crm_error:* | *:--help | *:--help-all | *:--version | cibadmin:--empty | cibadmin:-a) return 0 ;;
+	pacemaker-*:* | *:--help | *:--help-all | *:--version | cibadmin:--empty | cibadmin:-a) return 0 ;;
 	esac
 	return 1
 }
@@ -66,7 +69,7 @@ run_offline() {
 ask_daemon() {
 	# Who means a copy must not change the cluster.
 	case ${CIB_file:+${0##*/}} in
-	crm_attribute | crm_resource | crm_standby)
+	crm_attribute | crm_resource | crm_standby | crm_rule | crm_simulate | crm_verify | crmadmin)
 		cib=$(cat "$CIB_file") || exit 66
 		cib_output=$CIB_file
 		set -- --edit-cib-text "$cib" "$@"
@@ -98,7 +101,7 @@ ask_daemon() {
 	cr=$(printf '\r')
 	# The last line says how it went; without it the daemon was lost on the way.
 	code=
-	in_body= has_cib= has_graph= wanted=
+	in_body= has_cib= wanted=
 	while IFS= read -r line; do
 		if [ -z "$in_body" ]; then
 			[ "$line" != "$cr" ] || in_body=yes
@@ -116,7 +119,11 @@ ask_daemon() {
 			exec >"${line#w }"
 			;;
 		'c '*) has_cib=yes ;;
-		'g '*) has_graph=yes ;;
+		'f '*)
+			(umask 077 && : >"${line#f }") || exit 73 # a CIB may contain passwords
+			exec 4>"${line#f }"
+			;;
+		'F '*) printf '%s\n' "${line#F }" >&4 || exit 73 ;;
 		'x '*) code=${line#x } ;;
 		esac
 	done <<-END
@@ -124,6 +131,8 @@ ask_daemon() {
 	END
 	# The daemon never opens the caller's files; it asks for their content.
 	if [ -n "$wanted" ]; then
+		# These run offline instead, because a large file could stall the daemon.
+		case ${0##*/} in crm_rule | crm_simulate | crm_verify) ask_daemon "$@" ;; esac
 		text=$(cat -- "$wanted") || exit 66
 		ask_daemon --file-text "$wanted" "$text" "$@"
 	fi
@@ -132,6 +141,5 @@ ask_daemon() {
 		exit 102
 	fi
 	[ -z "$has_cib" ] || save c "$cib_output"
-	[ -z "$has_graph" ] || save g "$graph_output"
 	exit "$code"
 }

@@ -7,7 +7,7 @@ import { type Output, writeXml } from './writer.ts';
 
 /** The newest schema common to Pacemaker 2.1 and 3.0 that covers everything that is exported. */
 export const schemaWritten = 'pacemaker-3.9';
-const FEATURE_SET = '3.19.0';
+export const pacemakerFeatureSet = '3.19.0';
 
 /** Exports the whole document. Missing header attributes get the values that Pacemaker's tools require. */
 export const exportCib = (cib: Cib): string => writeXml(treeOf(cib));
@@ -18,7 +18,7 @@ export function treeOf(cib: Cib): Output {
   return {
     name: 'cib',
     attributes: {
-      crm_feature_set: header.featureSet ?? FEATURE_SET,
+      crm_feature_set: header.featureSet ?? pacemakerFeatureSet,
       'validate-with': schemaOf(header.validateWith),
       admin_epoch: String(version.adminEpoch),
       epoch: String(version.epoch),

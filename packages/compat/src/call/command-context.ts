@@ -35,6 +35,8 @@ export interface CommandContext {
   readonly lastChange?: () => LastChange | undefined;
   /** What the policy engine would do now; costs as much as a decision. */
   readonly changes: () => readonly Change[];
+  /** The unmasked CIB, for simulations on behalf of a remote node. It must not be shown to the caller. */
+  readonly planningCib?: () => Cib;
   readonly request: (request: NodeRequest) => Promise<Answer>;
   /** Fulfilled when the cluster has nothing left to do, or with false after so long. */
   readonly untilIdle: (timeoutMs: number) => Promise<boolean>;
@@ -71,7 +73,9 @@ export interface CommandOutput {
   /** Asks the helper script to repeat the call with the content of this file. */
   readonly wantedFile?: string;
   /** XML that the helper program writes into the files which its caller has named. */
-  readonly files?: { readonly cib?: string; readonly graph?: string };
+  readonly files?: { readonly cib?: string };
+  /** The content of files that the helper script writes for its caller, by path. */
+  readonly writes?: ReadonlyMap<string, string>;
 }
 
 /** Exit codes of Pacemaker's programs that agents look at, by their meaning. */

@@ -1,6 +1,7 @@
 /** `crm_mon`: the status of the cluster, as XML that agents and monitoring read, and as text for people and their scripts. */
 import { type Call, defineProgram } from '../call/program.ts';
 import { type CommandContext, type CommandOutput, exitCodes, failure, success } from '../call/command-context.ts';
+import { isOffline } from '../call/input-cib.ts';
 import { withCibFile } from '../call/offline-cib.ts';
 import { monitorFacts, scopeOf } from './facts.ts';
 import { chooseSections } from './sections.ts';
@@ -42,7 +43,7 @@ function runCrmMon(call: Call<keyof typeof monOptions>, live: CommandContext): C
   if (!selection.ok) return failure(exitCodes.usage, selection.error);
   const shown = withCibFile(live, args.value('cibFile'));
   if (!shown.ok) return failure(exitCodes.unreadable, shown.error);
-  const facts = monitorFacts(shown.value);
+  const facts = monitorFacts(shown.value, args.has('cibFile') || isOffline(live));
   if (args.has('simple')) return { ...simpleStatus(facts), isDocument: true };
   const request = {
     selection: selection.value,
@@ -66,6 +67,7 @@ function runCrmMon(call: Call<keyof typeof monOptions>, live: CommandContext): C
       ...request,
       isBrief: args.has('brief'),
       isDetailed: args.has('detail'),
+      hasFailureDetails: args.has('detail'),
       hasInactive: args.has('inactive'),
       hasTiming: args.has('timing'),
     }),

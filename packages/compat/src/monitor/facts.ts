@@ -1,6 +1,6 @@
 /** What `crm_mon` tells of, whatever its format: the cluster state, and what only the daemon or the document knows. */
 import type { FencingRow } from '@systole/api';
-import type { AgentName } from '@systole/cib';
+import { type AgentName, pacemakerFeatureSet } from '@systole/cib';
 import {
   type ClusterState,
   type Instance,
@@ -13,7 +13,8 @@ import {
   topOf,
 } from '@systole/pe';
 import { type CommandContext, likeVersion } from '../call/command-context.ts';
-import { numericId } from '../call/numeric-id.ts';
+import { isOffline } from '../call/input-cib.ts';
+import { numericIdOf } from '../call/numeric-id.ts';
 import { calendarDate } from '../call/dates.ts';
 
 export interface MonitorFacts {
@@ -30,10 +31,23 @@ export interface MonitorFacts {
   /** Newest first. */
   readonly fencing: readonly FencingRow[];
   readonly timeZone: string;
-  readonly idOf: (node: Node) => string;
+  /** Whether the CIB comes from a file rather than from the running cluster. */
+  readonly isFile: boolean;
 }
 
-export function monitorFacts(context: CommandContext): MonitorFacts {
+/** In the running cluster, members have numeric ids. Remote and guest nodes are identified by their names. */
+export const idOf = ({ isFile }: MonitorFacts, node: Node): string =>
+  isFile || node.kind !== 'member' ? node.id : numericIdOf(node);
+
+/** With details, the name is followed by a guest node's host, and by the id if that differs from the name. */
+export function displayName(facts: MonitorFacts, node: Node, isDetailed: boolean): string {
+  if (!isDetailed) return node.name;
+  const host = node.kind === 'guest' ? `@${node.connection?.launcher?.activeNodes[0]?.name ?? ''}` : '';
+  const id = idOf(facts, node);
+  return `${node.name}${host}${id === node.name ? '' : ` (${id})`}`;
+}
+
+export function monitorFacts(context: CommandContext, isFile = isOffline(context)): MonitorFacts {
   const state = context.clusterState();
   const { dc, fencing } = context.status();
   const { lastWritten = '', updateUser = '', updateClient = '', updateOrigin = '' } = state.cib.header;
@@ -53,7 +67,7 @@ export function monitorFacts(context: CommandContext): MonitorFacts {
           },
     fencing,
     timeZone: context.timeZone,
-    idOf: (node) => numericId(context, node.name),
+    isFile,
   };
 }
 
@@ -108,7 +122,11 @@ export function countResources({ roots }: ClusterState): ResourceCounts {
 /** What `--node` and `--resource` leave. */
 export interface Scope {
   readonly isNode: (node: Node) => boolean;
+  readonly isNodeName: (name: string) => boolean;
+  /** Whether the resource is selected, is part of a selected one, or contains one. */
   readonly isResource: (instance: Instance) => boolean;
+  /** Whether the resource is selected with all of its parts. */
+  readonly isWhole: (instance: Instance) => boolean;
 }
 
 /** A node or resource by its name, or all that have a tag. */
@@ -131,6 +149,8 @@ export function scopeOf(
   };
   return {
     isNode: ({ name, id }) => nodes === undefined || nodes.has(name) || nodes.has(id),
+    isNodeName: (name) => nodes === undefined || nodes.has(name),
+    isWhole: isInside,
     isResource: (instance) => isInside(instance) || contains(instance),
   };
 }
@@ -138,16 +158,18 @@ export function scopeOf(
 /** What a document of Pacemaker's says of itself; else what we are. */
 export const stackOf = ({ state }: MonitorFacts): string =>
   state.options.raw.get('cluster-infrastructure') ?? 'systole';
-export const versionOf = ({ state }: MonitorFacts): string =>
-  state.options.raw.get('dc-version') ?? `${likeVersion}-systole`;
+export const versionOf = ({ state, isFile }: MonitorFacts): string | undefined =>
+  state.options.raw.get('dc-version') ?? (isFile ? undefined : `${likeVersion}-systole`);
 
-/** By this attribute Pacemaker's nodes tell what they can do. */
-export const featureSetOf = ({ attributes, isOnline, kind }: Node): string | undefined =>
-  isOnline && kind === 'member' ? (attributes.get('#feature-set') ?? '<3.15.1') : undefined;
+/** The Pacemaker feature set that an online member reports. */
+export function featureSetOf({ isFile }: MonitorFacts, { attributes, isOnline, kind }: Node): string | undefined {
+  if (!isOnline || kind !== 'member') return undefined;
+  return isFile ? (attributes.get('#feature-set') ?? '<3.15.1') : pacemakerFeatureSet;
+}
 
-/** Some nodes can do what others cannot. */
-export const isMixed = ({ nodes }: ClusterState): boolean =>
-  new Set(nodes.map(featureSetOf).filter((one) => one !== undefined)).size > 1;
+/** Whether the online members have different feature sets. */
+export const isMixed = (facts: MonitorFacts): boolean =>
+  new Set(facts.state.nodes.flatMap((node) => featureSetOf(facts, node) ?? [])).size > 1;
 
 /** Whether it, or something that it is made of, is active on one of the wanted nodes. */
 export function runsOn(instance: Instance, scope: Scope): boolean {

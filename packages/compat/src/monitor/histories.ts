@@ -43,7 +43,9 @@ export function histories(state: ClusterState, scope: Scope): readonly HistoryOn
     if (node?.isOnline !== true || !scope.isNode(node)) return [];
     const resources = history.flatMap((one): readonly HistoryOfResource[] => {
       const instance = byHistoryId.get(one.id);
-      if (instance !== undefined && !scope.isResource(instance)) return [];
+      // The history of a clone or bundle is shown whole if any part of it is selected.
+      const top = instance && topOf(instance, true);
+      if (instance !== undefined && !scope.isResource(top?.kind === 'group' ? instance : (top ?? instance))) return [];
       const operations = one.operations.filter(isTold).toSorted((a, b) => place(a) - place(b));
       const { count, lastFailure } =
         instance === undefined

@@ -5,14 +5,17 @@ export interface Item {
   readonly text: string;
   /** Present: `text` is a headline for these. */
   readonly items?: readonly Item[];
+  /** The heading has no colon. */
+  readonly isBare?: boolean;
 }
 
 export const item = (text: string): Item => ({ text });
 export const headline = (text: string, items: readonly Item[]): Item => ({ text, items });
 
-function linesOf({ text, items }: Item, indent: string): readonly string[] {
+function linesOf({ text, items, isBare }: Item, indent: string): readonly string[] {
   const own = `${indent}* ${printableLines(text)}`;
-  return items === undefined ? [own] : [`${own}:`, ...items.flatMap((one) => linesOf(one, `${indent}  `))];
+  const heading = text === '' ? [] : [isBare === true ? own : `${own}:`];
+  return items === undefined ? [own] : [...heading, ...items.flatMap((one) => linesOf(one, `${indent}  `))];
 }
 
 /** A section with a headline of its own; nothing where it has no lines. */

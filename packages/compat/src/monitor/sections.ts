@@ -37,6 +37,8 @@ export interface Selection {
   readonly sections: ReadonlySet<Section>;
   /** Of bans only those whose id begins so. */
   readonly banPrefix: string;
+  /** List every fencing event, not only the latest of each kind. */
+  readonly isFullHistory: boolean;
 }
 
 /** What the options ask for. Options for a section count first, `--include` and `--exclude` after them, in their order. */
@@ -89,5 +91,5 @@ export function chooseSections(args: Arguments, format: Format): Result<Selectio
       }
     }
   }
-  return ok({ sections, banPrefix });
+  return ok({ sections, banPrefix, isFullHistory: level === '3' });
 }

@@ -36,7 +36,7 @@ export function resourceItems(facts: MonitorFacts, instance: Instance, options: 
   if (!options.scope.isResource(instance)) return [];
   switch (instance.kind) {
     case 'primitive':
-      return primitive(facts, instance);
+      return primitive(facts, instance, options.isDetailed);
     case 'group':
       return group(facts, instance, options);
     case 'clone':
@@ -46,9 +46,9 @@ export function resourceItems(facts: MonitorFacts, instance: Instance, options: 
   }
 }
 
-/** The connections of guests are nobody's business. */
-const primitive = (facts: MonitorFacts, instance: PrimitiveInstance): readonly Item[] =>
-  instance.meta.get('internal_rsc') === 'true'
+/** The implicit connections of guest nodes are listed only with details. */
+const primitive = (facts: MonitorFacts, instance: PrimitiveInstance, isDetailed: boolean): readonly Item[] =>
+  instance.meta.get('internal_rsc') === 'true' && !isDetailed
     ? []
     : [item(resourceLine(facts, instance, printedId(instance), currentNode(instance) ?? instance.pending?.node))];
 
@@ -70,7 +70,7 @@ export function resourceLine(
     ...(instance.isRemoved ? ['ORPHANED'] : []),
     ...(instance.isFailed ? ['FAILED', ...(role === 'Promoted' ? [role] : [])] : [roleOf(instance)]),
     ...(node === undefined ? [] : [node.name]),
-    ...(probe === undefined ? [] : [`(${exitLabel(probe.exitCode)})`]),
+    ...(probe === undefined ? [] : [`(${exitLabel(probe.exitCode)}) `]),
     ...(flags.length === 0 ? [] : [`(${flags.join(', ')})`]),
     ...(isMultiple && !isBesideNode ? [`[ ${instance.activeNodes.map((one) => one.name).join(' ')} ]`] : []),
   ].join(' ');
@@ -92,7 +92,9 @@ const inBrackets = (words: readonly string[]): string => (words.length === 0 ? '
 
 function group(facts: MonitorFacts, instance: GroupInstance, options: ListOptions): readonly Item[] {
   const { hasInactive, isBrief } = options;
-  const members = instance.children.filter((member) => hasInactive || isActive(member, false));
+  // A member that is selected by name is listed even if it is inactive.
+  const isSelected = (member: Instance): boolean => options.scope.isWhole(member) && !options.scope.isWhole(instance);
+  const members = instance.children.filter((member) => hasInactive || isActive(member, false) || isSelected(member));
   const inactive = instance.children.filter((member) => !isActive(member, true)).length;
   const marks = [
     ...(inactive > 0 && isActive(instance, false) && !hasInactive
@@ -131,8 +133,9 @@ function clone(facts: MonitorFacts, instance: CloneInstance, options: ListOption
     const host = plainHost(child);
     const isRunning = isActive(child, false);
     if (instance.isUnique || isDetailed) {
-      if (isRunning || (!child.isRemoved && (hasInactive || instance.isUnique)))
-        single.push(...resourceItems(facts, child, { ...options, isBrief: false }));
+      const isElsewhere = child.activeNodes.length > 0 && !child.activeNodes.some(scope.isNode);
+      if (!isElsewhere && (isRunning || !child.isRemoved || isDetailed))
+        single.push(...resourceItems(facts, child, options));
     } else if (host !== undefined) {
       if (!scope.isNode(host)) continue;
       const isPromoted = primitivesOf(child).some((one) => rank(one.role) === rank('Promoted'));
@@ -188,13 +191,20 @@ function stoppedItems(
 }
 
 /** A replica goes by its guest node's name, in the role of what is inside, on the container's node. */
-function bundle(facts: MonitorFacts, instance: BundleInstance, { scope }: ListOptions): readonly Item[] {
+function bundle(facts: MonitorFacts, instance: BundleInstance, { scope, isDetailed }: ListOptions): readonly Item[] {
   const configured = facts.state.cib.configuration.resources.find(({ id }) => id === instance.configId);
   const image = configured?.kind === 'bundle' ? (configured.container['image'] ?? '') : '';
   const replicas = instance.replicas.filter(
     ({ container }) => container.activeNodes.length === 0 || container.activeNodes.some(scope.isNode),
   );
-  const items = replicas.map(({ child, container, remote, ipAddress }) => {
+  const items = replicas.flatMap(({ number, ip, child, container, remote, ipAddress }) => {
+    if (isDetailed || !scope.isWhole(instance)) {
+      const parts = [ip, child, container, remote].flatMap((part) =>
+        part !== undefined && scope.isResource(part) ? primitive(facts, part, true) : [],
+      );
+      if (parts.length === 0) return [];
+      return [{ ...headline(instance.replicas.length > 1 ? `Replica[${number}]` : '', parts), isBare: true }];
+    }
     const name = `${printedId(remote ?? container)}${ipAddress === undefined ? '' : ` (${ipAddress})`}`;
     return item(resourceLine(facts, child ?? container, name, currentNode(container)));
   });
@@ -215,7 +225,7 @@ export function briefItems(
     const agent = agentOf(instance);
     const entry = found.get(agent) ?? { all: 0, active: new Map<string, number>() };
     found.set(agent, entry);
-    if (!instance.isRemoved) entry.all += 1;
+    entry.all += 1;
     for (const { name, isOnline, isUnclean } of instance.activeNodes) {
       if (isOnline || !isUnclean || instance.isManaged) entry.active.set(name, (entry.active.get(name) ?? 0) + 1);
     }

@@ -1,10 +1,13 @@
 /** `crm_mon` as text. People and their scripts search it: the words, their order and nesting are those of Pacemaker 2.1. */
-import { type Instance, isActive, type Node } from '@systole/pe';
+import type { OperationRecord } from '@systole/cib';
+import { type ClusterState, type Instance, isActive, type Node } from '@systole/pe';
 import { type CommandOutput, exitCodes, success } from '../call/command-context.ts';
-import { calendarDate, dateWithOffset } from '../call/dates.ts';
+import { calendarDate } from '../call/dates.ts';
 import {
   bansIn,
   countResources,
+  displayName,
+  featureSetOf,
   isMixed,
   type MonitorFacts,
   printedId,
@@ -15,6 +18,7 @@ import {
   ticketsIn,
   versionOf,
 } from './facts.ts';
+import { eventStatus, eventText, latestEvents } from './fence-events.ts';
 import { failedRecords, histories, type HistoryOfResource, isProbe } from './histories.ts';
 import { exitLabel, statusLabel } from './labels.ts';
 import { headline, type Item, item, section } from './list.ts';
@@ -29,6 +33,8 @@ export interface TextRequest {
   readonly isDetailed: boolean;
   readonly hasInactive: boolean;
   readonly hasTiming: boolean;
+  /** Print failed actions in the `name=value` form. */
+  readonly hasFailureDetails: boolean;
   /** Seconds since 1970. */
   readonly now: number;
 }
@@ -38,19 +44,24 @@ export function statusText(facts: MonitorFacts, request: TextRequest): readonly 
   const isShown = (...names: readonly Section[]): boolean => names.some((name) => sections.has(name));
   const blocks = [
     section('Cluster Summary', summaryItems(facts, request, isShown)),
-    ...(isShown('maint-mode') ? [restingLines(facts)] : []),
+    ...(isShown('maint-mode') ? [managementNotice(facts.state)] : []),
     ...(isShown('nodes') ? [section('Node List', nodeItems(facts, request))] : []),
     ...(isShown('resources') ? [resourceSection(facts, request)] : []),
-    ...(isShown('attributes') ? [section('Node Attributes', attributeItems(facts, request.scope))] : []),
+    ...(isShown('attributes') ? [section('Node Attributes', attributeItems(facts, request))] : []),
     ...(isShown('operations')
-      ? [section('Operations', operationItems(facts, request))]
+      ? [historySection('Operations', facts, request, operationItems)]
       : isShown('failcounts')
-        ? [failCountSection(facts, request.scope)]
+        ? [historySection('Migration Summary', facts, request, failCountItems)]
         : []),
     ...(isShown('failures') ? [section('Failed Resource Actions', failureItems(facts, request))] : []),
-    ...fencingSections(facts, sections),
+    ...(isShown('fencing-failed') ? [section('Failed Fencing Actions', fencingItems(facts, request, 'failed'))] : []),
     ...(isShown('tickets') ? [section('Tickets', ticketItems(facts))] : []),
     ...(isShown('bans') ? [section('Negative Location Constraints', banItems(facts, request))] : []),
+    ...(isShown('fencing-succeeded')
+      ? [section('Fencing History', fencingItems(facts, request, 'pending', 'success'))]
+      : isShown('fencing-pending')
+        ? [section('Pending Fencing Actions', fencingItems(facts, request, 'pending'))]
+        : []),
   ].filter((lines) => lines.length > 0);
   return blocks.flatMap((lines, index) => (index === 0 ? lines : ['', ...lines]));
 }
@@ -59,12 +70,16 @@ const counted = (count: number, what: string): string => `${count} ${what}${coun
 
 function summaryItems(
   facts: MonitorFacts,
-  { now }: TextRequest,
+  { now, isDetailed }: TextRequest,
   isShown: (section: Section) => boolean,
 ): readonly Item[] {
   const { state, dc, isQuorate, timeZone, lastChange } = facts;
   const { all, disabled, blocked } = countResources(state);
   const partition = `partition ${isQuorate ? 'with' : 'WITHOUT'} quorum`;
+  const dcText =
+    dc === undefined
+      ? 'NONE'
+      : `${displayName(facts, dc, isDetailed)} (version ${versionOf(facts) ?? 'unknown'}) - ${isMixed(facts) ? 'MIXED-VERSION ' : ''}${partition}`;
   const marks = [
     ...(disabled > 0 ? [`${disabled} DISABLED`] : []),
     ...(blocked > 0 ? [`${blocked} BLOCKED from further action due to failure`] : []),
@@ -72,15 +87,7 @@ function summaryItems(
   const { options } = state;
   return [
     ...(isShown('stack') ? [item(`Stack: ${stackOf(facts)}`)] : []),
-    ...(dc === undefined
-      ? [item('Current DC: NONE')]
-      : isShown('dc')
-        ? [
-            item(
-              `Current DC: ${dc.name} (version ${versionOf(facts)}) - ${isMixed(state) ? 'MIXED-VERSION ' : ''}${partition}`,
-            ),
-          ]
-        : []),
+    ...(isShown('dc') ? [item(`Current DC: ${dcText}`)] : []),
     ...(isShown('times')
       ? [
           item(`Last updated: ${calendarDate(now, timeZone)}`),
@@ -115,16 +122,15 @@ const policies = {
   fence: 'Suicide',
 } as const;
 
-/** Scripts look for the first line. */
-function restingLines({ state }: MonitorFacts): readonly string[] {
-  const { isMaintenance, stopsAll } = state.options;
+/** The banner for maintenance mode or `stop-all-resources`. Scripts search for its first line. */
+export function managementNotice({ options: { isMaintenance, stopsAll } }: ClusterState): readonly string[] {
   if (!isMaintenance && !stopsAll) return [];
   return isMaintenance
     ? [
         '              *** Resource management is DISABLED ***',
-        '  The cluster is in maintenance: it starts, stops and recovers nothing',
+        '  The cluster will not attempt to start, stop or recover services',
       ]
-    : ['    *** Resource management is DISABLED ***', '  The cluster keeps all resources stopped (stop-all-resources)'];
+    : ['    *** Resource management is DISABLED ***', '  The cluster will keep all resources stopped'];
 }
 
 function nodeItems(facts: MonitorFacts, request: TextRequest): readonly Item[] {
@@ -140,7 +146,7 @@ function nodeItems(facts: MonitorFacts, request: TextRequest): readonly Item[] {
     return names.length === 0 ? [] : [item(`${label}: [ ${names.map(({ name }) => name).join(' ')} ]`)];
   };
   return [
-    ...nodes.filter((node) => !isPlain(node)).map((node) => nodeItem(facts, node, request)),
+    ...nodes.filter((node) => !isPlain(node)).flatMap((node) => nodeItem(facts, node, request) ?? []),
     ...plain('Online', 'member', true),
     ...plain('OFFLINE', 'member', false),
     ...plain('RemoteOnline', 'remote', true),
@@ -151,16 +157,21 @@ function nodeItems(facts: MonitorFacts, request: TextRequest): readonly Item[] {
 
 const nodeWords = { member: 'Node', remote: 'RemoteNode', guest: 'GuestNode' } as const;
 
-function nodeItem(facts: MonitorFacts, node: Node, { scope, isByNode, isBrief, isDetailed }: TextRequest): Item {
-  const id = isDetailed ? ` (${facts.idOf(node)})` : '';
+function nodeItem(
+  facts: MonitorFacts,
+  node: Node,
+  { scope, isByNode, isBrief, isDetailed }: TextRequest,
+): Item | undefined {
+  const featureSet = isDetailed ? featureSetOf(facts, node) : undefined;
   const health = node.health === undefined ? '' : ` (health is ${node.health.toUpperCase()})`;
-  const text = `${nodeWords[node.kind]} ${node.name}${id}: ${nodeStatus(node)}${health}`;
+  const text = `${nodeWords[node.kind]} ${displayName(facts, node, isDetailed)}: ${nodeStatus(node)}${health}${featureSet === undefined ? '' : `, feature set ${featureSet}`}`;
   if (!isByNode) return item(text);
   const running = node.running.filter((one) => scope.isResource(one));
+  if (isBrief && running.length === 0) return undefined;
   const items = isBrief
     ? briefItems(running, { scope, hasInactive: false }, true)
     : running
-        .filter((one) => one.meta.get('internal_rsc') !== 'true')
+        .filter((one) => isDetailed || one.meta.get('internal_rsc') !== 'true')
         .map((one) => item(resourceLine(facts, one, printedId(one), node, true)));
   return headline(text, [headline('Resources', items)]);
 }
@@ -200,10 +211,10 @@ function resourceSection(facts: MonitorFacts, request: TextRequest): readonly st
   return section(title, items.length === 0 ? [item(none)] : items);
 }
 
-const attributeItems = ({ state }: MonitorFacts, scope: Scope): readonly Item[] =>
-  shownAttributes(state, scope).map(({ node, attributes }) =>
+const attributeItems = (facts: MonitorFacts, { scope, isDetailed }: TextRequest): readonly Item[] =>
+  shownAttributes(facts.state, scope).map(({ node, attributes }) =>
     headline(
-      `Node: ${node.name}`,
+      `Node: ${displayName(facts, node, isDetailed)}`,
       attributes.map(({ name, value, expected }) => {
         const answered = Number(value);
         const connectivity =
@@ -224,55 +235,54 @@ function historyText({ instance, failures, lastFailure }: HistoryOfResource, nam
   return `${name}: migration-threshold=${instance.migrationThreshold}${count}${last}`;
 }
 
-function failCountSection({ state, timeZone }: MonitorFacts, scope: Scope): readonly string[] {
-  const all = histories(state, scope);
-  const items = all.flatMap(({ node, resources }) => {
-    const failed = resources.filter(({ failures }) => failures > 0);
-    if (failed.length === 0) return [];
-    return [
-      headline(
-        `Node: ${node.name}`,
-        failed.map((one) => item(historyText(one, one.id, timeZone))),
-      ),
-    ];
+type HistoryItems = (
+  resources: readonly HistoryOfResource[],
+  request: TextRequest,
+  timeZone: string,
+) => readonly Item[];
+
+function historySection(
+  title: string,
+  facts: MonitorFacts,
+  request: TextRequest,
+  itemsOf: HistoryItems,
+): readonly string[] {
+  const all = histories(facts.state, request.scope);
+  const nodes = all.flatMap(({ node, resources }) => {
+    const items = itemsOf(resources, request, facts.timeZone);
+    return items.length === 0 ? [] : [headline(`Node: ${displayName(facts, node, request.isDetailed)}`, items)];
   });
-  // The headline stands without lines as well: readers take that for "no failures".
-  return all.length > 0 && items.length === 0 ? ['Migration Summary:'] : section('Migration Summary', items);
+  // The title is printed without entries too: scripts take an empty section to mean that nothing has failed.
+  return all.length > 0 && nodes.length === 0 ? [`${title}:`] : section(title, nodes);
 }
 
-const operationItems = ({ state, timeZone }: MonitorFacts, { scope, hasTiming }: TextRequest): readonly Item[] =>
-  histories(state, scope).flatMap(({ node, resources }) => {
-    const ran = resources.filter(({ operations }) => operations.length > 0);
-    return ran.length === 0
-      ? []
-      : [
-          headline(
-            `Node: ${node.name}`,
-            ran.map((one) =>
-              headline(
-                historyText(one, one.instance === undefined ? one.id : printedId(one.instance), timeZone),
-                one.operations.map((record) => {
-                  const task = isProbe(record) ? 'probe' : record.operation;
-                  const interval = record.intervalMs === 0 ? [] : [`interval="${record.intervalMs}ms"`];
-                  const start = `(${record.callId}) ${task}`;
-                  if (!hasTiming) return item([start, ...interval].join(': '));
-                  const times = [
-                    ...interval,
-                    ...(record.lastChange === undefined || record.lastChange === 0
-                      ? []
-                      : [`last-rc-change="${calendarDate(record.lastChange, timeZone)}"`]),
-                    ...(record.execMs === undefined ? [] : [`exec-time="${record.execMs}ms"`]),
-                    ...(record.queueMs === undefined ? [] : [`queue-time="${record.queueMs}ms"`]),
-                  ];
-                  return item(
-                    `${start}: ${[...times, `rc=${record.exitCode}`].join(' ')} (${exitLabel(record.exitCode)})`,
-                  );
-                }),
-              ),
-            ),
-          ),
-        ];
-  });
+const failCountItems: HistoryItems = (resources, _request, timeZone) =>
+  resources.filter(({ failures }) => failures > 0).map((one) => item(historyText(one, one.id, timeZone)));
+
+const operationItems: HistoryItems = (resources, { hasTiming }, timeZone) =>
+  resources
+    .filter(({ operations }) => operations.length > 0)
+    .map((one) =>
+      headline(
+        historyText(one, one.instance === undefined ? one.id : printedId(one.instance), timeZone),
+        one.operations.map((record) => item(operationText(record, hasTiming, timeZone))),
+      ),
+    );
+
+function operationText(record: OperationRecord, hasTiming: boolean, timeZone: string): string {
+  const { lastChange = 0, execMs, queueMs, exitCode } = record;
+  const start = `(${record.callId}) ${isProbe(record) ? 'probe' : record.operation}`;
+  const interval = record.intervalMs === 0 ? [] : [`interval="${record.intervalMs}ms"`];
+  if (!hasTiming) return [start, ...interval].join(': ');
+  const fields = [
+    ...interval,
+    ...(lastChange === 0 ? [] : [`last-rc-change="${calendarDate(lastChange, timeZone)}"`]),
+    ...(execMs === undefined ? [] : [`exec-time="${execMs}ms"`]),
+    ...(queueMs === undefined ? [] : [`queue-time="${queueMs}ms"`]),
+    `rc=${exitCode}`,
+  ];
+  return `${start}: ${fields.join(' ')} (${exitLabel(exitCode)})`;
+}
 
 /** `60s`, `1m35.134s`, `20ms`: a unit is used for more than one of it. */
 function shortDuration(milliseconds: number): string {
@@ -292,8 +302,21 @@ function shortDuration(milliseconds: number): string {
   return parts.join('');
 }
 
-const failureItems = ({ state, timeZone }: MonitorFacts, { scope }: TextRequest): readonly Item[] =>
+function failureDetails(node: Node, record: OperationRecord, timeZone: string): string {
+  const { exitCode, exitReason = '', lastChange, queueMs, execMs } = record;
+  return [
+    `${record.key ?? record.id} on ${node.name} '${exitLabel(exitCode)}' (${exitCode}): call=${record.callId}`,
+    `status='${statusLabel(record.status)}'`,
+    ...(exitReason === '' ? [] : [`exitreason='${exitReason}'`]),
+    ...(lastChange === undefined ? [] : [`last-rc-change='${calendarDate(lastChange, timeZone)}'`]),
+    ...(queueMs === undefined ? [] : [`queued=${queueMs}ms`]),
+    ...(execMs === undefined ? [] : [`exec=${execMs}ms`]),
+  ].join(', ');
+}
+
+const failureItems = ({ state, timeZone }: MonitorFacts, { scope, hasFailureDetails }: TextRequest): readonly Item[] =>
   failedRecords(state, scope).map(({ instance, node, record }) => {
+    if (hasFailureDetails) return item(failureDetails(node, record, timeZone));
     const suffix = `_${record.operation}_${record.intervalMs}`;
     const key = record.key ?? record.id;
     const resource = key.endsWith(suffix) ? key.slice(0, -suffix.length) : printedId(instance);
@@ -309,23 +332,15 @@ const failureItems = ({ state, timeZone }: MonitorFacts, { scope }: TextRequest)
     return item(`${resource} ${interval}${operation} on ${node.name} ${outcome}${at}${after}`);
   });
 
-/** In lists of their own, unless those that succeeded are wanted as well. */
-function fencingSections(
+/** The fencing events with one of these outcomes. */
+function fencingItems(
   { fencing, timeZone }: MonitorFacts,
-  sections: ReadonlySet<Section>,
-): readonly (readonly string[])[] {
-  const eventItem = (row: (typeof fencing)[number]): Item => {
-    const ended = row.endedAt === undefined ? '' : ` at ${dateWithOffset(Math.floor(row.endedAt / 1000), timeZone)}`;
-    const outcome = row.state === 'ok' ? 'successful' : row.state;
-    const reason = row.state === 'failed' ? ` (${row.outcome ?? row.reason})` : '';
-    return item(`${row.action} of ${row.target} for ${row.client}@${row.originator} ${outcome}${reason}${ended}`);
-  };
-  const of = (state: string): readonly Item[] => fencing.filter((row) => row.state === state).map(eventItem);
-  if (sections.has('fencing-succeeded')) return [section('Fencing History', fencing.map(eventItem))];
-  return [
-    ...(sections.has('fencing-failed') ? [section('Failed Fencing Actions', of('failed'))] : []),
-    ...(sections.has('fencing-pending') ? [section('Pending Fencing Actions', of('pending'))] : []),
-  ];
+  { scope, selection: { isFullHistory }, hasFailureDetails: isDetailed }: TextRequest,
+  ...statuses: readonly ReturnType<typeof eventStatus>[]
+): readonly Item[] {
+  return (isFullHistory ? fencing : latestEvents(fencing))
+    .filter((row) => statuses.includes(eventStatus(row)) && scope.isNodeName(row.target))
+    .map((row) => item(eventText(row, { timeZone, isDetailed, isFullHistory })));
 }
 
 const ticketItems = ({ state, timeZone }: MonitorFacts): readonly Item[] =>
@@ -334,11 +349,11 @@ const ticketItems = ({ state, timeZone }: MonitorFacts): readonly Item[] =>
     return item(`${id}: ${isGranted ? 'granted' : 'revoked'}${isStandby ? ' [standby]' : ''}${last}`);
   });
 
-const banItems = ({ state }: MonitorFacts, { scope, selection }: TextRequest): readonly Item[] =>
-  bansIn(state, scope, selection.banPrefix).flatMap(({ id, resource, role, scores }) =>
+const banItems = (facts: MonitorFacts, { scope, selection, isDetailed }: TextRequest): readonly Item[] =>
+  bansIn(facts.state, scope, selection.banPrefix).flatMap(({ id, resource, role, scores }) =>
     scores.map(({ node }) => {
       const as = role === 'Promoted' ? 'as Promoted ' : '';
-      return item(`${id}\tprevents ${resource.id} from running ${as}on ${node.name}`);
+      return item(`${id}\tprevents ${resource.id} from running ${as}on ${displayName(facts, node, isDetailed)}`);
     }),
   );
 

@@ -8,7 +8,7 @@ import {
   isActive,
   type PrimitiveInstance,
 } from '@systole/pe';
-import { agentOf, isDisabled, type MonitorFacts, printedId, roleOf, type Scope, targetRole } from './facts.ts';
+import { agentOf, idOf, isDisabled, type MonitorFacts, printedId, roleOf, type Scope, targetRole } from './facts.ts';
 
 export const yes = (flag: boolean): string => String(flag);
 
@@ -27,7 +27,7 @@ export function resourceElement(facts: MonitorFacts, instance: Instance, scope: 
   }
 }
 
-function primitive({ idOf }: MonitorFacts, instance: PrimitiveInstance): XmlOutput {
+function primitive(facts: MonitorFacts, instance: PrimitiveInstance): XmlOutput {
   return {
     name: 'resource',
     attributes: {
@@ -47,7 +47,7 @@ function primitive({ idOf }: MonitorFacts, instance: PrimitiveInstance): XmlOutp
     },
     children: instance.activeNodes.map((node) => ({
       name: 'node',
-      attributes: { name: node.name, id: idOf(node), cached: yes(node.isOnline) },
+      attributes: { name: node.name, id: idOf(facts, node), cached: yes(node.isOnline) },
     })),
   };
 }
@@ -101,7 +101,8 @@ function bundle(facts: MonitorFacts, instance: BundleInstance, scope: Scope): re
       children: [ip, child, outer, remote]
         .filter((part) => part !== undefined)
         .flatMap((part) => resourceElement(facts, part, scope)),
-    }));
+    }))
+    .filter(({ children }) => children.length > 0);
   if (replicas.length === 0) return [];
   return [
     {

@@ -5,12 +5,13 @@
 import { type OperationRecord, writeXml, type XmlOutput } from '@systole/cib';
 import { isActive } from '@systole/pe';
 import { likeVersion } from '../call/command-context.ts';
-import { resultElement } from '../call/result-xml.ts';
+import { element, resultElement } from '../call/result-xml.ts';
 import { calendarDate, dateWithOffset } from '../call/dates.ts';
 import {
   bansIn,
   countResources,
   featureSetOf,
+  idOf,
   isMixed,
   type MonitorFacts,
   printedId,
@@ -21,6 +22,7 @@ import {
   ticketsIn,
   versionOf,
 } from './facts.ts';
+import { eventElement } from './fence-events.ts';
 import { failedRecords, histories, type HistoryOfResource, isProbe } from './histories.ts';
 import { exitLabel, statusLabel } from './labels.ts';
 import type { Section, Selection } from './sections.ts';
@@ -29,10 +31,13 @@ import { resourceElement, yes } from './xml-resources.ts';
 /** The root element of `crm_mon -X`, and that of all newer XML. */
 type XmlStyle = 'crm_mon' | 'pacemaker-result';
 
-export interface XmlRequest {
+export interface XmlRequest extends StatusRequest {
   readonly style: XmlStyle;
   /** The command as it was called; the document repeats it. */
   readonly command: string;
+}
+
+export interface StatusRequest {
   readonly selection: Selection;
   readonly scope: Scope;
   readonly isByNode: boolean;
@@ -40,19 +45,23 @@ export interface XmlRequest {
   readonly now: number;
 }
 
-const element = (
-  name: string,
-  attributes: XmlOutput['attributes'],
-  children: readonly XmlOutput[] = [],
-): XmlOutput => ({ name, attributes, children });
-
 export function monitorXml(facts: MonitorFacts, request: XmlRequest): string {
+  const summary = summaryElements(facts, request, (section) => request.selection.sections.has(section));
+  const parts = [...listed('summary', summary), ...statusElements(facts, request)];
+  const root =
+    request.style === 'crm_mon'
+      ? element('crm_mon', { version: likeVersion }, parts)
+      : resultElement(request.command, parts);
+  return `${request.style === 'crm_mon' ? '<?xml version="1.0"?>\n' : ''}${writeXml(root)}`;
+}
+
+/** The elements that follow the summary. */
+export function statusElements(facts: MonitorFacts, request: StatusRequest): readonly XmlOutput[] {
   const isShown = (...sections: readonly Section[]): boolean =>
     sections.some((section) => request.selection.sections.has(section));
-  const parts = [
-    element('summary', {}, summaryElements(facts, request, isShown)),
+  return [
     ...(isShown('nodes') ? [element('nodes', {}, nodeElements(facts, request))] : []),
-    ...(isShown('resources') ? listed('resources', resourceElements(facts, request)) : []),
+    ...(isShown('resources') ? resourceList(facts, request) : []),
     ...(isShown('attributes') ? listed('node_attributes', attributeElements(facts, request.scope)) : []),
     ...(isShown('operations', 'failcounts') ? historyElements(facts, request.scope, isShown('operations')) : []),
     ...(isShown('failures') ? listed('failures', failureElements(facts, request.scope)) : []),
@@ -62,11 +71,6 @@ export function monitorXml(facts: MonitorFacts, request: XmlRequest): string {
     ...(isShown('tickets') ? listed('tickets', ticketElements(facts)) : []),
     ...(isShown('bans') ? listed('bans', banElements(facts, request)) : []),
   ];
-  const root =
-    request.style === 'crm_mon'
-      ? element('crm_mon', { version: likeVersion }, parts)
-      : resultElement(request.command, parts);
-  return `<?xml version="1.0"?>\n${writeXml(root)}`;
 }
 
 /** A list that is left out where it is empty. */
@@ -81,12 +85,12 @@ function summaryElements(
   { now }: XmlRequest,
   isShown: (section: Section) => boolean,
 ): readonly XmlOutput[] {
-  const { state, dc, isQuorate, lastChange, timeZone, idOf } = facts;
+  const { state, dc, isQuorate, lastChange, timeZone } = facts;
   const { options } = state;
   const counts = countResources(state);
   return [
     ...(isShown('stack') ? [element('stack', { type: stackOf(facts) })] : []),
-    ...(isShown('dc') || dc === undefined
+    ...(isShown('dc')
       ? [
           element(
             'current_dc',
@@ -94,11 +98,11 @@ function summaryElements(
               ? { present: 'false' }
               : {
                   present: 'true',
-                  version: versionOf(facts),
+                  version: versionOf(facts) ?? '',
                   name: dc.name,
-                  id: idOf(dc),
+                  id: idOf(facts, dc),
                   with_quorum: yes(isQuorate),
-                  mixed_version: yes(isMixed(state)),
+                  mixed_version: yes(isMixed(facts)),
                 },
           ),
         ]
@@ -140,13 +144,13 @@ function summaryElements(
   ];
 }
 
-const nodeElements = (facts: MonitorFacts, { scope, isByNode }: XmlRequest): readonly XmlOutput[] =>
+const nodeElements = (facts: MonitorFacts, { scope, isByNode }: StatusRequest): readonly XmlOutput[] =>
   facts.state.nodes.filter(scope.isNode).map((node) =>
     element(
       'node',
       {
         name: node.name,
-        id: facts.idOf(node),
+        id: idOf(facts, node),
         online: yes(node.isOnline),
         standby: yes(node.isStandby),
         standby_onfail: yes(node.isStandbyByFailure),
@@ -154,7 +158,7 @@ const nodeElements = (facts: MonitorFacts, { scope, isByNode }: XmlRequest): rea
         pending: yes(node.isPending),
         unclean: yes(node.isUnclean),
         health: node.health ?? 'green',
-        feature_set: featureSetOf(node),
+        feature_set: featureSetOf(facts, node),
         shutdown: yes(node.isShutdown),
         expected_up: yes(node.isExpectedUp),
         is_dc: yes(node === facts.dc),
@@ -166,16 +170,22 @@ const nodeElements = (facts: MonitorFacts, { scope, isByNode }: XmlRequest): rea
     ),
   );
 
-/** Beside nodes that have theirs: only what does not run, wholly. */
-const resourceElements = (facts: MonitorFacts, { scope, isByNode }: XmlRequest): readonly XmlOutput[] =>
-  facts.state.roots
-    .filter((root) => {
-      const isWhole = isActive(root, true);
-      if (root.isRemoved && !isWhole) return false;
-      if (isByNode) return !isWhole;
-      return !isActive(root, false) || runsOn(root, scope);
-    })
-    .flatMap((root) => resourceElement(facts, root, scope));
+/** When resources are grouped by node, only those that are not fully active remain for this list. */
+function resourceList(facts: MonitorFacts, { scope, isByNode }: StatusRequest): readonly XmlOutput[] {
+  const roots = facts.state.roots.filter((root) => {
+    const isWhole = isActive(root, true);
+    if (root.isRemoved && !isWhole) return false;
+    if (isByNode) return !isWhole;
+    return !isActive(root, false) || runsOn(root, scope);
+  });
+  return [
+    element(
+      'resources',
+      {},
+      roots.flatMap((root) => resourceElement(facts, root, scope)),
+    ),
+  ];
+}
 
 const attributeElements = ({ state }: MonitorFacts, scope: Scope): readonly XmlOutput[] =>
   shownAttributes(state, scope).map(({ node, attributes }) =>
@@ -247,33 +257,16 @@ const failureElements = ({ state, timeZone }: MonitorFacts, scope: Scope): reado
         ? {}
         : {
             'last-rc-change': dateWithOffset(record.lastChange, timeZone),
-            queued: String(record.queueMs ?? 0),
-            exec: String(record.execMs ?? 0),
+            queued: record.queueMs?.toString(),
+            exec: record.execMs?.toString(),
             interval: String(record.intervalMs),
             task: record.operation,
           }),
     }),
   );
 
-function fenceElements({ fencing, timeZone }: MonitorFacts, { selection }: XmlRequest): readonly XmlOutput[] {
-  return fencing.flatMap((row) => {
-    const status = row.state === 'ok' ? 'success' : row.state === 'pending' ? 'pending' : 'failed';
-    if (!selection.sections.has(status === 'success' ? 'fencing-succeeded' : `fencing-${status}`)) return [];
-    return [
-      element('fence_event', {
-        action: row.action,
-        target: row.target,
-        client: row.client,
-        origin: row.originator,
-        status,
-        'exit-reason': status === 'failed' ? (row.outcome ?? row.reason) : undefined,
-        'extended-status': status === 'pending' ? 'pending' : undefined,
-        delegate: status === 'pending' ? undefined : row.originator,
-        completed: row.endedAt === undefined ? undefined : dateWithOffset(Math.floor(row.endedAt / 1000), timeZone),
-      }),
-    ];
-  });
-}
+const fenceElements = ({ fencing, timeZone }: MonitorFacts, { scope }: StatusRequest): readonly XmlOutput[] =>
+  fencing.filter(({ target }) => scope.isNodeName(target)).map((row) => eventElement(row, timeZone));
 
 const ticketElements = ({ state, timeZone }: MonitorFacts): readonly XmlOutput[] =>
   ticketsIn(state).map(({ id, isGranted, isStandby, lastGranted }) =>
@@ -285,7 +278,7 @@ const ticketElements = ({ state, timeZone }: MonitorFacts): readonly XmlOutput[]
     }),
   );
 
-const banElements = ({ state }: MonitorFacts, { scope, selection }: XmlRequest): readonly XmlOutput[] =>
+const banElements = ({ state }: MonitorFacts, { scope, selection }: StatusRequest): readonly XmlOutput[] =>
   bansIn(state, scope, selection.banPrefix)
     .toReversed()
     .flatMap(({ id, resource, role, scores }) =>

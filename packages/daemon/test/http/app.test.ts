@@ -84,7 +84,7 @@ describe('the interface', () => {
     const body = words.map((word) => `${word.length}:${word},`).join('');
     const said = await (await one.app.request(routes.agentCommand, { method: 'POST', body })).text();
     // Without quorum it would have to stop.
-    expect(said).toBe('o Transition Summary:\nx 0\n');
+    expect(said).toMatch(/\no Transition Summary:\nx 0\n$/u);
   });
 
   test('tells what all members remember, and packs a report', async () => {

@@ -85,6 +85,7 @@ async function answered(
     membership: () => membershipOf(backend),
     untilIdle: (timeoutMs) => untilIdle(backend, timeoutMs, signal),
     changes: () => summarize(schedule(withClusterFacts(withQuorum(planningCib(), isQuorate)), options)),
+    planningCib,
     request,
   });
   const output = await withAdmission(
