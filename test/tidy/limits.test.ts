@@ -1,4 +1,4 @@
-/** The limits that operators are told are those of the code, and all of them. */
+/** The limits in the manual match the constants in the code. */
 import { revocationsMax } from '@systole/api';
 import { connectedNodesMax, INFINITY } from '@systole/cib';
 import { outputLimitBytes } from '@systole/lrm';
@@ -22,7 +22,7 @@ import { untoldMax } from '../../packages/remote/src/remote-node.ts';
 import { levelIndexMax } from '../../packages/stonith/src/fencing/topology.ts';
 import { read } from '../support/repository.ts';
 
-/** A bound in the schema of the node's file, by the fields that lead to it. */
+/** Reads a value from the schema of the configuration file, by its dotted path. */
 function bound(path: string): unknown {
   let found: unknown = configurationSchema;
   for (const field of path.split('.')) found = (found as Readonly<Record<string, unknown>>)[field];
@@ -30,55 +30,55 @@ function bound(path: string): unknown {
 }
 
 type Votes = Readonly<Record<string, { readonly maximum: number }>>;
-/** As a schema writes it. */
+/** The key pattern of a record that accepts any name. */
 const anyName = '^.*$';
 
 const inUnit = (bytes: number): string => (bytes >= 1024 * 1024 ? `${bytes / 1024 / 1024} MiB` : `${bytes / 1024} KiB`);
 
 const limits: Readonly<Record<string, unknown>> = {
-  nodes: bound('properties.nodes.maxItems'),
-  'links between nodes': bound('properties.links.maxItems'),
-  'the CIB, configuration and status together, as JSON': inUnit(messageBytesCeiling),
-  'one change or attribute update, as JSON': inUnit(messageBytesCeiling),
-  'all parameters of a resource': inUnit(parameterBytesMax),
-  'instances of a clone (`clone-max`), times the members of a cloned group': cloneInstancesMax,
-  'replicas of a bundle': bundleReplicasMax,
-  'characters in the name of a node or a cluster': bound('properties.node.maxLength'),
-  'votes of a node': (bound('properties.quorum.properties.votes.patternProperties') as Votes)[anyName]?.maximum,
-  'arbiters of a cluster': bound('properties.quorum.properties.device.properties.arbiter.maxItems'),
-  'disks through which a node is fenced': bound('properties.disks.properties.devices.maxItems'),
-  'levels of fencing': levelIndexMax,
-  'characters in the value of a parameter': (text as { readonly maxLength?: number }).maxLength,
-  'a score': INFINITY,
-  'remote nodes, guest nodes and replicas with a primitive inside, together': connectedNodesMax,
-  'probes on remote and guest nodes: nodes times resources': probesMax,
-  'a message on the link to such a node': inUnit(frameBytesMax),
-  'results that such a node keeps while no member is connected': untoldMax,
-  'sites and arbiters that lend tickets': siteVotersMax,
-  tickets: ticketsMax,
-  [`attributes of a ticket, of ${inUnit(ticketValueMax)} each`]: ticketAttributesMax,
-  'events that wait for a recipient of alerts': waitingMax,
-  'requests that wait at one daemon': requestsMax,
-  'sign-outs from the console that are remembered': revocationsMax,
-  'pages of the console that are open at one node': streamsMax,
-  'of them with one signing in': streamsOfOneMax,
-  'earlier configurations': earlierConfigurationsMax,
-  fencings: historyLengthMax,
-  'inputs of decisions': inputBounds.countMax,
-  'their size together': inUnit(inputBounds.bytesMax),
-  'each of the two files with events': inUnit(journalFileBytes),
-  "the beginning, and the end, of an agent's output": inUnit(outputLimitBytes),
+  Nodes: bound('properties.nodes.maxItems'),
+  Links: bound('properties.links.maxItems'),
+  'CIB size (configuration and status, as JSON)': inUnit(messageBytesCeiling),
+  'Size of one change or attribute update, as JSON': inUnit(messageBytesCeiling),
+  'Total size of the parameters of a resource': inUnit(parameterBytesMax),
+  'Clone instances (`clone-max`, times the members of a cloned group)': cloneInstancesMax,
+  'Replicas per bundle': bundleReplicasMax,
+  'Characters in a node or cluster name': bound('properties.node.maxLength'),
+  'Votes per node': (bound('properties.quorum.properties.votes.patternProperties') as Votes)[anyName]?.maximum,
+  Arbiters: bound('properties.quorum.properties.device.properties.arbiter.maxItems'),
+  'Fencing disks': bound('properties.disks.properties.devices.maxItems'),
+  'Fencing levels': levelIndexMax,
+  'Characters in a parameter or attribute value': (text as { readonly maxLength?: number }).maxLength,
+  Score: INFINITY,
+  'Total of remote nodes, guest nodes and replicas with a primitive': connectedNodesMax,
+  'Probes on remote and guest nodes (nodes times resources)': probesMax,
+  'Size of a message to or from a remote node': inUnit(frameBytesMax),
+  'Results buffered by a disconnected remote node': untoldMax,
+  'Sites and arbiters that vote on tickets': siteVotersMax,
+  Tickets: ticketsMax,
+  [`Attributes per ticket, of up to ${inUnit(ticketValueMax)} each`]: ticketAttributesMax,
+  'Queued events per alert recipient': waitingMax,
+  'Pending requests per daemon': requestsMax,
+  'Recorded console sign-outs': revocationsMax,
+  'Open console pages per node': streamsMax,
+  'Open console pages per session and node': streamsOfOneMax,
+  'Earlier configurations': earlierConfigurationsMax,
+  'Fencing history entries': historyLengthMax,
+  'Policy engine inputs': inputBounds.countMax,
+  'Total size of policy engine inputs': inUnit(inputBounds.bytesMax),
+  'Each of the two event journal files': inUnit(journalFileBytes),
+  'Beginning and end of the output of an agent, each': inUnit(outputLimitBytes),
 };
 
 test('docs/reference/limits.md states the limits of the code', () => {
   const rows = [...read('docs/reference/limits.md').matchAll(/^\| ([^|]+) \| ([^|]+) \|/gmu)]
     .map(([, what = '', most = '']) => [what, most] as const)
-    .filter(([what]) => what !== 'what' && what !== '---');
+    .filter(([what]) => what !== 'Item' && what !== '---');
   expect(Object.fromEntries(rows)).toEqual(
     Object.fromEntries(Object.entries(limits).map(([what, most]) => [what, String(most)])),
   );
 });
 
-test('the largest message that can be configured is the largest that messaging takes', () => {
+test('the largest message that can be configured is the largest that messaging accepts', () => {
   expect(bound('properties.message_max.maximum')).toBe(messageBytesCeiling);
 });

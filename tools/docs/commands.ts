@@ -1,0 +1,70 @@
+/** The command reference, from the shell's command tree. */
+import {
+  type Command,
+  isLevel,
+  isOffered,
+  type Level,
+  type OptionHelp,
+  usageOf,
+} from '../../packages/cli/src/interpreter/command-tree.ts';
+import { optionHelp } from '../../packages/cli/src/shell/options.ts';
+import { root } from '../../packages/cli/src/tree/root.ts';
+import { blocks, code, codeBlock, plain, type Sections, sentence, table } from './markdown.ts';
+
+export function commandSections(): Sections {
+  const entries = root.children.filter(isOffered);
+  return {
+    overview: table(
+      ['Command', 'Description'],
+      entries.map(({ word, summary }) => [`[${code(word)}](#${word})`, sentence(plain(summary))]),
+    ),
+    options: optionTable(optionHelp),
+    commands: blocks(...entries.map((entry) => describe(entry, []))),
+  };
+}
+
+function describe(entry: Command | Level, path: readonly string[]): string {
+  const words = [...path, entry.word];
+  const aliases = (entry.aliases ?? []).map(code).join(', ');
+  const introduction = blocks(
+    `${path.length === 0 ? '##' : '###'} ${words.join(' ')}`,
+    `${sentence(plain(entry.summary))}${aliases === '' ? '' : ` Also: ${aliases}.`}`,
+  );
+  if (isLevel(entry)) {
+    const children = entry.children.filter(isOffered).map((child) => describe(child, words));
+    return blocks(introduction, optionTable(entry.options ?? []), ...children);
+  }
+  const { details = '', options = [], examples = [] } = entry;
+  return blocks(
+    introduction,
+    codeBlock(usageOf(path, entry).map((usage) => `systole ${usage}`)),
+    prose(details),
+    optionTable(options),
+    examples.length === 0 ? '' : blocks(examples.length === 1 ? 'Example:' : 'Examples:', codeBlock(examples)),
+  );
+}
+
+const optionTable = (options: readonly OptionHelp[]): string =>
+  options.length === 0
+    ? ''
+    : table(
+        ['Option', 'Description'],
+        options.map(([syntax, description]) => [code(syntax), sentence(plain(description))]),
+      );
+
+/** In help text, indented lines are preformatted. */
+function prose(details: string): string {
+  const runs = details.match(/(?:^ +\S.*\n?)+|(?:^\S.*\n?)+/gmu) ?? [];
+  return blocks(
+    ...runs.map((run) =>
+      run.startsWith(' ')
+        ? codeBlock(
+            run
+              .trimEnd()
+              .replaceAll(/^ {1,2}/gmu, '')
+              .split('\n'),
+          )
+        : plain(run.trim()),
+    ),
+  );
+}

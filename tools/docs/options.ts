@@ -1,0 +1,56 @@
+/** The reference of cluster properties, meta attributes and other options, from the option tables. */
+import {
+  alertMeta,
+  clusterOptions,
+  fenceParameters,
+  nodeAttributes,
+  offeredNames,
+  operationAttributes,
+  type OptionDefinition,
+  type OptionTable,
+  resourceMeta,
+} from '@systole/cib';
+import { blocks, code, type Row, type Sections, table } from './markdown.ts';
+
+const tables: Readonly<Record<string, OptionTable>> = {
+  'Cluster properties': clusterOptions,
+  'Resource meta attributes': resourceMeta,
+  'Operation attributes': operationAttributes,
+  'Fence device parameters': fenceParameters,
+  'Alert meta attributes': alertMeta,
+  'Node attributes': nodeAttributes,
+};
+
+export function optionSections(): Sections {
+  const supported = Object.entries(tables).map(([title, options]) => {
+    const offered = offeredNames(options);
+    const rows = Object.entries(options).flatMap(([name, option]) =>
+      offered.includes(name) ? [row(name, option)] : [],
+    );
+    return blocks(`## ${title}`, table(['Name', 'Values', 'Default', 'Description'], rows));
+  });
+  const unsupported = Object.entries(tables).flatMap(([title, options]) =>
+    Object.entries(options).flatMap(([name, { unsupported: reason }]) =>
+      reason === undefined ? [] : [[code(name), title, reason]],
+    ),
+  );
+  const recorded = Object.entries<OptionDefinition>(clusterOptions)
+    .filter(([, { isInternal }]) => isInternal === true)
+    .map(([name, { help }]) => [code(name), `${help}.`]);
+  return {
+    options: blocks(...supported),
+    unsupported: table(['Name', 'Kind', 'Reason'], unsupported),
+    recorded: table(['Name', 'Description'], recorded),
+  };
+}
+
+function row(name: string, option: OptionDefinition): Row {
+  const { type, formerNames = [], help, defaultHelp, default: fixed = '' } = option;
+  const aliases = Object.entries(type.aliases ?? {}).map(([word, meaning]) => ` ${code(word)} means ${code(meaning)}.`);
+  return [
+    code(name) + formerNames.map((former) => ` (formerly ${code(former)})`).join(''),
+    type.kind === 'choice' ? (type.choices ?? []).map(code).join(', ') : type.description,
+    defaultHelp ?? (fixed === '' ? 'none' : code(fixed)),
+    `${help}.${aliases.join('')}${option.allowsDateRules === true ? ' Date rules apply.' : ''}`,
+  ];
+}
