@@ -195,7 +195,10 @@ describe.skipIf(reason !== undefined)('services of Pacemaker, sbd and systemd', 
     async () => {
       const before = await processes();
       expect(await units('n3')).toEqual(withPacemaker);
-      expect(await systole('n2', 'back')).toMatchObject({ code: 0, stdout: 'Pacemaker has the services already\n' });
+      expect(await systole('n2', 'back')).toMatchObject({
+        code: 0,
+        stdout: 'Pacemaker is already managing the services\n',
+      });
 
       const switching = systole('n2', 'switch');
       await until('Pacemaker stops', isStopping, 5 * minutes, 50);

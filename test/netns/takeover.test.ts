@@ -131,7 +131,7 @@ describe.skipIf(reason !== undefined)('services that Pacemaker runs', () => {
       expect(await doneToServices()).toContainEqual(expect.stringMatching(/ db promote$/u));
 
       const check = await machines.systole('n1', 'takeover', 'check');
-      expect(check).toMatchObject({ code: 0, stderr: 'both policy engines were asked 7 questions\n' });
+      expect(check).toMatchObject({ code: 0, stderr: 'compared both schedulers on 7 scenarios\n' });
       expect(check.stdout).toMatch(/ticket site \(granted\) is carried over[^]*Nothing would be lost/u);
 
       await old.run('n1', 'crm_attribute', '--type', 'crm_config', '--name', 'maintenance-mode', '--update', 'true');
@@ -150,7 +150,7 @@ describe.skipIf(reason !== undefined)('services that Pacemaker runs', () => {
       expect(plain.stderr).toMatch(/demote db:\d from n\d[^]*stop web on n\d[^]*cib import --adopt/u);
       const adopted = await lab.trySystole('n1', ['cib', 'import', '--adopt', saved]);
       expect(adopted).toMatchObject({ code: 0, stderr: '' });
-      expect(adopted.stdout).toContain('all 4 that ran are found as they were');
+      expect(adopted.stdout).toContain('all 4 running instances were found unchanged');
       expect(adopted.stdout).toContain('no service is started, stopped or moved');
 
       await lab.systole('n1', '--wait=60', 'maintenance', 'off');

@@ -144,7 +144,7 @@ describe.skipIf(tmux.areMissing)(`the shell in a terminal${tmux.note}`, () => {
     await terminal.paste(`${wrongText}commit\n`);
     const text = await terminal.sees(/the paste ends at line/);
     expect(text).toMatch(new RegExp(`pasted:${wrongLine}:1: error: .*primitve.*did you mean "?primitive`));
-    expect(text).toMatch(new RegExp(`what lines 1-${wrongLine - 1} edited is taken back`));
+    expect(text).toMatch(new RegExp(`the edits of lines 1-${wrongLine - 1} were rolled back`));
     await terminal.clear();
     await terminal.line('diff');
     // What was edited before the paste is there still, and nothing else.

@@ -1,5 +1,5 @@
-// What was compiled is kept in the user's own folder: half the time that a command takes is compiling. Never in /tmp,
-// where others could leave something for root to run.
+// Enables Node's compile cache, because compilation takes half of a command's run time. The cache is in the user's own
+// directory, never in /tmp, where another user could plant code for root to run.
 import module from 'node:module';
 import { homedir } from 'node:os';
 import { join } from 'node:path';

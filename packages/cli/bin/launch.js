@@ -1,4 +1,5 @@
-// Runs a TypeScript program under a Node that can: this one, or the one that `npm install` put beside it.
+// Runs a TypeScript program with the current Node.js if it is recent enough, or else with the one that `npm install`
+// provides.
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import module from 'node:module';
@@ -10,16 +11,16 @@ import { fileURLToPath } from 'node:url';
 const nodeMajorNeeded = 24;
 
 /**
- * Runs the program at `path`, relative to `base`. Where this Node is too old, a newer one from the nearest
- * `node_modules/.bin` takes its place with the same arguments, streams and exit status.
+ * Runs the program at `path`, relative to `base`. If this Node.js is too old, re-runs the program with the one in the
+ * nearest `node_modules/.bin`, passing through arguments, standard streams and exit status.
  *
  * @param {string} base URL of the calling module
- * @param {string} path path of the program relative to it
+ * @param {string} path path of the program relative to `base`
  */
 export async function launch(base, path) {
   const program = new URL(path, base);
   if (Number.parseInt(process.versions.node, 10) >= nodeMajorNeeded) {
-    // A quarter of a short command's time would go into reading the sources anew.
+    // Without the cache, a short command spends a quarter of its time compiling the sources.
     module.enableCompileCache?.();
     process.argv[1] = fileURLToPath(program);
     await import(program.href);
@@ -28,7 +29,7 @@ export async function launch(base, path) {
   const node = findNode(dirname(fileURLToPath(base)));
   if (node === undefined) {
     process.stderr.write(
-      `systole needs Node ${nodeMajorNeeded}; this is ${process.version}. Run npm install, which brings it.\n`,
+      `systole requires Node.js ${nodeMajorNeeded}, but this is ${process.version}. Run npm install to install it.\n`,
     );
     process.exit(1);
   }

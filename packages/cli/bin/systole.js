@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// Starts the shell from its sources. They need Node 24, so an older one hands over to the Node in node_modules.
+// Runs the shell from source. The sources require Node.js 24; an older version delegates to the one in node_modules.
 import './compile-cache.js';
 import { launch } from './launch.js';
 

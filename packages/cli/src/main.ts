@@ -1,6 +1,6 @@
 /**
- * `systole`, also called `crm`: the operator's shell. It runs one command, a script, or the interactive shell, with the commands
- * of `tree/root.ts`. Exit statuses are in `shell/failure.ts`.
+ * Entry point of `systole`, also installed as `crm`. Runs one command, a script or the interactive shell, using the
+ * command tree in `tree/root.ts`. Exit statuses are defined in `shell/failure.ts`.
  */
 import process from 'node:process';
 import { Context, findSocket } from './shell/context.ts';
@@ -34,12 +34,12 @@ async function main(args: readonly string[]): Promise<number> {
   return await runScript(context, root, options.file ?? '-');
 }
 
-/** For people on standard error; for programs as one JSON object there. */
+/** Prints an error to standard error, as text or as one JSON object. @returns the exit status. */
 function report(error: unknown, format: GlobalOptions['format']): number {
   const failure = describeFailure(error);
   if (failure === undefined) {
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    terminal.error(`systole: this is a mistake in systole itself, please report it\n${text}\n`);
+    terminal.error(`systole: internal error; please report this as a bug\n${text}\n`);
     return exitStatus.failed;
   }
   const { status, code, message, details = {}, text } = failure;
@@ -58,6 +58,7 @@ async function run(args: readonly string[]): Promise<void> {
   }
 }
 
-// Not awaited, since the built shell is a script. A command that is left with nothing to wait for has not succeeded.
+// Top-level await is unavailable because the built shell is a script. Default to failure, in case the event loop
+// empties before the command finishes.
 process.exitCode = exitStatus.failed;
 void run(process.argv.slice(2));

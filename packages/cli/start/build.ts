@@ -1,11 +1,14 @@
-/** How the shell is built: in pieces for `load.ts`, apart from the daemon's, so that each holds only what commands use. */
+/**
+ * Build configuration for the shell. It is split into chunks for `load.ts`, separately from the daemon, so that each
+ * chunk contains only what its commands use.
+ */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import process from 'node:process';
 import type { BuildOptions, Plugin } from 'rolldown';
 import { wrapping } from './load.ts';
 
-/** Large, seldom used, and without effect by being loaded: each is a piece of its own. */
+/** Libraries that are large, rarely used and free of import side effects. Each gets its own chunk. */
 const libraries = {
   temporal: /node_modules\/temporal-/u,
   re2js: /node_modules\/re2js\//u,
@@ -17,8 +20,9 @@ const isLazy = (name: string): boolean =>
   name.startsWith('node:') || Object.keys(libraries).some((library) => name.startsWith(`./${library}-`));
 
 /**
- * Has libraries and Node's modules loaded when they are first used. A piece takes what it needs of another module where it
- * needs it (`node_zlib.gunzipSync(…)`), except where it has a whole module by one name: that is made when the piece begins.
+ * Makes libraries and Node's built-in modules load on first use. Chunks access imports by property at the call site
+ * (`node_zlib.gunzipSync(…)`), so a proxy suffices. Namespace imports are the exception: they are built when the chunk
+ * starts.
  */
 const lazy: Plugin = {
   name: 'lazy',
@@ -57,7 +61,7 @@ const program = (folder: string, name: string, plugins: Plugin[] = []): BuildOpt
   output: { file: join(folder, `${name}.cjs`), format: 'cjs' },
 });
 
-/** To be built in this order. `start.cjs` in the folder is then the shell. */
+/** The builds, which must run in this order. The shell's entry point is then `start.cjs` in the output directory. */
 export const shellBuilds = (folder: string): readonly BuildOptions[] => [
   pieces(folder),
   program(folder, 'start'),

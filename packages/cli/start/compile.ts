@@ -1,8 +1,9 @@
 /**
- * Puts beside each piece of the built shell what V8 compiles of it, for the Node that runs this. V8 compiles a function
- * when it is first called, so the shell does some usual work first, on files of its own and without a daemon.
+ * Writes a V8 code cache next to each chunk of the built shell, for the Node.js that runs this script. V8 compiles a
+ * function on its first call, so the shell first runs some typical commands on temporary files, without a daemon.
  *
- * Without arguments it does all of that; with some it is the shell, and adds what that has compiled.
+ * Without arguments, the script drives that process. With arguments, it runs as the shell and updates the caches on
+ * exit.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -32,7 +33,7 @@ rsc_defaults resource-stickiness=100
 
 const allUp = ['n1', 'n2', 'n3'].flatMap((node) => ['--node-up', node]);
 
-/** Each with the file that gets what it prints. */
+/** Warm-up commands, each preceded by the file that receives its output. */
 const exercises: readonly (readonly [output: string, ...words: string[]])[] = [
   ['new.xml', 'configure', '--file', 'web.crm', '--to-xml'],
   ['output', 'simulate', '--xml', 'new.xml', '--quorum', 'yes', ...allUp, '--save-output', 'running.xml'],

@@ -1,16 +1,19 @@
 /**
- * Loads the pieces of the built shell (`build.ts`), each with what V8 had compiled of it when it was built (`compile.ts`).
- * Node's own loaders take longer than most commands do, and their cache holds only the top level of each file.
+ * Loads the chunks of the built shell (`build.ts`) with their V8 code caches (`compile.ts`). Node's own loaders take
+ * longer than most commands, and their cache covers only the top level of each file.
  */
 import { readFileSync } from 'node:fs';
 import { Script } from 'node:vm';
 
 type Exports = Record<string | symbol, unknown>;
 
-/** What the text of a piece is a function of. */
+/** The function that a chunk's source evaluates to. */
 type Piece = (exports: Exports, require: Loader['require'], lazily: Loader['lazily'], filename: string) => void;
 
-/** What comes before and after the text of a piece. It is in the file, so that no copy of the text has to be made. */
+/**
+ * The function wrapper around a chunk's source. It is added at build time, which avoids copying the source at load
+ * time.
+ */
 export const wrapping = { before: '(function (exports, require, lazily, __filename) {', after: '})' };
 
 export const firstPiece = './main.js';
@@ -18,7 +21,7 @@ export const firstPiece = './main.js';
 export const compiledOf = (filename: string): string => `${filename}.compiled`;
 
 export class Loader {
-  /** By the paths of their files. */
+  /** The loaded scripts by file path. */
   readonly scripts = new Map<string, Script>();
   readonly #loaded = new Map<string, Exports>();
   readonly #folder: string;
@@ -27,7 +30,7 @@ export class Loader {
     this.#folder = folder;
   }
 
-  /** A piece, `./NAME`, or one of Node's modules. */
+  /** Loads a chunk (`./NAME`) or a built-in module. */
   readonly require = (name: string): Exports => {
     if (!name.startsWith('./')) return builtin(name);
     const known = this.#loaded.get(name);
@@ -39,7 +42,7 @@ export class Loader {
     return exports;
   };
 
-  /** Stands for a module until something of it is asked for; `replace` is then given the module itself. */
+  /** Returns a proxy that loads the module on first access and then passes the real module to `replace`. */
   readonly lazily = (name: string, replace: (exports: Exports) => void): Exports =>
     new Proxy(
       {},
@@ -52,7 +55,7 @@ export class Loader {
       },
     );
 
-  /** V8 takes what was compiled only if it is of the same release and has the same options; else it compiles the text. */
+  /** V8 uses the code cache only if its version and flags match; otherwise it compiles the source. */
   script(filename: string): Script {
     const script = new Script(readFileSync(filename, 'utf8'), { filename, ...compiledFor(filename) });
     this.scripts.set(filename, script);
@@ -62,7 +65,7 @@ export class Loader {
 
 function builtin(name: string): Exports {
   const found = process.getBuiltinModule(name);
-  if (found === undefined) throw new Error(`${name} is neither a part of the shell nor of Node`);
+  if (found === undefined) throw new Error(`${name} is neither a chunk of the shell nor a built-in module`);
   return found as Exports;
 }
 

@@ -44,7 +44,7 @@ describe('a recipe', () => {
   test('says all that is lacking or wrong at once, with the nearest right word', () => {
     const read = () => readParameters(named('database'), ['ip=10.0.0', 'devise=/dev/x', 'directory=/srv']);
     expect(read).toThrow(
-      'database has no parameter "devise"; did you mean "device"?\ndevice is lacking: the shared device\nip is an IP address, not "10.0.0"',
+      'database has no parameter "devise"; did you mean "device"?\ndevice is lacking: the shared block device\nip is an IP address, not "10.0.0"',
     );
   });
 

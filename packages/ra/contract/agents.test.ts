@@ -79,7 +79,7 @@ describe('our own agents keep their contract', () => {
     const environment = { ...process.env, HA_RSCTMP: work };
     for (const words of [['ocf:systole:dummy'], ['ocf:systole:stateful', 'promotable=true']]) {
       const { code, stdout } = await tryRun([process.execPath, shell, 'ra', 'test', ...words], { environment });
-      expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringContaining('keeps its contract') as string });
+      expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringContaining('passed all checks') as string });
     }
     const broken = await tryRun([process.execPath, shell, 'ra', 'test', 'ocf:systole:dummy', 'fail_on=stop'], {
       environment,

@@ -1,4 +1,4 @@
-/** Scripts that let bash, zsh and fish ask `systole complete` what may stand next. */
+/** Completion scripts for bash, zsh and fish. They get their candidates from `systole complete`. */
 import type { Context } from '../shell/context.ts';
 
 const bash = `# bash completion for systole and crm
@@ -7,12 +7,12 @@ _systole() {
   local -a words
   read -r -a words <<<"$line"
   [[ $line == *[[:space:]] ]] && words+=("")
-  # Behind sudo, env and the like.
+  # Skip prefixes such as sudo and env.
   while ((\${#words[@]} > 1)) && [[ \${words[0]##*/} != "\${1##*/}" ]]; do words=("\${words[@]:1}"); done
   cur=\${words[\${#words[@]}-1]}
   local IFS=$'\\n'
   COMPREPLY=($("$1" complete "\${words[@]:1}" 2>/dev/null))
-  # Bash replaces only what stands behind the last of its own word breaks.
+  # Bash replaces only the text after the last word-break character.
   prefix=\${cur%"\${cur##*[:=]}"}
   if [[ -n $prefix && $COMP_WORDBREAKS == *[:=]* ]]; then
     for i in "\${!COMPREPLY[@]}"; do COMPREPLY[i]=\${COMPREPLY[i]#"$prefix"}; done
@@ -20,7 +20,7 @@ _systole() {
   [[ \${#COMPREPLY[@]} -eq 1 && \${COMPREPLY[0]} == *[=:./] ]] && compopt -o nospace
 }
 complete -F _systole systole crm
-# Behind sudo, where no other package completes that.
+# Complete after sudo too, unless another package already handles sudo.
 _systole_sudo() {
   local word
   for word in "\${COMP_WORDS[@]:1:COMP_CWORD-1}"; do

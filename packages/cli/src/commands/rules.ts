@@ -1,4 +1,4 @@
-/** `systole rule`: which rules hold, on each node. */
+/** `systole rule check`: evaluates rules on each node. */
 import { evaluateRule, type Rule } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { schedule } from '@systole/pe';
@@ -12,7 +12,7 @@ import { readCommandOptions } from '../shell/command-options.ts';
 import type { Context } from '../shell/context.ts';
 import { UsageError } from '../shell/failure.ts';
 
-/** Every rule, or those of one id, as they are at an instant, node by node. */
+/** Evaluates all rules, or those with or within the given ID, on each node at the given time. */
 export async function checkRules(context: Context, args: readonly string[]): Promise<void> {
   const { values, positionals } = readCommandOptions(args, {
     options: { at: { type: 'string' } },
@@ -22,7 +22,7 @@ export async function checkRules(context: Context, args: readonly string[]): Pro
   const [wanted] = words;
   const at = values.at === undefined ? Date.now() : Date.parse(values.at);
   if (Number.isNaN(at))
-    throw new UsageError(`"${values.at ?? ''}" is not a time; write for example 2026-07-01T00:00:00Z`);
+    throw new UsageError(`invalid time "${values.at ?? ''}"; use ISO 8601, for example 2026-07-01T00:00:00Z`);
   const { clusterState } = schedule(await liveCib(context), { now: at, timeZone: clusterTimeZone() });
   const found: { readonly owner: string; readonly rule: Rule }[] = [];
   for (const item of fromConfiguration(clusterState.cib.configuration)) {
@@ -46,7 +46,7 @@ export async function checkRules(context: Context, args: readonly string[]): Pro
   if (rows.length === 0 && wanted !== undefined) {
     throw new SystoleError(
       'notFound',
-      `there is no rule of "${wanted}"${didYouMean(
+      `there is no rule for "${wanted}"${didYouMean(
         wanted,
         found.map(({ owner }) => owner),
       )}`,
@@ -57,7 +57,7 @@ export async function checkRules(context: Context, args: readonly string[]): Pro
       rows.map(({ id, owner, nodes }) => [
         owner,
         id,
-        ...Object.entries(nodes).map(([node, holds]) => `${node}: ${holds ? 'holds' : 'no'}`),
+        ...Object.entries(nodes).map(([node, holds]) => `${node}: ${holds ? 'true' : 'false'}`),
       ]),
     ),
   );

@@ -9,7 +9,7 @@ export function showSettings(context: Context, args: readonly string[]): void {
   const [name] = args;
   const settings: Readonly<Record<string, string>> = readSettings();
   if (name !== undefined && settings[name] === undefined)
-    throw new SystoleError('notFound', `there is no setting "${name}"${didYouMean(name, settingNames)}`);
+    throw new SystoleError('notFound', `unknown setting "${name}"${didYouMean(name, settingNames)}`);
   const shown = name === undefined ? settings : { [name]: settings[name] ?? '' };
   context.answer(
     shown,
@@ -23,14 +23,14 @@ export function changeSetting(_context: Context, args: readonly string[]): void 
   const [name = '', value = ''] = args;
   const allowed = valuesOf(name);
   if (allowed !== undefined && !allowed.includes(value))
-    throw new UsageError(`${name} is ${allowed.join(' or ')}, not "${value}"${didYouMean(value, allowed)}`);
+    throw new UsageError(`${name} must be ${allowed.join(' or ')}, not "${value}"${didYouMean(value, allowed)}`);
   writeSettings({ ...readSettings(), [name]: value });
 }
 
-/** Settings are kept as soon as they are changed; the word is here for those who are used to it. */
+/** Settings are already saved whenever they change. This command exists for crmsh compatibility. */
 export function saveSettings(context: Context): void {
   writeSettings(readSettings());
-  context.remark('settings are saved');
+  context.remark('settings saved');
 }
 
 export function resetSettings(_context: Context): void {

@@ -1,6 +1,6 @@
 /**
- * `systole simulate`: what the cluster would do, without doing it. From a file, from the running cluster, or for many
- * files after one another (`--batch`); with changes that have not happened ("what if").
+ * `systole simulate`: runs the scheduler without changing anything, on a file, the live cluster or a series of files
+ * (`--batch`), optionally with injected events.
  */
 import process from 'node:process';
 import { createInterface } from 'node:readline';
@@ -24,7 +24,7 @@ import { optimizeLate } from '../shell/optimizing.ts';
 import { type StoredDecision, readStoredDecision } from '../shell/stored-decision.ts';
 import { clusterTimeZone } from '../shell/time-zone.ts';
 
-/** Exit status: 0 done, 1 the input is wrong, 2 wrong use. */
+/** Exit status: 0 success, 1 invalid input, 2 usage error. */
 type ExitStatus = 0 | 1 | 2;
 
 const options = {
@@ -55,7 +55,7 @@ const options = {
 
 type Values = ReturnType<typeof parseArgs<{ options: typeof options }>>['values'];
 
-/** Something wrong with what was asked or given: said to the user, not a mistake of ours. */
+/** An error in the arguments or input. It is reported without a stack trace. */
 class Wrong extends Error {
   readonly exitStatus: ExitStatus;
   constructor(message: string, exitStatus: ExitStatus) {
@@ -87,7 +87,7 @@ function readArguments(args: readonly string[]): Values {
 
 async function runOnce(context: Context, values: Values): Promise<void> {
   const format = values.format ?? 'text';
-  if (format !== 'text' && format !== 'json') throw new Wrong(`--format is text or json, not "${format}"`, 2);
+  if (format !== 'text' && format !== 'json') throw new Wrong(`--format must be text or json, not "${format}"`, 2);
   const { cib: given, at, timeZone, mayBeMasked } = await readInput(context, values);
   const now = values.at === undefined ? at : parseTime(values.at);
   const injections = injectionsOf(values);
@@ -103,7 +103,9 @@ async function runOnce(context: Context, values: Values): Promise<void> {
   const failures = values['op-fail']?.length ?? 0;
   const missed = failures - simulation.applied.failed.length;
   if (missed > 0)
-    context.terminal.error(`${missed} of ${failures} --op-fail: no such action was carried out, so it did not fail\n`);
+    context.terminal.error(
+      `${missed} of ${failures} --op-fail options had no effect: the transition has no matching action\n`,
+    );
   saveFiles(values, cib, simulation);
   if (format === 'json') context.terminal.out(`${JSON.stringify(resultOf(simulation))}\n`);
   else
@@ -119,7 +121,7 @@ const resultOf = ({ decision, before, after }: Simulation) => simulateResult(dec
 
 async function readInput(context: Context, values: Values): Promise<StoredDecision> {
   const ways = [values.live === true, values.xml !== undefined, values.transition !== undefined];
-  if (ways.filter(Boolean).length > 1) throw new Wrong('give one of --xml, --live and --transition', 2);
+  if (ways.filter(Boolean).length > 1) throw new Wrong('specify only one of --xml, --live and --transition', 2);
   if (values.live === true) {
     const { liveCib } = await import('../shell/change.ts');
     const cib = withClusterFacts(await liveCib(context));
@@ -132,12 +134,12 @@ async function readInput(context: Context, values: Values): Promise<StoredDecisi
   if (values.xml === undefined)
     throw new Wrong('specify --xml FILE, --live, --transition or --batch; see systole simulate --help', 2);
   const text = readText(values.xml);
-  // JSON is checked against the schemas, which are yet to be loaded.
+  // Only for XML: JSON input still has to load the schema validators.
   if (text.length > LARGE_CHARACTERS && text.startsWith('<')) optimizeLate();
   return await readCib(text, values.xml, (remark) => context.terminal.error(`${remark}\n`));
 }
 
-/** In the work on less than this, little is called often enough to be optimized. */
+/** Inputs below this size call few functions often enough for V8 to optimize them. */
 const LARGE_CHARACTERS = 100_000;
 
 function readText(path: string): string {
@@ -149,7 +151,7 @@ function readText(path: string): string {
   }
 }
 
-/** Pacemaker's XML, our own JSON, or the input of a decision. */
+/** Parses Pacemaker XML, Systole JSON or a stored scheduler input. */
 async function readCib(text: string, path: string, remark: (text: string) => void = () => {}): Promise<StoredDecision> {
   try {
     return await readStoredDecision(text, path, Date.now(), remark);
@@ -161,7 +163,7 @@ async function readCib(text: string, path: string, remark: (text: string) => voi
 
 function parseTime(text: string): number {
   const time = /^\d+$/.test(text) ? Number(text) * 1000 : Date.parse(text);
-  if (Number.isNaN(time)) throw new Wrong(`"${text}" is not a time; write for example 2026-07-01T00:00:00Z`, 2);
+  if (Number.isNaN(time)) throw new Wrong(`invalid time "${text}"; use ISO 8601, for example 2026-07-01T00:00:00Z`, 2);
   return time;
 }
 
@@ -169,7 +171,7 @@ function yesOrNo(name: string, text: string | undefined): boolean | undefined {
   if (text === undefined) return undefined;
   if (/^(?:yes|true|on|1)$/i.test(text)) return true;
   if (/^(?:no|false|off|0)$/i.test(text)) return false;
-  throw new Wrong(`--${name} is yes or no, not "${text}"`, 2);
+  throw new Wrong(`--${name} must be yes or no, not "${text}"`, 2);
 }
 
 function injectionsOf(values: Values): Injections {
@@ -214,10 +216,10 @@ function saveFiles(values: Values, input: Cib, simulation: Simulation): void {
   if (values['save-output'] !== undefined) writePrivateFile(values['save-output'], exportCib(simulation.applied.cib));
 }
 
-/** A mistake of ours is told with its place; a mistake in the input has a message of its own. */
+/** Formats an internal error with its stack trace. Input errors are reported by message only. */
 const stackOf = (error: unknown): string => (error instanceof Error ? (error.stack ?? error.message) : String(error));
 
-/** Each line of input is a case, answered by one line before the next is read. A case that fails does not end the run. */
+/** Reads one case per line and prints its result before reading the next. A failing case does not end the run. */
 async function runBatch(context: Context): Promise<void> {
   for await (const line of createInterface({ input: process.stdin })) {
     if (line.trim() === '') continue;
@@ -225,7 +227,7 @@ async function runBatch(context: Context): Promise<void> {
     try {
       const request = JSON.parse(line) as { readonly name?: unknown; readonly xml?: unknown; readonly at?: unknown };
       ({ name } = request);
-      if (typeof request.xml !== 'string') throw new Wrong('the line has no "xml"', 1);
+      if (typeof request.xml !== 'string') throw new Wrong('the line has no "xml" field', 1);
       const { cib, at, timeZone, mayBeMasked } = await readCib(readText(request.xml), request.xml);
       const now = typeof request.at === 'string' ? parseTime(request.at) : at;
       const result = resultOf(simulateCluster(cib, { now, timeZone, mayBeMasked }));

@@ -1,4 +1,4 @@
-/** `systole status`, in all its views. */
+/** `systole status` and its views. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StatusReport } from '@systole/api';
 import { parseDuration, SystoleError } from '@systole/kernel';
@@ -28,7 +28,7 @@ const views = [
   'html',
 ];
 
-/** Between two looks of `--watch`, when nothing happens. */
+/** Refresh interval of `--watch` when no events arrive. */
 const WATCH_MS = 2000;
 
 export async function status(context: Context, args: readonly string[]): Promise<number | void> {
@@ -41,7 +41,7 @@ export async function status(context: Context, args: readonly string[]): Promise
   const words = args.filter((arg) => arg !== '--watch');
   for (const word of words) {
     if (!views.includes(word))
-      throw new UsageError(`status has no view "${word}"${didYouMean(word, views)}`, `  views: ${views.join(', ')}`);
+      throw new UsageError(`status: unknown view "${word}"${didYouMean(word, views)}`, `  views: ${views.join(', ')}`);
   }
   if (args.includes('--watch')) return await watch(context, words);
   const report = await context.client.status();
@@ -50,7 +50,7 @@ export async function status(context: Context, args: readonly string[]): Promise
   return words.includes('simple') ? simpleExit(report) : undefined;
 }
 
-/** For programs: the report with its troubles, which the text shows first. */
+/** The JSON output: the status report plus the findings that the text output shows at the top. */
 const withTroubles = (report: StatusReport): object => ({ ...report, troubles: troublesIn(report) });
 
 function readDuration(text: string): number {
@@ -59,7 +59,7 @@ function readDuration(text: string): number {
   return duration.value;
 }
 
-/** Exit statuses of monitoring plugins: 0 well, 1 warning, 2 critical. */
+/** Exit status by the monitoring plugin convention: 0 OK, 1 warning, 2 critical. */
 function simpleExit(report: StatusReport): number {
   const [worst] = troublesIn(report);
   return worst === undefined || worst.level === 'note' ? 0 : worst.level === 'warning' ? 1 : 2;
@@ -93,12 +93,12 @@ function viewOf(context: Context, words: readonly string[]): StatusView {
   };
 }
 
-/** Draws anew whenever something happens, until interrupted. */
+/** Redraws the status after every event, until interrupted. */
 async function watch(context: Context, words: readonly string[]): Promise<void> {
   const isScreen = context.terminal.isTerminal && !context.isJson;
   const news = newsOf(context);
   const { onInterrupt } = await import('../shell/interrupt.ts');
-  // In the shell, Ctrl-C leads back to the prompt; elsewhere it ends the program.
+  // In the interactive shell, Ctrl-C returns to the prompt; otherwise it exits the program.
   let isOver = false;
   const ended = Promise.withResolvers<void>();
   const stop = context.isShell
@@ -121,13 +121,16 @@ async function oneLook(context: Context, words: readonly string[]): Promise<stri
     const report = await context.client.status();
     return context.isJson ? `${JSON.stringify(withTroubles(report))}\n` : renderStatus(report, viewOf(context, words));
   } catch (error) {
-    // The daemon may be starting again: keep watching.
+    // The daemon may be restarting, so keep watching.
     if (!(error instanceof SystoleError) || error.code !== 'unavailable') throw error;
     return `${error.message}\n`;
   }
 }
 
-/** Resolves when something has happened since the last time; never again once the stream has ended. */
+/**
+ * `next()` resolves once an event has arrived since the previous call. It never resolves after the event stream has
+ * ended.
+ */
 function newsOf(context: Context): { next(): Promise<void> } {
   let waiting = Promise.withResolvers<void>();
   const listen = async (): Promise<void> => {
@@ -135,7 +138,7 @@ function newsOf(context: Context): { next(): Promise<void> } {
       if (row.level !== 'debug') waiting.resolve();
     }
   };
-  // Without a stream the interval is enough.
+  // If the stream fails, the periodic refresh is sufficient.
   listen().catch(() => undefined);
   return {
     next: async () => {
@@ -145,12 +148,13 @@ function newsOf(context: Context): { next(): Promise<void> } {
   };
 }
 
-/** Questions of scripts, answered by the exit status: 0 yes, 1 no, 3 no such resource. */
+/** `status query`, for scripts. Exit status: 0 yes, 1 no, 3 no such resource. */
 async function query(context: Context, args: readonly string[]): Promise<number> {
   const [id, question, wanted] = args;
   const usage =
     '  usage: status query RESOURCE is-state started|stopped|promoted|unpromoted|failed|managed|blocked | is-type KIND | get-nodes';
-  if (id === undefined || question === undefined) throw new UsageError('status query lacks a question', usage);
+  if (id === undefined || question === undefined)
+    throw new UsageError('status query requires a resource and a query', usage);
   const { resources } = await context.client.status();
   const rows = rowsNamed(resources, id);
   if (rows.length === 0)
@@ -173,7 +177,7 @@ async function query(context: Context, args: readonly string[]): Promise<number>
     return is ? exitStatus.done : exitStatus.failed;
   }
   if (question !== 'is-state' || wanted === undefined)
-    throw new UsageError(`status query has no question "${question}"`, usage);
+    throw new UsageError(`status query: unknown or incomplete query "${question}"`, usage);
   const isSo = rows.some((row) => hasState(row, wanted.toLowerCase()));
   context.answer({ resource: id, state: wanted, is: isSo }, isSo ? 'yes' : 'no');
   return isSo ? exitStatus.done : exitStatus.failed;

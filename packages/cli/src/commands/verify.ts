@@ -1,4 +1,4 @@
-/** `systole verify`: of the live configuration, or of a file. */
+/** `systole verify`: checks the live configuration or a file. */
 import { existsSync, readFileSync } from 'node:fs';
 import { type Configuration, emptyCib } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
@@ -15,9 +15,9 @@ export async function verify(context: Context, args: readonly string[]): Promise
     : await verifyConfiguration(context, readAny(context, file), {});
 }
 
-/** XML of Pacemaker, or text of this shell. */
+/** Reads a configuration from Pacemaker XML or from configuration statements. */
 function readAny(context: Context, file: string): Configuration {
-  if (file !== '-' && !existsSync(file)) throw new SystoleError('notFound', `there is no file ${file}`);
+  if (file !== '-' && !existsSync(file)) throw new SystoleError('notFound', `the file ${file} does not exist`);
   const text = file === '-' ? context.terminal.readInput() : decodeText(readFileSync(file), file);
   if (!/^\s*</.test(text)) {
     const session = new Session(emptyCib.configuration, { readFile: (path) => readFileSync(path, 'utf8') });

@@ -1,4 +1,4 @@
-/** Commits, drops, compares, simulates and verifies what was edited. */
+/** Commits, discards, compares, simulates and verifies pending edits. */
 import { type Cib, type Configuration, emptyCib, withClusterFacts } from '@systole/cib';
 import { changedItems } from '@systole/language/select';
 import type { Session } from '@systole/language/session';
@@ -25,10 +25,10 @@ export async function commitEdits(context: Context, args: readonly string[]): Pr
   await commitSession(context, `configure commit: ${summaryOf(open.session)}`, isForced);
 }
 
-/** So many names are told in the history. */
+/** Maximum number of IDs listed in a history entry. */
 const NAMES_TOLD = 12;
 
-/** What was edited, by name: `www, prefer-n1, -old`. */
+/** Lists the edited IDs for the history, with deleted ones prefixed by a minus: `www, prefer-n1, -old`. */
 function summaryOf(session: Session): string {
   const { items } = session.draft;
   const kept = new Set(items.map((item) => item.id));
@@ -40,14 +40,14 @@ function summaryOf(session: Session): string {
   return `${names.slice(0, NAMES_TOLD).join(', ')}${more}`;
 }
 
-/** Shows what would happen, and asks if something that runs would stop or move. */
+/** If a running resource would stop or move, shows the plan and asks for confirmation. */
 async function agreed(context: Context, session: Session, cib: Cib): Promise<boolean> {
   const after: Cib = { ...cib, configuration: session.draft.finish() };
   const { disturbances, renderPlan } = await import('@systole/diagnostics/decision/plan');
   const disturbed = disturbances(cib, after, present());
   if (disturbed.length === 0) return true;
   context.out(renderPlan(cib, after, present()));
-  const answer = await context.terminal.ask('Services that run would be disturbed. Commit?', ['no', 'yes']);
+  const answer = await context.terminal.ask('This will interrupt running resources. Commit?', ['no', 'yes']);
   return answer === 'yes';
 }
 
@@ -62,7 +62,7 @@ export async function commitSession(context: Context, command: string, isForced 
   if (committed !== undefined && isCollecting(context)) {
     const { copy } = context;
     const where = copy === undefined ? '' : `, in ${(await import('../shell/working-copy.ts')).titleOf(copy)}`;
-    context.remark(`committed, as configuration ${committed.version}${where}`);
+    context.remark(`committed as configuration ${committed.version}${where}`);
   }
   context.session = undefined;
 }
@@ -76,10 +76,10 @@ export async function diffEdits(context: Context): Promise<void> {
   const session = await openSession(context);
   const { diffItems } = await import('@systole/diagnostics/decision/diff');
   const text = diffItems(session.baseItems, session.draft.items);
-  context.out(text === '' ? 'nothing was edited' : text);
+  context.out(text === '' ? 'no uncommitted edits' : text);
 }
 
-/** `scores`, `actions` and `utilization` show the whole simulation, with the numbers that are asked for. */
+/** Shows the plan for the pending edits. `scores`, `actions` and `utilization` add the full simulation output. */
 export async function simulateEdits(context: Context, args: readonly string[]): Promise<void> {
   const session = await openSession(context);
   const cib = context.session?.cib ?? emptyCib;
@@ -102,10 +102,13 @@ export async function verifyEdits(context: Context): Promise<number> {
   return await verifyConfiguration(context, session.draft.finish());
 }
 
-/** So many findings are told at a commit; verify tells all. */
+/** Maximum number of findings printed on commit; `verify` prints all of them. */
 const FINDINGS_TOLD = 8;
 
-/** Tells traps that this change brings. They do not stop it: a cluster that is built step by step has some for a while. */
+/**
+ * Prints the lint findings that this change introduces. They do not block the commit, because a cluster that is built
+ * step by step has some temporarily.
+ */
 async function tellNewFindings(context: Context, before: Configuration, after: Configuration): Promise<void> {
   const [{ newFindings }, { liveQuorumFacts }] = await Promise.all([
     import('@systole/diagnostics/lint/lint'),
@@ -113,7 +116,7 @@ async function tellNewFindings(context: Context, before: Configuration, after: C
   ]);
   const facts = { ...(await liveQuorumFacts(context)), timeZone: clusterTimeZone() };
   const found = newFindings(before, after, Date.now(), facts);
-  // What is committed all the same is no error here; verify calls it one.
+  // The commit proceeds, so report errors as warnings here; `verify` reports them as errors.
   for (const finding of found.slice(0, FINDINGS_TOLD)) context.remark(findingInWords({ ...finding, level: 'warning' }));
   if (found.length > FINDINGS_TOLD) context.remark(`and ${found.length - FINDINGS_TOLD} more: systole verify`);
 }

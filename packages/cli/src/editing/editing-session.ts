@@ -1,4 +1,4 @@
-/** The configuration being edited: begun with the first edit, kept by the context until it is committed or dropped. */
+/** The editing session. It starts with the first edit and stays in the context until it is committed or discarded. */
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { decodeText } from '@systole/language/decode';
@@ -27,12 +27,15 @@ export const host = (context: Context): SessionHost => ({
     });
     if (error !== undefined) throw new LanguageProblem(`cannot run ${program}: ${error.message}`, { code: 'refused' });
     if (status !== 0)
-      throw new LanguageProblem(`${program} ended with ${status ?? 'a signal'}: ${stderr.trim()}`, { code: 'refused' });
+      throw new LanguageProblem(
+        `${program} failed (exit status ${status ?? 'none, killed by a signal'}): ${stderr.trim()}`,
+        { code: 'refused' },
+      );
     return stdout;
   },
 });
 
-/** The session of a script or shell; begun, or begun again with the newest configuration if nothing is edited. */
+/** Returns the current session if it has pending edits; otherwise starts a new one from the latest configuration. */
 export async function openSession(context: Context): Promise<Session> {
   if (context.session?.session.isChanged === true) return context.session.session;
   const cib = await liveCib(context);
@@ -45,22 +48,24 @@ export const tellRemarks = (context: Context, session: Session, from = 0): void 
   for (const remark of session.draft.remarks.slice(from)) context.remark(remark);
 };
 
-/** A session that was begun by the shell collects edits; a one-shot command has none yet. */
+/**
+ * Contexts that collect edits until `commit`: those of scripts and the interactive shell, but not of one-shot commands.
+ */
 const collecting = new WeakSet<Context>();
 export const isCollecting = (context: Context): boolean => collecting.has(context);
 
-/** From now on edits wait for `commit`. */
+/** Makes subsequent edits wait for `commit`. */
 export const collectEdits = (context: Context): void => {
   collecting.add(context);
 };
 
 /**
- * Quotes that came through the system's shell, as in `'ip="10.0.0.1"'` or over ssh, were written for this one: they are no part of
- * a value.
+ * Strips quotes that survived the system shell, as in `'ip="10.0.0.1"'` or over ssh. They were meant for this parser
+ * and are not part of the value.
  */
 const withoutQuotes = (word: string): string => word.replace(/^([^\s"'=]+=)?(["'])((?:(?!\2).)*)\2$/s, '$1$3');
 
-/** Words of a command line, which the system's shell has split already. */
+/** Builds a statement from command-line arguments that the system shell has already split. */
 export function asStatement(given: readonly string[]): Statement {
   const words = given.map(withoutQuotes);
   let column = 1;

@@ -1,16 +1,19 @@
-/** Executes a statement of the configuration language on the configuration that is being edited. */
+/** Executes a configuration statement in the current editing session. */
 import { definitionWords } from '@systole/language/parse';
 import { completeWord, editingWords } from '@systole/language/session';
 import type { Statement } from '@systole/language/words';
 import type { Context } from '../shell/context.ts';
 import { openSession, tellRemarks } from './editing-session.ts';
 
-/** `commit` and `refresh` are words of the language too, but the shell has commands for them, which reach the cluster. */
+/**
+ * `commit` and `refresh` are language keywords too, but the shell handles them as commands because they contact the
+ * cluster.
+ */
 const statementWords: ReadonlySet<string> = new Set(
   [...definitionWords, ...editingWords].filter((word) => word !== 'commit' && word !== 'refresh'),
 );
 
-/** @returns false, and does nothing, if the first word is none of the language. */
+/** @returns false, without doing anything, if the first word is not a language keyword. */
 export async function executeStatement(context: Context, statement: Statement): Promise<boolean> {
   const [first, ...rest] = statement.words.map(({ text }) => text);
   const word = completeWord(first ?? '');
@@ -23,7 +26,7 @@ export async function executeStatement(context: Context, statement: Statement): 
   return true;
 }
 
-/** @throws SystoleError if something that runs is to be renamed. */
+/** @throws SystoleError if the resource to be renamed is running. */
 async function checkRename(context: Context, [from, to]: readonly string[]): Promise<void> {
   if (from === undefined || to === undefined || context.session === undefined) return;
   const { refuseRename } = await import('@systole/language/edits/renamed-resources');

@@ -1,14 +1,16 @@
-/** What becomes of edits that are not committed when their level is left: a script commits them, a person is asked. */
+/**
+ * Handles uncommitted edits when the `configure` level is left: a script commits them, and the interactive shell asks.
+ */
 import type { Context } from '../shell/context.ts';
 
-/** Edits that are left over are committed. */
+/** Commits any pending edits. */
 export async function leaveConfigure(context: Context): Promise<void> {
   if (context.session?.session.isChanged !== true) return;
   const { commitEdits } = await import('./commit.ts');
   await commitEdits(context, []);
 }
 
-/** @returns false if the person wants to stay. */
+/** @returns false if the user chooses to stay. */
 export async function confirmLeaving(context: Context): Promise<boolean> {
   if (context.session?.session.isChanged !== true) return true;
   if (!context.isShell) {
@@ -17,14 +19,10 @@ export async function confirmLeaving(context: Context): Promise<boolean> {
   }
   const { diffEdits } = await import('./commit.ts');
   await diffEdits(context);
-  const answer = await context.terminal.ask('There are changes that are not committed. Commit them?', [
-    'cancel',
-    'yes',
-    'no',
-  ]);
+  const answer = await context.terminal.ask('There are uncommitted changes. Commit them?', ['cancel', 'yes', 'no']);
   if (answer === 'cancel') return false;
   if (answer === 'yes') await leaveConfigure(context);
   else context.session = undefined;
-  // The commit asks again before it disturbs services; after a no the changes are still there.
+  // The commit asks again before interrupting resources. If the user declines, the edits are still pending.
   return context.session?.session.isChanged !== true;
 }

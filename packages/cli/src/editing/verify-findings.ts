@@ -1,4 +1,7 @@
-/** What `verify` finds: mistakes and known traps of a configuration, and what the agents of this machine say of it. */
+/**
+ * Collects the findings of `verify`: configuration errors, common pitfalls, and mismatches with the metadata of local
+ * agents.
+ */
 import { allPrimitives, type Configuration } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { type AgentDescription, type AgentName, formatAgentName } from '@systole/ra';
@@ -19,7 +22,7 @@ import { statusNow } from '../shell/wait.ts';
 export const verifyFindings = (configuration: Configuration, facts: QuorumFacts): readonly Finding[] =>
   lint(configuration, Date.now(), { ...facts, timeZone: clusterTimeZone() });
 
-/** `facts`: of the cluster that the configuration is for; absent: the one here. */
+/** @param facts Quorum facts of the cluster that the configuration is meant for. Defaults to the local cluster. */
 export async function verifyConfiguration(
   context: Context,
   configuration: Configuration,
@@ -32,7 +35,7 @@ export async function verifyConfiguration(
     ...(await agentFindings(configuration)),
   ];
   const text = findings.map(findingInWords).join('\n');
-  context.answer(findings, text === '' ? 'no mistakes and no known traps' : text);
+  context.answer(findings, text === '' ? 'no problems found' : text);
   return findings.some(({ level }) => level === 'error') ? exitStatus.failed : exitStatus.done;
 }
 
@@ -44,7 +47,10 @@ async function sizeFindings(context: Context): Promise<readonly Finding[]> {
     .map(({ text, advice = '' }) => ({ level: 'warning', text, advice }));
 }
 
-/** Measured against what the agents of this machine say of themselves; those that are not here, or say nothing, are left out. */
+/**
+ * Checks the configuration against the metadata of local agents. Agents that are missing or have no metadata are
+ * skipped.
+ */
 async function agentFindings(configuration: Configuration): Promise<readonly Finding[]> {
   const [{ lintAlerts }, { lintParameters }, { lintTimeouts }, { describeAgent }] = await Promise.all([
     import('@systole/diagnostics/lint/alerts'),

@@ -1,10 +1,10 @@
 /**
- * What a tree of commands is made of: levels, commands and their arguments, and how an entry is found by its word. The
- * interpreter is given the tree that it works with; that of the shell is in `tree/root.ts`.
+ * Types and lookup functions for a command tree: levels, commands and arguments. The interpreter takes the tree as a
+ * parameter; the shell's tree is in `tree/root.ts`.
  */
 import type { Context } from '../shell/context.ts';
 
-/** What an argument names, for completion. */
+/** The type of value that an argument takes, for completion. An array lists the allowed keywords. */
 export type Kind =
   | 'node'
   | 'resource'
@@ -29,7 +29,7 @@ export interface Argument {
   readonly name: string;
   readonly kind: Kind;
   readonly isOptional?: true;
-  /** May be given several times; only the last. */
+  /** The argument may be repeated. Only valid for the last argument. */
   readonly isRepeated?: true;
 }
 
@@ -49,19 +49,25 @@ export interface Command {
   readonly options?: readonly OptionHelp[];
   readonly examples?: readonly string[];
   readonly arguments: readonly Argument[];
-  /** A statement of the configuration language, which knows its own words. */
+  /** The command is a configuration statement, whose arguments are parsed by the language package. */
   readonly isStatement?: true;
-  /** Understood, but not offered. */
+  /** The command is accepted but omitted from help and completion. */
   readonly isHidden?: true;
-  /** Reads its arguments itself, options included. */
+  /** The command validates its own arguments and options. */
   readonly isRaw?: true;
   /** The command runs even if `--help` is given. `complete` needs this: the line that it completes may contain `--help`. */
   readonly ignoresHelpOption?: true;
-  /** Acts on the cluster or the machine by other ways than the daemon's client: refused while a copy is worked on. */
+  /**
+   * The command acts on the real cluster or machine even if the client is redirected, so it is refused while a copy is
+   * in use.
+   */
   readonly needsCluster?: true;
-  /** Its status 1 is the answer to a question: a script goes on. */
+  /** Exit status 1 is a result, as with diff(1), and does not abort a script. */
   readonly answers?: true;
-  /** `root` is the tree that the command is in, for those that look up words. @returns the exit status if it is not 0. */
+  /**
+   * @param root The tree that contains the command, for commands such as `help`.
+   * @returns the exit status, or nothing for 0.
+   */
   readonly run: (context: Context, args: readonly string[], root: Level) => Promise<number | void> | number | void;
 }
 
@@ -73,11 +79,11 @@ export interface Level {
   /** Options of `alone`. */
   readonly options?: readonly OptionHelp[];
   readonly children: readonly (Command | Level)[];
-  /** What the level's word alone does in a one-shot command; without it, help is shown. */
+  /** The default action when a one-shot command names only this level. If absent, help is shown. */
   readonly alone?: Command['run'];
 }
 
-/** Where the words of a line are looked up: a level of a tree, and the words that lead there from its root. */
+/** The current position in a command tree: a level and its path from the root. */
 export interface Position {
   readonly root: Level;
   readonly level: Level;
@@ -95,7 +101,7 @@ export const any = (name: string, kind: Kind): Argument => ({ name, kind, isOpti
 
 const setShowDelete = ['set', 'show', 'delete'];
 
-/** Set, show or delete a value of something. */
+/** Builds a command that sets, shows or deletes a named value. */
 export const valueCommand = (
   word: string,
   summary: string,
@@ -112,13 +118,13 @@ export const valueCommand = (
 
 export const isOffered = ({ isHidden }: Command | Level): boolean => isHidden !== true;
 
-/** How `ls` shows an entry: levels with a slash. */
+/** The name shown by `ls`; levels end with a slash. */
 export const nameOf = (entry: Command | Level): string => `${entry.word}${isLevel(entry) ? '/' : ''}`;
 
-/** All words of an entry. */
+/** An entry's name followed by its aliases. */
 export const wordsOf = (entry: Command | Level): readonly string[] => [entry.word, ...(entry.aliases ?? [])];
 
-/** The entry meant by a word: itself, or the only one that begins so and is offered. */
+/** Finds an entry by exact name or alias, or else by a prefix that is unique among the visible entries. */
 export function findEntry(level: Level, word: string): Command | Level | 'ambiguous' | undefined {
   const wanted = word.toLowerCase();
   const exact = level.children.find((entry) => wordsOf(entry).includes(wanted));

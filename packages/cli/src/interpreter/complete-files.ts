@@ -1,4 +1,4 @@
-/** Files and folders whose names begin with what was typed. */
+/** Completion of file and directory names. */
 import { readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 
@@ -10,7 +10,7 @@ export function filesBeginning(last: string): readonly string[] {
       .filter((name) => name.startsWith(last.endsWith('/') ? '' : basename(last)))
       .map((name) => `${prefix}${name}${statSync(join(folder, name)).isDirectory() ? '/' : ''}`);
   } catch {
-    // A folder that cannot be read has nothing to offer.
+    // An unreadable directory has no candidates.
     return [];
   }
 }

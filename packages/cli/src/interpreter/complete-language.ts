@@ -1,4 +1,4 @@
-/** Completion of statements of the configuration language: what may stand next, by what stands before. */
+/** Context-sensitive completion of configuration statements. */
 import type { Item } from '@systole/language/items';
 import {
   cloneMeta,
@@ -20,7 +20,7 @@ const cloneNames = offeredNames(cloneMeta);
 export const metaNames = offeredNames(resourceMeta).filter((name) => !cloneNames.includes(name));
 const operationNames = offeredNames(operationAttributes);
 
-/** `NAME=` is followed by what it may be, where that is one of a few words. */
+/** Completes the value after `NAME=` for options that have a fixed set of choices. */
 function values(last: string, word: string, args: readonly string[]): readonly string[] | undefined {
   const at = last.indexOf('=');
   if (at < 1) return undefined;
@@ -121,7 +121,7 @@ export async function languageCandidates(
   }
 }
 
-/** Names that fit where a primitive's statement stands. */
+/** Returns the names that are valid in the current section of a `primitive` statement. */
 async function inSection(args: readonly string[], names: CompletionNames): Promise<readonly string[]> {
   const section =
     args.findLast((word) => sections.includes(word) || word === 'op_params' || word === 'op_meta') ?? 'params';

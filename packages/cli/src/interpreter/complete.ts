@@ -1,14 +1,14 @@
 /**
- * Completion, for the interactive shell and for bash, zsh and fish: what may stand next, from the tree of commands and
- * from what is configured. `systole complete WORD …` prints it. A person waits for each key: what is not needed for an
- * answer is not loaded for it.
+ * Completion for the interactive shell and for bash, zsh and fish, based on the command tree and the configuration.
+ * `systole complete WORD …` prints the candidates. It runs on every Tab press, so modules are imported only when
+ * needed.
  */
 import { type Argument, type Command, findEntry, isLevel, type Level, type Position, topOf } from './command-tree.ts';
 import type { Context } from '../shell/context.ts';
 import { type CompletionNames, namesOf } from './completion-names.ts';
 import { optionHelp, takesValue } from '../shell/options.ts';
 
-/** Candidates for the last of `words`, which may be empty. Sorted; each begins with that word. */
+/** Returns the sorted candidates that begin with the last of `words`, which may be empty. */
 export async function complete(
   from: Position,
   words: readonly string[],
@@ -19,7 +19,7 @@ export async function complete(
   return [...new Set(candidates.filter((candidate) => candidate.startsWith(last)))].toSorted();
 }
 
-/** Words of the line that are no options of the shell itself, nor their values. */
+/** Removes the options and their values from a command line. */
 function plainWords(before: readonly string[]): readonly string[] {
   const words: string[] = [];
   for (let at = 0; at < before.length; at += 1) {
@@ -45,7 +45,7 @@ async function candidatesFor(
   for (const [index, word] of words.entries()) {
     const entry = findEntry(level, word) ?? (index === 0 ? findEntry(root, word) : undefined);
     if (entry === undefined || entry === 'ambiguous') {
-      // Words that the language still reads but does not offer: ms, collocation.
+      // The word may be a deprecated keyword that is not listed, such as ms or collocation.
       if (level.word !== 'configure') return [];
       return await statement(word.toLowerCase(), words.slice(index + 1), last, names);
     }
@@ -143,7 +143,7 @@ async function ofKind(
   }
 }
 
-/** Parameters of a resource that exists, or of an agent; behind an agent as `NAME=`. */
+/** Returns the parameter names of an existing resource, or of an agent in the form `NAME=`. */
 async function parametersOf(subject: string, names: CompletionNames): Promise<readonly string[]> {
   const item = (await names.items()).find(({ id, kind }) => id === subject && kind === 'primitive');
   if (item?.kind !== 'primitive') return (await names.parameters(subject)).map((name) => `${name}=`);
@@ -154,7 +154,7 @@ async function parametersOf(subject: string, names: CompletionNames): Promise<re
   );
 }
 
-/** The hidden command that the scripts call: one candidate a line. */
+/** Implements the hidden `complete` command that the completion scripts call. Prints one candidate per line. */
 export async function answer(context: Context, root: Level, words: readonly string[]): Promise<void> {
   const found = await complete(topOf(root), words, namesOf(context));
   if (found.length > 0) context.out(found.join('\n'));

@@ -1,4 +1,4 @@
-/** Where names for completion come from: the cluster, this machine's agents, the user's folder. Asked only when needed. */
+/** Lazy sources of completion candidates: the cluster, the local agents and the user's shadow copies. */
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -12,11 +12,11 @@ export interface CompletionNames {
   readonly agents: () => Promise<readonly string[]>;
   /** Names of an agent's parameters. */
   readonly parameters: (agent: string) => Promise<readonly string[]>;
-  /** Numbers of earlier configurations. */
+  /** Numbers of previous configurations. */
   readonly configurations: () => Promise<readonly string[]>;
 }
 
-/** Without a daemon there are no names of the cluster, and that is no failure here. */
+/** If the daemon is unreachable, the sources that need it return no candidates instead of failing. */
 export function namesOf(context: Context): CompletionNames {
   let cib: Promise<Cib | undefined> | undefined;
   return {
@@ -24,7 +24,7 @@ export function namesOf(context: Context): CompletionNames {
       if (context.session !== undefined) return context.session.session.draft.items;
       cib ??= context.client.cib().catch(() => undefined);
       const found = await cib;
-      // In the shell the next completion looks again.
+      // In the interactive shell, fetch the CIB again for the next completion.
       if (context.isShell) cib = undefined;
       if (found === undefined) return [];
       const { fromConfiguration } = await import('@systole/language/items');
@@ -46,7 +46,7 @@ export function namesOf(context: Context): CompletionNames {
   };
 }
 
-/** Asking an agent takes a tenth of a second and more: what it said is kept until its file changes. */
+/** Running an agent's meta-data action takes 100 ms or more, so the result is cached until the agent's file changes. */
 async function parametersOf(name: string): Promise<readonly string[]> {
   const { agentNamed, describeAgent, pathOf } = await import('../shell/installed-agents.ts');
   try {
@@ -67,7 +67,7 @@ async function parametersOf(name: string): Promise<readonly string[]> {
     writeFileSync(cache, JSON.stringify({ stamp, names }));
     return names;
   } catch {
-    // An agent that is not here, or does not describe itself, has no names to offer.
+    // A missing agent, or one without valid metadata, has no candidates.
     return [];
   }
 }
@@ -80,6 +80,6 @@ function readCache(file: string, stamp: string): readonly string[] | undefined {
     };
     return kept.stamp === stamp ? kept.names : undefined;
   } catch {
-    return undefined; // not there yet, or cut short
+    return undefined; // missing or truncated
   }
 }

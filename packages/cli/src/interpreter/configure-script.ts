@@ -1,4 +1,4 @@
-/** `systole configure` with a script: what is written there is read inside that level, and committed at its end. */
+/** `systole configure` with a script: runs the script in the `configure` level and commits at the end. */
 import { collectEdits, host } from '../editing/editing-session.ts';
 import { leaveConfigure } from '../editing/uncommitted.ts';
 import { readText } from '@systole/language/words';
@@ -6,7 +6,7 @@ import type { Context } from '../shell/context.ts';
 import { type Level, topOf } from './command-tree.ts';
 import { isQuitting, step } from './script.ts';
 
-/** `file` is standard input if it is `-` or absent. @returns the exit status if it is not 0. */
+/** Reads standard input if `file` is `-` or undefined. @returns the exit status, or nothing for 0. */
 export async function runConfigureScript(
   context: Context,
   root: Level,

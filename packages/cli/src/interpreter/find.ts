@@ -1,4 +1,4 @@
-/** Follows the words of a command line through a tree of commands. */
+/** Resolves a command line to an entry of the command tree. */
 import { didYouMean } from '@systole/language/suggest';
 import { UsageError } from '../shell/failure.ts';
 import { type Command, findEntry, isLevel, type Level, type Position, wordsOf } from './command-tree.ts';
@@ -6,12 +6,12 @@ import { translateOtherTool } from './other-tools.ts';
 
 export interface Found {
   readonly entry: Command | Level;
-  /** The words that lead there. */
+  /** The levels that lead to the entry, including the entry itself if it is a level. */
   readonly path: readonly string[];
   readonly rest: readonly string[];
 }
 
-/** Follows words as far as they name levels and a command. @throws UsageError */
+/** Consumes words as long as they name levels or a command. @throws UsageError */
 export function find(from: Position, words: readonly string[]): Found {
   const { root } = from;
   let { level, path } = from;
@@ -20,7 +20,7 @@ export function find(from: Position, words: readonly string[]): Found {
     if (word.startsWith('--') && level !== root) return { entry: level, path, rest: words.slice(index) };
     const entry = findEntry(level, word);
     if (entry === undefined || entry === 'ambiguous') {
-      // Other shells have these levels within `configure` as well.
+      // crmsh also offers the top-level levels inside `configure`.
       const outer = entry === undefined && level.word === 'configure' ? findLevel(root, word) : undefined;
       if (outer !== undefined) return find({ root, level: outer, path: [outer.word] }, words.slice(index + 1));
       const other = index === 0 ? translateOtherTool(words) : undefined;
@@ -47,9 +47,9 @@ function unknownWord(where: string, level: Level, word: string, isAmbiguous: boo
       .map((entry) => entry.word);
     return new UsageError(`"${word}" is ambiguous${where}: ${starting.join(', ')}`);
   }
-  const message = `there is no command "${word}"${where}`;
+  const message = `unknown command "${word}"${where}`;
   const near = didYouMean(word, words);
-  // One good guess helps more than a long list beside it.
+  // A close match is more helpful on its own than with the full list.
   if (near !== '') return new UsageError(`${message}${near}`);
   const list = level.children.flatMap((entry) => (entry.isHidden === true ? [] : [entry.word])).join(', ');
   return new UsageError(message, `  commands${where}: ${list}`);
@@ -57,7 +57,10 @@ function unknownWord(where: string, level: Level, word: string, isAmbiguous: boo
 
 export const isHelp = (word: string | undefined): boolean => word === 'help' || word === '?';
 
-/** `configure help`, `configure help property` and `configure property help` ask for the same. @returns of what, by its words */
+/**
+ * Recognizes `configure help`, `configure help property` and `configure property help`. @returns the path of the help
+ * topic.
+ */
 export function helpAsked(from: Position, words: readonly string[]): readonly string[] | undefined {
   let { level } = from;
   const here = [...from.path];
@@ -74,8 +77,7 @@ export function helpAsked(from: Position, words: readonly string[]): readonly st
 }
 
 /**
- * A command that came as one quoted argument, `systole "resource stop web"`, as `ssh` and scripts hand it over: the words that it is
- * made of, in its place.
+ * Splits a command that arrived as one quoted argument, such as `systole "resource stop web"` from `ssh` or a script.
  */
 export async function unquoted(root: Level, words: readonly string[]): Promise<readonly string[]> {
   let level = root;
@@ -90,7 +92,10 @@ export async function unquoted(root: Level, words: readonly string[]): Promise<r
     const { readText } = await import('@systole/language/words');
     const [statement, ...more] = readText(word).statements;
     if (more.length > 0)
-      throw new UsageError('one argument holds several commands', '  write them to standard input: systole <FILE');
+      throw new UsageError(
+        'one argument contains several commands',
+        '  pass them on standard input instead: systole <FILE',
+      );
     const inner = statement?.words.map(({ text }) => text) ?? [];
     return [...words.slice(0, index), ...inner, ...words.slice(index + 1)];
   }

@@ -1,10 +1,10 @@
 /**
- * Translates commands of other tools (`pcs`, `crm_mon`), for lines pasted from guides. A command that changes something is
- * only shown, never run, so that the user can check it first. What has no translation in one line is left to `help`.
+ * Translates `pcs` and `crm_mon` command lines pasted from guides. A command that would change something is only
+ * displayed, never run, so that the user can check it first. Commands without a one-line equivalent refer to `help`.
  */
 import { quote } from '@systole/language/quote';
 
-/** Tools that only look, so that their word may simply be taken for ours; options differ. */
+/** Read-only tools, which are safe to replace with the equivalent command. Their options are ignored. */
 const lookingTools: ReadonlyMap<string, string> = new Map([
   ['crm_mon', 'status'],
   ['crm_verify', 'verify'],
@@ -12,11 +12,11 @@ const lookingTools: ReadonlyMap<string, string> = new Map([
 
 const withoutSudo = (words: readonly string[]): readonly string[] => (words[0] === 'sudo' ? words.slice(1) : words);
 
-/** Our word for a line of a guide that only looks. */
+/** Returns the equivalent command if the line runs a read-only tool. */
 export const readOnlyEquivalent = (words: readonly string[]): string | undefined =>
   lookingTools.get(withoutSudo(words)[0] ?? '');
 
-/** A sentence for a line that begins with `pcs`; undefined for any other. */
+/** Returns an error message with the equivalent command for a `pcs` line, or undefined for any other line. */
 export function translateOtherTool(
   words: readonly string[],
 ): { readonly message: string; readonly hint: string } | undefined {
@@ -24,12 +24,12 @@ export function translateOtherTool(
   if (program !== 'pcs') return undefined;
   const command = fromPcs(rest);
   return {
-    message: `${program} is another tool; nothing was done`,
-    hint: command === undefined ? '  help lists what there is here' : `  here it is: ${command}`,
+    message: `${program} commands are not supported in this shell; nothing was done`,
+    hint: command === undefined ? '  run help to list the available commands' : `  equivalent command: ${command}`,
   };
 }
 
-/** Words of `pcs` that take the same arguments here. */
+/** `pcs` commands whose equivalents take the same arguments. */
 const sameArguments: Readonly<Record<string, string>> = {
   status: 'status',
   config: 'configure show',
@@ -70,7 +70,7 @@ function fromPcs(words: readonly string[]): string | undefined {
     const constraint = fromConstraint(text);
     if (constraint !== undefined) return constraint;
   }
-  // An option means something else here, or nothing.
+  // `pcs` options have no equivalent, or a different meaning.
   if (words.some((word) => word.startsWith('-'))) return undefined;
   for (const count of [4, 3, 2, 1]) {
     const command = sameArguments[words.slice(0, count).join(' ')];
@@ -79,9 +79,11 @@ function fromPcs(words: readonly string[]): string | undefined {
   return undefined;
 }
 
-/** `create ID AGENT NAME=VALUE … [op …] [meta …]`: the same sections, but for the parameters' word. */
+/**
+ * Translates `create ID AGENT NAME=VALUE … [op …] [meta …]`. The syntax is the same except for the `params` keyword.
+ */
 function primitive([id, agent, ...rest]: readonly string[], isFencing: boolean): string | undefined {
-  // Groups, clones and options of pcs need further statements.
+  // Groups, clones and `pcs` options would need additional statements.
   if (id === undefined || agent === undefined) return undefined;
   if (rest.some((word) => /^(?:-.*|clone|promotable|master|bundle|group)$/.test(word))) return undefined;
   const sections: string[] = [];
@@ -92,7 +94,7 @@ function primitive([id, agent, ...rest]: readonly string[], isFencing: boolean):
       continue;
     }
     if (word === 'meta') isOperation = false;
-    // One "op" may have several operations behind it.
+    // In `pcs`, one "op" can introduce several operations.
     if (isOperation && !word.includes('=')) sections.push('op');
     if (index === 0 && word.includes('=')) sections.push('params');
     sections.push(quote(word));

@@ -1,4 +1,4 @@
-/** Runs the command that the words of a line name in a tree of commands. */
+/** Looks up a command in the command tree, validates its arguments and runs it. */
 import { SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/language/suggest';
 import type { Context } from '../shell/context.ts';
@@ -25,13 +25,16 @@ export async function runWords(context: Context, from: Position, words: readonly
   context.committed = undefined;
   context.remarks = [];
   const status = (await carriedOut(context, () => entry.run(context, rest, root))) ?? exitStatus.done;
-  // With `--format json` every command prints JSON, also one that has nothing to tell.
+  // With `--format json`, every command prints JSON, even if it has no output otherwise.
   if (context.isJson && status === exitStatus.done && !context.hasAnswered && entry.isHidden !== true)
     context.answer({ done: true, ...(context.committed === undefined ? {} : { version: context.committed }) }, '');
   return status;
 }
 
-/** In JSON an error contains the remarks that were made before it; as text they have been printed already. */
+/**
+ * With JSON output, attaches the warnings collected so far to an error. With text output they have already been
+ * printed.
+ */
 async function carriedOut(context: Context, run: () => ReturnType<Command['run']>): Promise<number | void> {
   try {
     return await run();
@@ -55,10 +58,10 @@ function checkArguments(command: Command, path: readonly string[], args: readonl
   const last = command.arguments.at(-1);
   const usage = usageText(path, command);
   if (args.length < needed.length) {
-    throw new UsageError(`${command.word} lacks ${needed[args.length]?.name ?? 'an argument'}`, usage);
+    throw new UsageError(`${command.word}: missing argument ${needed[args.length]?.name ?? ''}`, usage);
   }
   if (last?.isRepeated !== true && args.length > command.arguments.length) {
-    throw new UsageError(`${command.word} has no use for "${args[command.arguments.length]}"`, usage);
+    throw new UsageError(`${command.word}: unexpected argument "${args[command.arguments.length]}"`, usage);
   }
   for (const [index, { kind, isOptional }] of command.arguments.entries()) {
     const value = args[index];

@@ -1,7 +1,7 @@
 /**
- * Scripts of shell commands, one a line. A level's name alone changes into it, `up` and `end` leave it; edits of the
- * configuration are committed by `commit`, when the level is left, or at the end. The first failure ends a script, and
- * what was not committed by then is dropped.
+ * Runs scripts with one shell command per line. A level name on its own enters that level; `up` and `end` leave it.
+ * Edits are committed by `commit`, on leaving the level, or at the end. The first failure aborts the script and
+ * discards uncommitted edits.
  */
 import { readFileSync } from 'node:fs';
 import { decodeText } from '@systole/language/decode';
@@ -19,7 +19,7 @@ import { runWords } from './run.ts';
 const leaving = new Set(['up', 'end', 'back', '..']);
 export const quitting = new Set(['quit', 'bye', 'exit']);
 
-/** Whether a line, its prompt aside, ends the script or shell. */
+/** Whether a line, ignoring a pasted prompt, exits the script or shell. */
 export function isQuitting(statement: Statement): boolean {
   const { words } = withoutPrompt(statement).statement;
   return words.length === 1 && quitting.has(words[0]?.text ?? '');
@@ -60,7 +60,10 @@ function readFile(path: string): string {
   }
 }
 
-/** Runs one line: a change of level, a statement of the language or a command. @returns the new position, or an exit status other than 0. */
+/**
+ * Runs one line: a change of level, a configuration statement or a command. @returns the new position, or a non-zero
+ * exit status.
+ */
 export async function step(
   context: Context,
   position: Position,
@@ -70,7 +73,7 @@ export async function step(
   const { root } = position;
   const { words, statement } = withoutGuidesPrompt(position, given, written);
   const [first, second] = words;
-  // A prompt alone, or the line that starts the shell in a guide.
+  // The line was only a pasted prompt, or the command that starts the shell.
   if (first === undefined) return position;
   const looking = readOnlyEquivalent(words);
   if (looking !== undefined) return await step(context, position, [looking]);
@@ -96,7 +99,7 @@ export async function step(
     await runWords(context, position, words);
     return position;
   }
-  // `configure primitive …` works everywhere; in a level its own words come first.
+  // Top-level commands work at every level, but the current level's commands take precedence.
   const own = findEntry(position.level, first);
   const from = own === undefined || own === 'ambiguous' ? chooseRoot(position, first) : position;
   const entry = findEntry(from.level, first);
@@ -122,7 +125,7 @@ export async function step(
   return !isLevel(ran) && ran.answers === true ? position : status;
 }
 
-/** A line copied from a guide with its prompt runs in the level that the prompt names. */
+/** Strips the prompt from a line copied from a guide, and runs the line in the level that the prompt names. */
 function withoutGuidesPrompt(
   position: Position,
   given: readonly string[],
@@ -140,7 +143,10 @@ function withoutGuidesPrompt(
   return { words: [level, ...words], statement: { ...statement, words: [prefix, ...statement.words] } };
 }
 
-/** What may be a statement of the configuration language: a whole line inside `configure`, what follows that word outside. */
+/**
+ * Returns the possible configuration statement in a line: the whole line inside `configure`, or the text after that
+ * word outside it.
+ */
 function editIn({ root, level }: Position, statement: Statement | undefined): Statement | undefined {
   if (statement === undefined || level.word === 'configure') return statement;
   const entry = level === root ? findEntry(root, statement.words[0]?.text ?? '') : undefined;
@@ -155,12 +161,11 @@ const chooseRoot = (position: Position, word: string): Position => {
 
 function enter(from: Position, word: string): Position {
   const entry = findEntry(from.level, word);
-  if (entry === undefined || entry === 'ambiguous' || !isLevel(entry))
-    throw new UsageError(`there is no level "${word}"`);
+  if (entry === undefined || entry === 'ambiguous' || !isLevel(entry)) throw new UsageError(`unknown level "${word}"`);
   return { root: from.root, level: entry, path: [...from.path, entry.word] };
 }
 
-/** Into another level; out of `configure` only when it is clear what becomes of the edits. */
+/** Enters another level. Leaving `configure` first requires a decision about uncommitted edits. */
 async function change(context: Context, position: Position, from: Position, word: string): Promise<Position> {
   const next = enter(from, word);
   if (position.level.word !== 'configure' || next.level.word === 'configure') return next;
@@ -172,7 +177,7 @@ async function upFrom(context: Context, position: Position): Promise<Position> {
   return topOf(position.root);
 }
 
-/** Wrong words of a script are told with their line. */
+/** Adds the script's line number to a usage error. */
 export function withPlace(error: unknown, statement: Statement): unknown {
   const [first] = statement.words;
   if (!(error instanceof UsageError) || first === undefined) return error;

@@ -1,15 +1,15 @@
-/** Keeps the lines that were typed at the prompt, in a file of the user. */
+/** Stores the interactive shell's command history in a per-user file. */
 import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isSecretName } from '@systole/cib';
 import { userFolder } from '../shell/shadow-copies.ts';
 
-/** So many lines are remembered. */
+/** Maximum number of history lines. */
 export const HISTORY_LINES = 1000;
 
 const historyFile = (): string => join(userFolder(), 'history');
 
-/** Newest first. */
+/** Returns the history, newest first. */
 export function readHistory(): string[] {
   if (!existsSync(historyFile())) return [];
   const lines = readFileSync(historyFile(), 'utf8')
@@ -20,12 +20,12 @@ export function readHistory(): string[] {
   return kept.toReversed();
 }
 
-/** Lines that may contain a secret, or a URL that may be one, are not kept. */
+/** Appends a line to the history, unless it may contain a secret or a URL (which can be one). */
 export function remember(line: string): void {
   if (line.trim() === '' || /passw|secret|:\/\//i.test(line) || line.split(/[\s="']/).some(isSecretName)) return;
   mkdirSync(userFolder(), { recursive: true, mode: 0o700 });
   appendFileSync(historyFile(), `${line}\n`, { mode: 0o600 });
 }
 
-/** A statement on one line. */
+/** Joins a multi-line statement into one line. */
 export const onOneLine = (text: string): string => text.replace(/\s*\\?\r?\n\s*/g, ' ').trim();

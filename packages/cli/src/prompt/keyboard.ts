@@ -1,8 +1,8 @@
 /**
- * Passes what is typed to the line editor key by key, so that a tab among keys typed ahead completes like any other.
+ * Feeds input to the line editor one key at a time, so that a Tab in type-ahead completes normally.
  *
- * A paste is told apart from typing (terminals put marks around it when asked to): as a whole it goes to `onPaste`. While a
- * command runs, keys are held back until the prompt is there again; only Ctrl-C takes effect at once, and drops them.
+ * Pastes are recognized by the terminal's bracketed paste markers and passed to `onPaste` as a whole. While a command
+ * runs, keys are buffered until the next prompt. Only Ctrl-C takes effect immediately, and it discards the buffer.
  */
 import { Readable } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
@@ -12,10 +12,10 @@ const PASTE_ENDS = '\u001b[201~';
 const INTERRUPT = '\u0003';
 const END_OF_INPUT = '\u0004';
 
-/** Asks the terminal to put marks around pastes, or to stop doing so. */
+/** Escape sequences that enable and disable bracketed paste mode. */
 export const pasteMarks = { on: '\u001b[?2004h', off: '\u001b[?2004l' };
 
-/** The part of a terminal's input that is used here. */
+/** The subset of a TTY input stream that the keyboard uses. */
 export interface KeySource {
   on(event: 'data', listener: (data: Buffer) => void): unknown;
   on(event: 'end', listener: () => void): unknown;
@@ -27,11 +27,14 @@ export interface KeySource {
 }
 
 export interface KeyboardEvents {
-  /** Text that was pasted, with more than one line. */
+  /** Called with pasted text that has more than one line. */
   readonly onPaste: (text: string) => void;
-  /** Ctrl-C while keys are held back. @returns true if it ended something, false if the line editor is to have it. */
+  /**
+   * Called for Ctrl-C while keys are buffered. @returns true if it interrupted something, false to pass it to the line
+   * editor.
+   */
   readonly onInterrupt: () => boolean;
-  /** Ctrl-D. @returns true if it was the end of input, false if the line editor is to have it. */
+  /** Called for Ctrl-D. @returns true if it ended the input, false to pass it to the line editor. */
   readonly onEnd: () => boolean;
 }
 
@@ -44,7 +47,7 @@ export class Keyboard extends Readable {
   readonly isTTY = true;
   #held: Key[] = [];
   #isHolding = false;
-  /** What may be the beginning of a mark. */
+  /** Trailing input that may be the start of a paste marker. */
   #rest = '';
   #paste: string | undefined;
 
@@ -58,7 +61,7 @@ export class Keyboard extends Readable {
   }
 
   override _read(): void {
-    // Keys are pushed as they come.
+    // Keys are pushed as they arrive.
   }
 
   override _destroy(error: Error | null, done: (error?: Error | null) => void): void {
@@ -73,12 +76,12 @@ export class Keyboard extends Readable {
     return this;
   }
 
-  /** From now on keys wait. */
+  /** Starts buffering keys. */
   hold(): void {
     this.#isHolding = true;
   }
 
-  /** Passes on the keys that waited, and those that come, until `hold` is called again. */
+  /** Delivers the buffered keys, and new ones until `hold` is called again. */
   release(): void {
     this.#isHolding = false;
     while (!this.#isHolding) {
@@ -88,7 +91,7 @@ export class Keyboard extends Readable {
     }
   }
 
-  /** Forgets the keys that wait. @returns how many lines they were. */
+  /** Discards the buffered keys. @returns the number of lines discarded. */
   forget(): number {
     const lines = this.#held.reduce(
       (sum, key) => sum + (typeof key === 'string' ? (/[\r\n]/.test(key) ? 1 : 0) : 1),
@@ -140,12 +143,15 @@ export class Keyboard extends Readable {
     if (typeof key === 'string') {
       if (key !== END_OF_INPUT || !this.#events.onEnd()) this.push(key);
     } else if (key.paste.includes('\n')) this.#events.onPaste(key.paste);
-    // One line, or a part of it, is as if it were typed; a tab in it is a blank.
+    // A single-line paste is treated as typing, with tabs replaced by spaces.
     else for (const character of key.paste.replaceAll('\t', ' ')) this.push(character);
   }
 }
 
-/** How much of the end of a text may be the beginning of a mark. A lone escape is a key, and must not wait. */
+/**
+ * Returns the length of the suffix of `text` that may be the start of `mark`. A lone Escape is a key press and must not
+ * be delayed.
+ */
 function beginningOf(mark: string, text: string): number {
   for (let length = Math.min(mark.length - 1, text.length); length > 1; length -= 1)
     if (text.endsWith(mark.slice(0, length))) return length;

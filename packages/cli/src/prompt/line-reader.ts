@@ -1,4 +1,4 @@
-/** The line editor of the prompt: lines, pastes, interruptions and the end of input, one after the other. */
+/** The interactive shell's line editor. Yields lines, pastes, interrupts and end of input as one sequence. */
 import process from 'node:process';
 import { createInterface, type Interface } from 'node:readline';
 import { HISTORY_LINES, onOneLine } from './history-file.ts';
@@ -6,21 +6,21 @@ import { Keyboard, pasteMarks } from './keyboard.ts';
 
 export interface Input {
   readonly kind: 'line' | 'paste' | 'interrupted' | 'end';
-  /** The line that was typed, or the lines that were pasted into one; empty else. */
+  /** The typed line or pasted lines; empty for the other kinds. */
   readonly text: string;
 }
 
 export interface LineReaderOptions {
   readonly history: string[];
   readonly completer: (line: string) => Promise<[string[], string]>;
-  /** Ctrl-C while a command runs. @returns whether it ended something. */
+  /** Called for Ctrl-C while a command runs. @returns whether it interrupted something. */
   readonly onInterrupt: () => boolean;
 }
 
 export class LineReader {
   readonly #reader: Interface & { history?: string[]; readonly line: string; cursor: number };
   readonly #keyboard: Keyboard;
-  /** Input that came while none was asked for. */
+  /** Input that arrived while no read was pending. */
   readonly #waiting: Input[] = [];
   #take: ((input: Input) => void) | undefined;
   #isEnded = false;
@@ -61,12 +61,12 @@ export class LineReader {
     this.#mark(true);
   }
 
-  /** No more input will ever come. */
+  /** Whether the input stream has closed. */
   get isEnded(): boolean {
     return this.#isEnded;
   }
 
-  /** `typed` stands behind the prompt, to be edited. */
+  /** Reads the next input. `typed` is prefilled after the prompt for editing. */
   read(prompt: string, typed = ''): Promise<Input> {
     const input = this.#waiting.shift();
     if (input !== undefined) return Promise.resolve(input);
@@ -80,30 +80,30 @@ export class LineReader {
     });
   }
 
-  /** An answer to a question: what was typed before it was asked does not count. */
+  /** Reads the answer to a question, discarding any type-ahead first. */
   async ask(question: string): Promise<Input> {
     this.drop();
     const { history } = this.#reader;
     const kept = history === undefined ? undefined : [...history];
     const input = await this.read(question);
-    // Answers are no commands.
+    // Keep answers out of the command history.
     if (history !== undefined && kept !== undefined) history.splice(0, history.length, ...kept);
     return input;
   }
 
-  /** Forgets what was typed ahead. @returns how many lines it was. */
+  /** Discards type-ahead. @returns the number of lines discarded. */
   drop(): number {
     const lines = this.#waiting.length;
     this.#waiting.length = 0;
     return lines + this.#keyboard.forget();
   }
 
-  /** A statement of several lines is one of the history. */
+  /** Merges the lines of a multi-line statement into one history entry. */
   joinHistory(lines: number, statement: string): void {
     this.#reader.history?.splice(0, lines, onOneLine(statement));
   }
 
-  /** While another program has the terminal. */
+  /** Runs `run` with the terminal in its normal mode, for example for an editor. */
   suspended<Value>(run: () => Value): Value {
     this.#mark(false);
     this.#keyboard.setRawMode(false);
@@ -126,20 +126,20 @@ export class LineReader {
     if (this.#marks) process.stdout.write(isOn ? pasteMarks.on : pasteMarks.off);
   }
 
-  /** What was being typed stays to be seen, and does not count. */
+  /** Discards the current line but leaves it visible. */
   #abandon(): void {
     this.#reader.write(null, { ctrl: true, name: 'e' });
     process.stdout.write('^C\r\n');
     Object.assign(this.#reader, { line: '', cursor: 0, prevRows: 0 });
   }
 
-  /** Takes back what was being typed, by the keys for it: the line editor has no other way to be told. */
+  /** Erases the current line by sending Ctrl-E and Ctrl-U, because readline has no API for it. */
   #clear(): void {
     this.#reader.write(null, { ctrl: true, name: 'e' });
     this.#reader.write(null, { ctrl: true, name: 'u' });
   }
 
-  /** Lines that were put into what was being typed. */
+  /** Inserts pasted lines at the cursor and submits the result. */
   #pasted(text: string): void {
     const { line, cursor } = this.#reader;
     this.#clear();

@@ -1,5 +1,6 @@
 /**
- * The interactive shell: levels, completion, history, help, a prompt that shows the cluster and what is not committed.
+ * The interactive shell: levels, completion, history, help, and a prompt that shows the cluster name and uncommitted
+ * edits.
  */
 import process from 'node:process';
 import { styleText } from 'node:util';
@@ -20,7 +21,7 @@ import { confirmLeaving } from '../editing/uncommitted.ts';
 import { type Level, type Position, topOf } from '../interpreter/command-tree.ts';
 import { quitting, step } from '../interpreter/script.ts';
 
-/** Runs until the user leaves. `level` is where it begins. @returns the exit status. */
+/** Runs the interactive shell until the user exits, starting in `level`. @returns the exit status. */
 export async function interact(context: Context, root: Level, level?: string): Promise<number> {
   collectEdits(context);
   context.isShell = true;
@@ -36,11 +37,11 @@ export async function interact(context: Context, root: Level, level?: string): P
     onInterrupt: () => {
       const isTaken = interrupt();
       if (!isTaken && shell.isRunning)
-        context.remark('\n(what was sent to the daemon cannot be called back; its answer is waited for)');
+        context.remark("\n(the request was already sent and cannot be cancelled; waiting for the daemon's response)");
       return isTaken;
     },
   });
-  // Ctrl-C while another program has the terminal is meant for that program.
+  // While another program has the terminal, Ctrl-C is meant for that program.
   const ignore = (): void => undefined;
   process.on('SIGINT', ignore);
   borrow(context, reader);
@@ -52,12 +53,12 @@ export async function interact(context: Context, root: Level, level?: string): P
   }
 }
 
-/** Questions go through the same line editor; a second one would take its input. */
+/** Routes confirmation prompts through the shell's line editor, because a second editor would compete for input. */
 function borrow(context: Context, reader: LineReader): void {
   const ask: Terminal['ask'] = async (question, answers) => {
     for (;;) {
       const input = await reader.ask(`${question} (${answers.join('/')}) `);
-      // An interrupted question gets its first answer, which changes nothing.
+      // An interrupted prompt gets the first answer, which is always the safe one.
       if (input.kind === 'interrupted' || input.kind === 'end') return answers[0] ?? '';
       const given = input.text.trim().toLowerCase();
       if (given === '') return answers[0] ?? '';
@@ -77,11 +78,11 @@ async function completeLine(
   const words = line.trimStart().split(/\s+/);
   const last = words.at(-1) ?? '';
   const found = await complete(position, words, names);
-  // A single candidate is finished with a blank, unless more belongs to the word.
+  // Append a space to a unique candidate, unless the word is expected to continue.
   return [found.length === 1 ? found.map((word) => (/[=:./]$/.test(word) ? word : `${word} `)) : [...found], last];
 }
 
-/** @returns the exit status of what was done last. */
+/** @returns the exit status of the last command. */
 async function loop(context: Context, reader: LineReader, shell: Shell): Promise<number> {
   let cluster = await clusterName(context, true);
   let status: number = exitStatus.done;
@@ -110,11 +111,11 @@ interface Unit {
   readonly text: string;
   readonly isPaste: boolean;
   readonly isEnd: boolean;
-  /** What stood behind the last whole line of a paste: it is there to be finished. */
+  /** Text after the last complete line of a paste. It is prefilled at the next prompt. */
   readonly typed: string;
 }
 
-/** A statement, which a backslash or an open quote continues on the next line; or a paste of several. */
+/** Reads one statement, which a backslash or an open quote may continue over several lines, or one paste. */
 async function readUnit(reader: LineReader, promptText: string, typed: string): Promise<Unit> {
   let text = '';
   let lines = 0;
@@ -141,7 +142,7 @@ async function readUnit(reader: LineReader, promptText: string, typed: string): 
   }
 }
 
-/** Nothing that goes wrong on leaving may cost what is not committed. */
+/** Asks about uncommitted edits. On an error the shell stays open, so that the edits are not lost. */
 async function maySafelyLeave(context: Context): Promise<boolean> {
   try {
     return await confirmLeaving(context);
@@ -154,11 +155,10 @@ async function maySafelyLeave(context: Context): Promise<boolean> {
 }
 
 function tellDropped(context: Context, lines: number): void {
-  if (lines > 0)
-    context.remark(`${lines === 1 ? 'a line that was' : `${lines} lines that were`} typed ahead meanwhile: dropped`);
+  if (lines > 0) context.remark(`discarded ${lines === 1 ? '1 line' : `${lines} lines`} of type-ahead`);
 }
 
-/** Undefined while no daemon answers. */
+/** Returns the cluster name, or undefined if the daemon is unreachable. */
 async function clusterName(context: Context, isTold: boolean): Promise<string | undefined> {
   try {
     return (await context.client.status()).cluster;

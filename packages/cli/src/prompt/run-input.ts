@@ -1,4 +1,4 @@
-/** Carries out what was typed or pasted at the prompt: a statement by itself, a paste as a whole. */
+/** Executes interactive input: typed statements one by one, and a paste as a unit. */
 import { readText, type Statement, type Text } from '@systole/language/words';
 import type { Context } from '../shell/context.ts';
 import { describeFailure, exitStatus } from '../shell/failure.ts';
@@ -7,13 +7,13 @@ import { isQuitting, step, withPlace } from '../interpreter/script.ts';
 
 export interface Shell {
   position: Position;
-  /** `quit` was typed. */
+  /** Whether `quit` was entered. */
   isLeaving: boolean;
-  /** What was typed is being done. */
+  /** Whether a command is running. */
   isRunning: boolean;
 }
 
-/** @returns the exit status; failures are told. */
+/** Runs typed input and prints any error. @returns the exit status. */
 export async function runTyped(context: Context, shell: Shell, text: string): Promise<number> {
   let status: number = exitStatus.done;
   try {
@@ -27,8 +27,8 @@ export async function runTyped(context: Context, shell: Shell, text: string): Pr
 }
 
 /**
- * The statements of a paste, one after the other as if they were typed, but as one piece: the first that fails ends it,
- * and the edits that were made so far and are not committed are as they were before. `prompt` is what stands before each.
+ * Runs the statements of a paste in sequence. The first failure aborts the paste and rolls back the uncommitted edits
+ * that it made. Each statement is echoed after `prompt`.
  */
 export async function runPaste(context: Context, shell: Shell, text: string, prompt: () => string): Promise<number> {
   let status: number = exitStatus.done;
@@ -49,7 +49,7 @@ export async function runPaste(context: Context, shell: Shell, text: string, pro
       const shown = lines.slice(ends, next - 1);
       while (shown.length > 1 && shown.at(-1)?.trim() === '') shown.pop();
       ends = next - 1;
-      // The first prompt is there already.
+      // The first prompt has already been printed.
       context.terminal.out(`${index === 0 ? '' : prompt()}${shown.join('\n> ')}\n`, true);
       const hadEdits = context.session?.session.isChanged === true;
       status = await runStatement(context, shell, statement).catch((error: unknown) => {
@@ -57,7 +57,7 @@ export async function runPaste(context: Context, shell: Shell, text: string, pro
       });
       if (shell.isLeaving) break;
       if (context.session?.session.isChanged === true) continue;
-      // Committed, or dropped by the paste itself: there is nothing to go back to but this.
+      // The paste committed or discarded its edits, so this is the new rollback point.
       before = begin(context);
       firstEdit = next;
       if (hadEdits && context.committed !== undefined) firstLeft = next;
@@ -68,21 +68,21 @@ export async function runPaste(context: Context, shell: Shell, text: string, pro
     const hadEdits = context.session?.session.isChanged === true;
     context.session = before;
     shell.position = position;
-    const dropped = hadEdits && line > firstEdit ? `what lines ${firstEdit}-${line - 1} edited is taken back` : '';
-    const committed = firstLeft > 1 ? `what stands before line ${firstLeft} was committed` : '';
+    const dropped = hadEdits && line > firstEdit ? `the edits of lines ${firstEdit}-${line - 1} were rolled back` : '';
+    const committed = firstLeft > 1 ? `everything before line ${firstLeft} was committed` : '';
     const reasons = [dropped, committed].filter((part) => part !== '').join('; ');
-    context.remark(`the paste ends at line ${line}, which failed${reasons === '' ? '' : `: ${reasons}`}`);
+    context.remark(`the paste was aborted at line ${line}${reasons === '' ? '' : `: ${reasons}`}`);
     return status;
   }
 }
 
-/** Some guides print root's prompt as a lone #, which makes comments of their commands. */
+/** Some guides show the root prompt as a lone #, which turns their commands into comments. */
 function tellCommented(context: Context, { statements, comments }: Text): void {
   if (statements.length > 0 || !comments.some((comment) => /^(?:sudo )?(?:crm|systole)\s/.test(comment))) return;
-  context.remark('what begins with # is a comment, so nothing was done; leave out the # to run it');
+  context.remark('lines starting with # are comments, so nothing was done; remove the # to run the command');
 }
 
-/** From here on edits are made on a copy. @returns the way back. */
+/** Switches the session to a copy for subsequent edits. @returns the original, for rollback. */
 function begin(context: Context): Context['session'] {
   const before = context.session;
   if (before !== undefined) context.session = { ...before, session: before.session.copy() };
@@ -103,18 +103,18 @@ async function runStatement(context: Context, shell: Shell, statement: Statement
   return exitStatus.done;
 }
 
-/** `help` is of the level one is in, and its words come first. */
+/** Resolves a help topic relative to the current level first. */
 function topicOf(words: readonly string[], { level, path }: Position): readonly string[] {
   const entry = words[0] === undefined ? level : findEntry(level, words[0]);
   return entry === undefined || entry === 'ambiguous' ? words : [...path, ...words];
 }
 
-/** A mistake of ours is told as well: it must not cost what is not committed. */
+/** Prints an error. Internal errors are caught too, so that a bug does not cost the user their uncommitted edits. */
 function tell(context: Context, error: unknown): number {
   const failure = describeFailure(error);
   if (failure === undefined) {
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    context.terminal.error(`systole: this is a mistake in systole itself, please report it\n${text}\n`);
+    context.terminal.error(`systole: internal error; please report this as a bug\n${text}\n`);
     return exitStatus.failed;
   }
   context.terminal.error(`${failure.text}\n`);

@@ -1,6 +1,6 @@
 /**
- * A recipe: a piece of configuration with gaps. `{name}` is filled with a value; `{name? words {name}}` is there only if
- * the value is given.
+ * A recipe is a configuration template. `{name}` is replaced by a value; `{name? words {name}}` is included only if the
+ * value is given.
  */
 import { SystoleError } from '@systole/kernel';
 import { quote } from '@systole/language/quote';
@@ -10,7 +10,7 @@ export interface Recipe {
   readonly name: string;
   /** One line, without a full stop. */
   readonly summary: string;
-  /** What to know before, and what to look after. */
+  /** Prerequisites and caveats. */
   readonly details: string;
   readonly parameters: readonly Parameter[];
   readonly text: string;
@@ -19,21 +19,21 @@ export interface Recipe {
 export interface Parameter {
   readonly name: string;
   readonly meaning: string;
-  /** Absent and not optional: must be given. */
+  /** The default value. A parameter without one is required unless `isOptional` is set. */
   readonly fallback?: string;
   readonly isOptional?: true;
   readonly kind?: keyof typeof kinds;
 }
 
 const kinds = {
-  id: [/^[\p{L}_][\p{L}\p{N}_.-]*$/u, 'an id: letters, digits, dots, hyphens'],
+  id: [/^[\p{L}_][\p{L}\p{N}_.-]*$/u, 'an ID (letters, digits, dots and hyphens)'],
   address: [/^(?:\d{1,3}(?:\.\d{1,3}){3}|[\da-f:]*:[\da-f:.]+)$/i, 'an IP address'],
   number: [/^\d+$/, 'a number'],
-  path: [/^\/\S*$/, 'a path from the root'],
-  name: [/^\S+$/, 'a word without blanks'],
+  path: [/^\/\S*$/, 'an absolute path'],
+  name: [/^\S+$/, 'a word without spaces'],
 } as const;
 
-/** Reads `NAME=VALUE …`. @throws SystoleError naming every mistake at once. */
+/** Parses `NAME=VALUE …`. @throws SystoleError listing all errors. */
 export function readParameters(recipe: Recipe, words: readonly string[]): ReadonlyMap<string, string> {
   const given = new Map<string, string>();
   const problems: string[] = [];
@@ -49,19 +49,19 @@ export function readParameters(recipe: Recipe, words: readonly string[]): Readon
   for (const { name, meaning, fallback, isOptional, kind } of recipe.parameters) {
     const value = given.get(name) ?? fallback;
     if (value === undefined || value === '') {
-      if (isOptional !== true) problems.push(`${name} is lacking: ${meaning}`);
+      if (isOptional !== true) problems.push(`missing parameter ${name}: ${meaning}`);
       given.delete(name);
       continue;
     }
     given.set(name, value);
     const [pattern, expected] = kinds[kind ?? 'name'];
-    if (!pattern.test(value)) problems.push(`${name} is ${expected}, not "${value}"`);
+    if (!pattern.test(value)) problems.push(`${name} must be ${expected}, not "${value}"`);
   }
   if (problems.length > 0) throw new SystoleError('invalid', problems.join('\n'), { details: { problems } });
   return given;
 }
 
-/** The configuration text with all gaps filled. */
+/** Returns the recipe's configuration text with all placeholders replaced. */
 export function fill(recipe: Recipe, values: ReadonlyMap<string, string>): string {
   const gap = (text: string): string =>
     text.replace(/\{(\w+)\}/g, (_, name: string) => {

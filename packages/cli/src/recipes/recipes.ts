@@ -1,23 +1,23 @@
-/** The recipes of `systole script`: small clusters that many people need, as text to review. */
+/** The recipes of `systole script`: templates for common cluster configurations. */
 import type { Parameter, Recipe } from './recipe.ts';
 
-const address: Parameter = { name: 'ip', meaning: 'the address that clients use', kind: 'address' };
+const address: Parameter = { name: 'ip', meaning: 'the IP address that clients connect to', kind: 'address' };
 const addressOptions: readonly Parameter[] = [
   {
     name: 'cidr_netmask',
-    meaning: 'its prefix length; else that of the network it fits',
+    meaning: 'the prefix length (default: that of the matching network)',
     kind: 'number',
     isOptional: true,
   },
-  { name: 'nic', meaning: 'the interface; else the one whose network it fits', isOptional: true },
+  { name: 'nic', meaning: 'the network interface (default: the one on the matching network)', isOptional: true },
 ];
 const vipLine = (id: string): string =>
   `primitive ${id} ocf:systole:vip params ip={ip}{cidr_netmask? cidr_netmask={cidr_netmask}}{nic? nic={nic}} op start timeout=20s interval=0 op stop timeout=20s interval=0 op monitor interval=10s timeout=20s`;
 
 const vip: Recipe = {
   name: 'vip',
-  summary: 'an address that is on one node at a time',
-  details: 'The address must be free, and in a network that all nodes are on.',
+  summary: 'a floating IP address',
+  details: 'The address must be unused, and on a network that all nodes are connected to.',
   parameters: [
     { name: 'id', meaning: 'name of the resource', kind: 'id', fallback: 'vip' },
     address,
@@ -28,13 +28,13 @@ const vip: Recipe = {
 
 const web: Recipe = {
   name: 'web-server',
-  summary: 'a web server with the address that it is reached by',
+  summary: 'a web server with a floating IP address',
   details:
-    'The server is a service of systemd that the cluster starts; it must not start at boot (systemctl disable). What it\n' +
-    'serves must be the same on all nodes, or on storage that moves along.',
+    'The cluster starts the web server as a systemd service, so it must not start at boot (systemctl disable).\n' +
+    'Its content must be identical on all nodes, or on storage that fails over with it.',
   parameters: [
     { name: 'id', meaning: 'name of the group', kind: 'id', fallback: 'web' },
-    { name: 'service', meaning: 'the service of systemd', fallback: 'nginx' },
+    { name: 'service', meaning: 'the systemd service', fallback: 'nginx' },
     address,
     ...addressOptions,
   ],
@@ -45,16 +45,16 @@ group {id} {id}-ip {id}-server`,
 
 const database: Recipe = {
   name: 'database',
-  summary: 'a database on storage that moves with it, and its address',
+  summary: 'a database on shared storage with a floating IP address',
   details:
-    'The device is one that all nodes can reach, and that only one may mount: without working fencing two nodes mount it\n' +
-    'at once and destroy it. The database is a service of systemd that must not start at boot.',
+    'All nodes must have access to the device, but only one may mount it. Without working fencing, two nodes can mount it\n' +
+    'at the same time and corrupt it. The database is a systemd service and must not start at boot.',
   parameters: [
     { name: 'id', meaning: 'name of the group', kind: 'id', fallback: 'db' },
-    { name: 'device', meaning: 'the shared device', kind: 'path' },
-    { name: 'directory', meaning: 'where it is mounted', kind: 'path' },
-    { name: 'fstype', meaning: 'its file system', fallback: 'xfs' },
-    { name: 'service', meaning: 'the service of systemd', fallback: 'postgresql' },
+    { name: 'device', meaning: 'the shared block device', kind: 'path' },
+    { name: 'directory', meaning: 'the mount point', kind: 'path' },
+    { name: 'fstype', meaning: 'the file system type', fallback: 'xfs' },
+    { name: 'service', meaning: 'the systemd service', fallback: 'postgresql' },
     address,
     ...addressOptions,
   ],
@@ -66,16 +66,16 @@ group {id} {id}-fs {id}-server {id}-ip`,
 
 const lvs: Recipe = {
   name: 'lvs',
-  summary: 'a pair of load balancers (LVS) with their address',
+  summary: 'a pair of LVS load balancers with a floating IP address',
   details:
-    'The rules are a file in the form of ipvsadm-save, the same on both balancers. Real servers that are not nodes of this\n' +
-    'cluster need the address on their loopback interface (direct routing).',
+    'The rules file uses the ipvsadm-save format and must be identical on both load balancers. For direct routing, real\n' +
+    'servers outside this cluster need the address on their loopback interface.',
   parameters: [
     { name: 'id', meaning: 'name of the group', kind: 'id', fallback: 'balancer' },
-    { name: 'rules', meaning: 'the file with the rules', kind: 'path' },
+    { name: 'rules', meaning: 'the rules file', kind: 'path' },
     {
       name: 'sync_interface',
-      meaning: 'the interface on which the pair tell each other of connections',
+      meaning: 'the interface for connection synchronization between the load balancers',
       isOptional: true,
     },
     address,
@@ -90,16 +90,20 @@ clone {id}-syncs {id}-sync meta interleave=true}`,
 
 const ipmi: Recipe = {
   name: 'fence-ipmi',
-  summary: 'fencing of one node by its management board (IPMI); once for each node',
+  summary: 'an IPMI fence device for one node; run it once for each node',
   details:
-    'Try the board by hand first: fence_ipmilan -a BMC -l USER -p PASSWORD -P -o status. When every node has its device:\n' +
-    'property fencing-enabled=true. The password can leave the configuration: systole resource secret.',
+    'Test the BMC manually first: fence_ipmilan -a BMC -l USER -p PASSWORD -P -o status. When every node has a device, set\n' +
+    'property fencing-enabled=true. To keep the password out of the configuration, use systole resource secret.',
   parameters: [
-    { name: 'node', meaning: 'the node that is fenced', kind: 'id' },
-    { name: 'bmc', meaning: 'address of its management board', kind: 'name' },
-    { name: 'user', meaning: 'user there' },
-    { name: 'password', meaning: 'password there' },
-    { name: 'delay', meaning: 'random delay up to so long, for one of two nodes', fallback: '0s' },
+    { name: 'node', meaning: 'the node to fence', kind: 'id' },
+    { name: 'bmc', meaning: 'the address of its BMC', kind: 'name' },
+    { name: 'user', meaning: 'the BMC user name' },
+    { name: 'password', meaning: 'the BMC password' },
+    {
+      name: 'delay',
+      meaning: 'the maximum random delay before fencing; set it for one node of a two-node cluster',
+      fallback: '0s',
+    },
   ],
   text: `primitive fence-{node} stonith:fence_ipmilan params ip={bmc} username={user} password={password} lanplus=1 pcmk_host_list={node} pcmk_delay_max={delay} op monitor interval=60s timeout=60s
 location fence-{node}-elsewhere fence-{node} -inf: {node}`,

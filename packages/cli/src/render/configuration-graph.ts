@@ -1,8 +1,11 @@
 /**
- * The configuration as a picture, for Graphviz and for Mermaid: resources in boxes, what they are made of within them, and
- * constraints as arrows. An order is solid and points to what comes then; a colocation is dashed and points to what is placed
- * first; a preference is dotted and points to its node. A constraint of sets, a ticket, or a location by rule or by pattern
- * stands for itself as a diamond, since it says more than an arrow between two can.
+ * Renders the configuration as a Graphviz or Mermaid diagram. Resources are boxes, with their members nested inside,
+ * and constraints are arrows:
+ * - order: solid, pointing to the resource that starts later
+ * - colocation: dashed, pointing to the resource that is placed first
+ * - location: dotted, pointing to the node
+ *
+ * A constraint that one arrow cannot express (resource sets, tickets, rules and patterns) is drawn as a diamond.
  */
 import { type Constraint, formatScore, type ResourceSet } from '@systole/cib';
 import { isResource, type Item, membersOf } from '@systole/language/items';
@@ -24,7 +27,7 @@ interface Arrow {
 
 interface Picture {
   readonly boxes: readonly Box[];
-  /** What is made of what; members are boxes of the picture. */
+  /** Maps the box of each group, clone or bundle to the boxes of its members. */
   readonly members: ReadonlyMap<string, readonly string[]>;
   readonly arrows: readonly Arrow[];
 }
@@ -37,9 +40,9 @@ export const configurationGraph = (items: readonly Item[], language: GraphLangua
   return language === 'dot' ? asDot(picture) : asMermaid(picture);
 };
 
-// --- what is drawn ---------------------------------------------------------------------------------------------
+// --- building the diagram --------------------------------------------------------------------------------------
 
-// Nodes and constraints may be called as a resource is; names of boxes keep them apart.
+// A node or constraint may have the same ID as a resource, so box names include the kind.
 const resourceBox = (id: string): string => `resource ${id}`;
 const nodeBox = (id: string): string => `node ${id}`;
 const constraintBox = (id: string): string => `constraint ${id}`;
@@ -81,7 +84,7 @@ function labelOf(item: Item): string {
 const words = (...parts: readonly (string | undefined)[]): string =>
   parts.filter((part) => part !== undefined && part !== '').join(' ');
 
-/** The id on a line of its own: labels make a picture wide. */
+/** Puts the ID on its own line, because long labels make the diagram wide. */
 const titled = (id: string, ...parts: readonly (string | undefined)[]): string => {
   const details = words(...parts);
   return details === '' ? id : `${id}\n${details}`;
@@ -90,7 +93,7 @@ const titled = (id: string, ...parts: readonly (string | undefined)[]): string =
 const scoreOf = (score: number | undefined): string | undefined =>
   score === undefined ? undefined : formatScore(score);
 
-/** Actions or roles of the two sides: `(promote, start)`. */
+/** Formats the actions or roles of both sides of a constraint: `(promote, start)`. */
 const aspects = (first: string | undefined, second: string | undefined): string | undefined =>
   first === undefined && second === undefined ? undefined : `(${first ?? '-'}, ${second ?? '-'})`;
 
@@ -153,9 +156,12 @@ function arrowsOf(constraint: Constraint): readonly Arrow[] {
   }
 }
 
-// --- how it is written -----------------------------------------------------------------------------------------
+// --- output formats --------------------------------------------------------------------------------------------
 
-/** Writes boxes, each container around its members; a container has a box of its own, to which arrows lead. */
+/**
+ * Writes the boxes, nesting members inside their container. A container also gets its own box, as the target for
+ * arrows.
+ */
 function writeBoxes(
   { boxes, members }: Picture,
   write: {
@@ -195,7 +201,7 @@ function asDot(picture: Picture): string {
   const boxes = writeBoxes(picture, {
     box: ({ name, label, shape }) => `${dotQuote(name)} [label=${dotQuote(label)} shape=${dotShapes[shape]}];`,
     begin: ({ name }) => `subgraph ${dotQuote(`cluster ${name}`)} {`,
-    // Unseen arrows keep the members below each other, in the order in which they start.
+    // Invisible edges stack the members vertically, in start order.
     chain: (names) => `${names.map(dotQuote).join(' -> ')} [style=invis weight=10];`,
     end: '}',
   });
@@ -213,7 +219,7 @@ function asDot(picture: Picture): string {
 const mermaidQuote = (text: string): string =>
   `"${text.replaceAll('&', '&amp;').replaceAll('"', '&quot;').replaceAll('<', '&lt;').replaceAll('\n', '<br>')}"`;
 
-// Mermaid knows no dashed line beside the dotted one; a colocation has an open end instead of an arrow's head.
+// Mermaid has no distinct dashed style, so a colocation is a dotted line that ends in a circle.
 const mermaidLines: Readonly<Record<Line, string>> = { solid: '-->', dashed: '-.-o', dotted: '-.->' };
 
 function asMermaid(picture: Picture): string {

@@ -1,4 +1,4 @@
-/** A transition as a picture for Graphviz: real actions solid, points in time dotted, fencing in red. */
+/** Renders a transition graph for Graphviz: real actions are solid, pseudo-actions dotted, and fencing red. */
 import type { Transition, TransitionAction } from '@systole/pe';
 
 const quote = (text: string): string => `"${text.replaceAll('\\', '\\\\').replaceAll('"', '\\"')}"`;
@@ -10,7 +10,7 @@ const colours: Readonly<Record<TransitionAction['kind'], string>> = {
   pseudo: 'grey60',
 };
 
-/** Readable by `dot -Tsvg`. */
+/** Returns input for `dot -Tsvg`. */
 export function graphAsDot({ actions, orderings }: Transition): string {
   const nameOf = (action: TransitionAction, index: number): string =>
     `${index}: ${action.kind === 'fence' ? `fence (${action.operation})` : action.key}${action.node === undefined ? '' : ` ${action.node}`}`;

@@ -1,7 +1,7 @@
-/** Members and links as the messaging layer of one node sees them. */
+/** Renders the members and links as seen by one node's messaging layer. */
 import { table } from './table.ts';
 
-/** The part of the daemon's answer that is shown; all of it is there with `--format json`. */
+/** The displayed fields of the daemon's response. `--format json` prints all of them. */
 interface Facts {
   readonly node?: number;
   readonly mode?: string;
@@ -21,7 +21,7 @@ interface Facts {
   readonly order?: Readonly<
     Record<'highest' | 'delivered' | 'stable' | 'logEntries' | 'logBytes' | 'pendingEntries' | 'pendingBytes', number>
   >;
-  /** The longest pause of this node in the last minute. */
+  /** The longest stall of this node in the last minute. */
   readonly stallMs?: number;
   readonly counters?: Readonly<Record<string, number>>;
 }
@@ -31,10 +31,10 @@ interface Peer {
   readonly heard?: boolean;
   readonly hearsMe?: boolean;
   readonly silenceMs?: number;
-  /** After so long a silence it is given up. */
+  /** The heartbeat timeout after which the peer is considered lost. */
   readonly limitMs?: number;
   readonly clockSkewMs?: number;
-  /** So long it is still kept out, because it was lost too often. */
+  /** Remaining quarantine time of a peer that was lost too often. */
   readonly dampedMs?: number;
   readonly release?: 'earlier' | 'later';
   readonly links?: readonly LinkState[];
@@ -48,22 +48,22 @@ interface LinkState {
   readonly loss?: number;
 }
 
-/** Clocks that differ by more make rules with dates and histories of several nodes hard to read. */
+/** Clock skew worth reporting: it affects time-based rules and the order of events from different nodes. */
 const SKEW_MS = 1000;
 
 export function renderNetwork(facts: Facts): string {
   const nameOf = (node: number): string => facts.names?.[String(node)] ?? `#${node}`;
   const members = (facts.view?.members ?? []).map(({ node }) => nameOf(node));
-  const head = `${nameOf(facts.node ?? 0)} is ${facts.mode ?? 'unknown'}; ${facts.active === false ? 'the view is NOT ACTIVE; ' : ''}view ${facts.view?.tag?.number ?? '-'} has ${members.join(', ') || 'nobody'}`;
+  const head = `${nameOf(facts.node ?? 0)} is ${facts.mode ?? 'unknown'}; ${facts.active === false ? 'the view is NOT ACTIVE; ' : ''}members of view ${facts.view?.tag?.number ?? '-'}: ${members.join(', ') || 'none'}`;
   const rows = (facts.peers ?? []).flatMap((peer) => peerRows(peer, nameOf(peer.node)));
   const peers =
     rows.length === 0
-      ? 'no other node is heard'
-      : table([['peer', 'link', 'state', 'round trip', 'lost', 'silent for', ''], ...rows], '  ');
+      ? 'no other node is reachable'
+      : table([['peer', 'link', 'state', 'round trip', 'loss', 'last heartbeat', ''], ...rows], '  ');
   return [head, peers, ...ownLinks(facts), ...traffic(facts)].join('\n');
 }
 
-/** Links of this node that are down, or on which sending fails. */
+/** Lists the local links that are down or have had send failures. */
 function ownLinks({ links = [] }: Facts): readonly string[] {
   return links
     .filter(({ up, sendFailures }) => !up || sendFailures > 0)
@@ -73,21 +73,21 @@ function ownLinks({ links = [] }: Facts): readonly string[] {
     );
 }
 
-/** Messages, what waits, what had to be said again, and which datagrams were refused. */
+/** Summarizes message counts, queues, retransmissions and rejected datagrams. */
 function traffic({ order, counters = {}, stallMs = 0 }: Facts): readonly string[] {
   if (order === undefined) return [];
   const count = (name: string): number => counters[name] ?? 0;
   const lines = [
-    `messages: ${count('messagesDelivered')} delivered, ${order.pendingEntries} wait for their place (${order.pendingBytes} bytes), ` +
-      `${order.highest - order.stable} not at all members yet; the log holds ${order.logEntries} (${order.logBytes} bytes)`,
-    `said again: ${count('submissionsRepeated')} submissions, ${count('gapsAnswered')} gaps answered of ${count('gapsReported')} reported, ${count('tailsSent')} tails`,
-    `views: ${count('viewsActivated')} since the start, ${count('attemptsAbandoned')} attempts abandoned; longest stall of the last minute ${stallMs} ms`,
+    `messages: ${count('messagesDelivered')} delivered, ${order.pendingEntries} awaiting ordering (${order.pendingBytes} bytes), ` +
+      `${order.highest - order.stable} not yet received by all members; ${order.logEntries} in the log (${order.logBytes} bytes)`,
+    `retransmissions: ${count('submissionsRepeated')} submissions, ${count('gapsAnswered')} of ${count('gapsReported')} reported gaps, ${count('tailsSent')} tails`,
+    `views: ${count('viewsActivated')} since startup, ${count('attemptsAbandoned')} attempts abandoned; longest stall in the last minute: ${stallMs} ms`,
   ];
   const refused = refusals.filter((name) => count(name) > 0).map((name) => `${name} ${count(name)}`);
-  return refused.length === 0 ? lines : [...lines, `refused datagrams: ${refused.join(', ')}`];
+  return refused.length === 0 ? lines : [...lines, `rejected datagrams: ${refused.join(', ')}`];
 }
 
-/** Counters of refused datagrams, in the order in which they are checked. */
+/** Counters of rejected datagrams, in the order in which the checks run. */
 const refusals = [
   'datagramsShort',
   'datagramsForeign',
@@ -107,7 +107,7 @@ const refusals = [
   'protocolMismatch',
 ];
 
-/** A link with the peers that are reached over it. */
+/** A link and the state of each peer on it. */
 export interface LinkRow {
   readonly link: number;
   readonly peers: readonly {
@@ -131,7 +131,7 @@ export function linksOf(facts: Facts): readonly LinkRow[] {
 }
 
 export function renderLinks(links: readonly LinkRow[]): string {
-  if (links.length === 0) return 'no other node is heard on any link';
+  if (links.length === 0) return 'no other node is reachable on any link';
   return links
     .map(({ link, peers }) => {
       const down = peers.filter(({ isUp }) => !isUp).length;
@@ -141,7 +141,7 @@ export function renderLinks(links: readonly LinkRow[]): string {
         name,
         isUp ? `up, ${path ?? ''}` : 'DOWN',
         rttMs === undefined ? '' : `${rttMs.toFixed(1)} ms`,
-        loss === undefined ? '' : `${(100 * loss).toFixed(1)} % lost`,
+        loss === undefined ? '' : `${(100 * loss).toFixed(1)} % loss`,
       ]);
       return `link ${link}: ${state}\n${table(rows, '  ')}`;
     })
@@ -151,17 +151,17 @@ export function renderLinks(links: readonly LinkRow[]): string {
 function peerRows(peer: Peer, name: string): readonly (readonly string[])[] {
   const links = peer.links ?? [];
   const remarks = [
-    peer.heard === false ? 'NOT HEARD' : '',
-    peer.hearsMe === false ? 'DOES NOT HEAR US' : '',
-    Math.abs(peer.clockSkewMs ?? 0) >= SKEW_MS ? `its clock is ${peer.clockSkewMs} ms off` : '',
+    peer.heard === false ? 'NOT RESPONDING' : '',
+    peer.hearsMe === false ? 'NOT RECEIVING OUR HEARTBEATS' : '',
+    Math.abs(peer.clockSkewMs ?? 0) >= SKEW_MS ? `clock skew ${peer.clockSkewMs} ms` : '',
     peer.dampedMs === undefined
       ? ''
-      : `lost too often: kept out for ${Math.ceil(peer.dampedMs / 1000)} s; "systole node readmit ${name}" lets it in now`,
+      : `quarantined for ${Math.ceil(peer.dampedMs / 1000)} s after repeated failures; to readmit it now: systole node readmit ${name}`,
     peer.release === undefined
       ? ''
-      : `its release is ${peer.release === 'earlier' ? 'an earlier' : 'a later'} one: not let in`,
+      : `cannot join: runs an incompatible ${peer.release === 'earlier' ? 'older' : 'newer'} release`,
   ].filter((text) => text !== '');
-  const silence = peer.silenceMs === undefined ? '' : `${peer.silenceMs} of ${peer.limitMs ?? '-'} ms`;
+  const silence = peer.silenceMs === undefined ? '' : `${peer.silenceMs} ms ago (timeout ${peer.limitMs ?? '-'} ms)`;
   return links.map((link, index) => [
     index === 0 ? name : '',
     String(link.link),

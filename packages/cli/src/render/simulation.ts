@@ -1,4 +1,6 @@
-/** A simulation as text for an operator: how it is, what would change and why, in which steps, and how it would be then. */
+/**
+ * Renders a simulation as text: the current state, the changes and their reasons, the steps, and the resulting state.
+ */
 import { formatScore } from '@systole/cib';
 import {
   type Change,
@@ -15,7 +17,7 @@ export interface RenderOptions {
   readonly showsUtilization?: boolean;
 }
 
-/** What was or would be decided, without how it was before and would be then. */
+/** Renders only the scheduler's decision, without the states before and after. */
 export const renderDecision = (decision: Decision, options: RenderOptions = {}): string =>
   decisionSections(decision, options)
     .filter((text) => text !== '')
@@ -27,7 +29,7 @@ const decisionSections = (decision: Decision, options: RenderOptions): readonly 
     decision.messages.map(({ level, text }) => `${level}: ${text}`),
   ),
   options.showsScores === true ? section('Scores', scoreLines(decision)) : '',
-  options.showsUtilization === true ? section('Capacities left', capacityLines(decision)) : '',
+  options.showsUtilization === true ? section('Remaining capacity', capacityLines(decision)) : '',
   section('Changes', changeLines(decision), 'nothing to change'),
   section('Steps', stepLines(decision.transition), 'nothing to do'),
 ];
@@ -42,10 +44,10 @@ export function renderSimulation(simulation: Simulation, options: RenderOptions 
       statusLines(before),
     ),
     ...decisionSections(decision, options),
-    section(failed > 0 ? 'Afterwards (with the failures asked for)' : 'Afterwards', statusLines(after)),
+    section(failed > 0 ? 'Afterwards (with the injected failures)' : 'Afterwards', statusLines(after)),
     decision.recheck === undefined
       ? ''
-      : `Look again at ${new Date(decision.recheck.at * 1000).toISOString()}: ${decision.recheck.reason}\n`,
+      : `Next recheck at ${new Date(decision.recheck.at * 1000).toISOString()}: ${decision.recheck.reason}\n`,
   ];
   return sections.filter((text) => text !== '').join('\n');
 }
@@ -55,7 +57,7 @@ const section = (title: string, lines: readonly string[], otherwise = ''): strin
   return [`${title}:`, ...(lines.length === 0 ? [otherwise] : lines).map((line) => `  ${line}`), ''].join('\n');
 };
 
-/** Columns as wide as their widest cell; the last one is left as it is. */
+/** Pads each column to its widest cell, without trailing spaces. */
 function table(rows: readonly (readonly string[])[]): readonly string[] {
   const widths: number[] = [];
   for (const row of rows) for (const [at, cell] of row.entries()) widths[at] = Math.max(widths[at] ?? 0, cell.length);
@@ -108,7 +110,7 @@ function changeRow(one: Change): readonly string[] {
   return [one.change, one.rsc ?? '', where, why];
 }
 
-/** Actions that do something, by the step in which they can be carried out at the earliest. */
+/** Lists the real (non-pseudo) actions, numbered by the earliest step in which each can run. */
 function stepLines({ actions, orderings }: Transition): readonly string[] {
   const waitsFor: number[] = actions.map(() => 0);
   const next: number[][] = actions.map(() => []);
@@ -132,7 +134,7 @@ function stepLines({ actions, orderings }: Transition): readonly string[] {
 }
 
 function actionCells(action: TransitionAction): readonly string[] {
-  const via = action.via === undefined ? '' : ` (through ${action.via})`;
+  const via = action.via === undefined ? '' : ` (via ${action.via})`;
   const on = action.node === undefined ? '' : `${action.kind === 'fence' ? '' : 'on '}${action.node}${via}`;
   const interval = action.intervalMs === undefined ? '' : ` every ${action.intervalMs / 1000}s`;
   const name = action.instance ?? action.resource ?? '';

@@ -1,4 +1,4 @@
-/** The status as a page that refreshes itself: the text, with what is wrong in colour. */
+/** Renders the status as a self-refreshing HTML page: the text output, with problems highlighted. */
 import type { StatusReport } from '@systole/api';
 import { escapeXml } from '@systole/cib';
 import { printableLines, printableValues } from '@systole/kernel';

@@ -1,4 +1,4 @@
-/** The status as XML, for monitoring that reads it from `crm_mon`: the elements it needs, under their usual names. */
+/** Renders the status as XML with the element names of `crm_mon`, for monitoring tools that parse that output. */
 import type { StatusReport } from '@systole/api';
 import { escapeXml } from '@systole/cib';
 import { printableValues } from '@systole/kernel';

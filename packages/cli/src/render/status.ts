@@ -1,6 +1,6 @@
 /**
- * The status as text. It leads with what is wrong and what to do about it; then nodes, then resources. What is as it
- * should be takes one line.
+ * Renders the status as text: problems and their remedies first, then nodes, then resources. A healthy cluster needs
+ * one line for the first part.
  */
 import type { NodeRow, ResourceRow, StatusReport, Trouble } from '@systole/api';
 import { printableValues } from '@systole/kernel';
@@ -13,13 +13,13 @@ import { troublesIn } from '@systole/diagnostics/troubles/troubles';
 
 export interface StatusView {
   readonly hasColours: boolean;
-  /** Resources that are stopped on purpose are shown as well. */
+  /** Also show resources that were stopped deliberately. */
   readonly showsInactive?: boolean;
-  /** Resources by the node they run on. */
+  /** Group resources by node. */
   readonly isByNode?: boolean;
   readonly showsFailures?: boolean;
   readonly isBrief?: boolean;
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly now: number;
 }
 
@@ -28,7 +28,7 @@ export function renderStatus(told: StatusReport, view: StatusView): string {
   const paint = painter(view.hasColours);
   const found = troublesIn(report, view.now);
   const parts = [headline(report, paint), troubleLines(found, paint, view.now), nodeLines(report, paint)];
-  // Playbooks wait for these words of `crm status`.
+  // Playbooks wait for this exact phrase from `crm status`.
   if (report.modes?.includes('maintenance') === true) parts.push(paint('yellow', 'Resource management is DISABLED'));
   if (view.isBrief !== true)
     parts.push(view.isByNode === true ? byNode(report, view, paint) : resourceLines(report, view, paint));
@@ -45,14 +45,17 @@ const painter =
 
 function headline(report: StatusReport, paint: Paint): string {
   const quorum = report.quorate ? 'with quorum' : paint('red', 'WITHOUT QUORUM');
-  const dc = report.dc === undefined ? 'no DC' : `led by ${report.dc}`;
+  const dc = report.dc === undefined ? 'no DC' : `DC ${report.dc}`;
   const { state, pending, done } = report.transition;
-  const busy = pending === undefined ? 'at work' : `at work: ${done ?? 0} of ${(done ?? 0) + pending} steps done`;
+  const busy =
+    pending === undefined
+      ? 'transition in progress'
+      : `transition in progress: ${done ?? 0} of ${(done ?? 0) + pending} actions done`;
   return `${paint('bold', `Cluster ${report.cluster}`)}, ${quorum}, ${dc}, configuration ${report.cibVersion}, ${state === 'idle' ? 'idle' : paint('yellow', busy)}`;
 }
 
 function troubleLines(found: readonly Trouble[], paint: Paint, now: number): string {
-  if (found.length === 0) return paint('green', 'Everything is as it should be.');
+  if (found.length === 0) return paint('green', 'Cluster is healthy.');
   return found
     .map((trouble) => {
       const { level } = trouble;
@@ -70,7 +73,7 @@ function nodeLines(report: StatusReport, paint: Paint): string {
     node.name,
     nodeState(node, paint),
     node.kind === 'member' ? '' : node.machine === undefined ? node.kind : `${node.kind} in ${node.machine}`,
-    node.isDc ? 'leads' : '',
+    node.isDc ? 'DC' : '',
   ]);
   return `${paint('bold', 'Nodes')}\n${table(rows, '  ')}`;
 }
@@ -87,9 +90,9 @@ function nodeState(node: NodeRow, paint: Paint): string {
   return states.length > 1 || node.state === 'pending' ? paint('yellow', text) : paint('green', text);
 }
 
-/** Resources in the order of the configuration, contents under what contains them. */
+/** Lists resources in configuration order, with members indented under their container. */
 function resourceLines(report: StatusReport, view: StatusView, paint: Paint): string {
-  if (report.resources.length === 0) return `${paint('bold', 'Resources')}\n  none are configured`;
+  if (report.resources.length === 0) return `${paint('bold', 'Resources')}\n  none configured`;
   const rows: string[][] = [];
   let within: string | undefined;
   let hidden = 0;
@@ -110,7 +113,7 @@ function resourceLines(report: StatusReport, view: StatusView, paint: Paint): st
       notes(resource, paint),
     ]);
   }
-  const more = hidden === 0 ? '' : `\n  ${paint('dim', `${hidden} stopped on purpose; status full shows them`)}`;
+  const more = hidden === 0 ? '' : `\n  ${paint('dim', `${hidden} disabled; use "status full" to show them`)}`;
   return `${paint('bold', 'Resources')}\n${table(rows, '  ')}${more}`;
 }
 
@@ -138,7 +141,7 @@ function byNode(report: StatusReport, view: StatusView, paint: Paint): string {
   const nowhere = report.resources.filter((resource) => resource.nodes.length === 0 && !isHidden(resource, view));
   if (nowhere.length > 0)
     blocks.push(
-      `${paint('bold', 'nowhere')}\n${table(
+      `${paint('bold', 'not running')}\n${table(
         nowhere.map((resource) => [resource.id, roleText(resource, paint), notes(resource, paint)]),
         '  ',
       )}`,
@@ -147,7 +150,7 @@ function byNode(report: StatusReport, view: StatusView, paint: Paint): string {
 }
 
 function failureLines(report: StatusReport, view: StatusView): string {
-  if (report.failures.length === 0) return 'Failures\n  none are remembered';
+  if (report.failures.length === 0) return 'Failures\n  none';
   const rows = report.failures.map(({ resource, node, operation, intervalMs, count, last }) => [
     resource,
     node,

@@ -1,4 +1,4 @@
-/** Tables of text: columns as wide as their widest cell. */
+/** Text tables in which each column is as wide as its widest cell. */
 import { printable } from '@systole/kernel';
 import stringWidth from 'string-width';
 import { betweenStyles } from './terminal-text.ts';
@@ -7,7 +7,7 @@ const width = (text: string): number => (/^[\x20-\x7e]*$/.test(text) ? text.leng
 
 const pad = (text: string, columns: number): string => text + ' '.repeat(Math.max(0, columns - width(text)));
 
-/** Rows as lines, two blanks between columns; nothing at the end of a line. */
+/** Formats rows with two spaces between columns and no trailing spaces. */
 export function table(given: readonly (readonly string[])[], indent = ''): string {
   const rows = given.map((row) => row.map((cell) => betweenStyles(cell, printable)));
   const widths: number[] = [];

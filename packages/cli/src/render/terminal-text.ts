@@ -1,11 +1,11 @@
-/** What a terminal is given: nothing that it would obey, but our own colours. */
+/** Sanitizes terminal output: escapes all control sequences except the shell's own colours. */
 import { printableLines } from '@systole/kernel';
 
-/** As `styleText` writes them. */
-// oxlint-disable-next-line no-control-regex -- it is what is looked for
+/** Matches the colour sequences that `styleText` emits. */
+// oxlint-disable-next-line no-control-regex -- the pattern must match ESC
 const style = /(\u001b\[\d+m)/;
 
-/** Cleans what stands between colours. */
+/** Applies `clean` to the text between colour sequences. */
 export const betweenStyles = (text: string, clean: (part: string) => string): string =>
   text
     .split(style)

@@ -1,11 +1,11 @@
-/** Lines of prose as wide as the screen, broken between words. */
+/** Word wrapping for terminal output. */
 
-/** Words closer to the edge than this would be one to a line: the screen is left to break them. */
+/** With fewer usable columns than this, each line would hold a single word, so wrapping is left to the terminal. */
 const LEAST_COLUMNS = 20;
 
 /**
- * Breaks the lines of a text that are longer than `columns` at blanks; what goes on stands `hang` columns to the right, or
- * where its line began. A word longer than a line stays whole, for copying.
+ * Wraps lines longer than `columns` at spaces. Continuation lines are indented by `hang`, or like the original line. A
+ * word longer than a line is not split, so that it can be copied.
  */
 export function wrap(text: string, columns: number | undefined, hang?: number): string {
   if (columns === undefined) return text;
@@ -21,7 +21,8 @@ function wrapLine(line: string, columns: number, hang: number): string {
   let rest = line;
   let indent = /^ */.exec(line)?.[0].length ?? 0;
   while (rest.length > columns) {
-    // The last blank that still fits, else the first one behind the edge; never one of the indent or of a column's padding.
+    // Break at the last space that fits, or else at the first one past the margin, but never within indentation or
+    // column padding.
     const from = Math.max(indent, lines.length === 0 ? hang : indent);
     const fitting = rest.lastIndexOf(' ', columns);
     const at = fitting > from ? fitting : rest.indexOf(' ', Math.max(columns, from));

@@ -12,7 +12,7 @@ export function printWarnings(context: Context, warnings: readonly Finding[] = [
   for (const warning of warnings) context.remark(findingInWords(warning));
 }
 
-/** Returns the warnings. @throws SystoleError with the refusal that a daemon would answer. */
+/** Returns the warnings. @throws SystoleError with the error that the daemon would return. */
 export async function admitLocally(
   before: Cib,
   after: Cib,

@@ -1,6 +1,6 @@
 /**
- * Folders of agents that the node's file names besides the system's. The shell reads that file once, to find the daemon's
- * socket; what it says of agents is kept here for all that look for agents.
+ * Additional agent directories from the configuration file. The shell reads that file once to find the daemon's socket,
+ * and stores the directories here for agent lookups.
  */
 let folders: readonly string[] = [];
 

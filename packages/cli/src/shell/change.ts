@@ -1,4 +1,4 @@
-/** Changes of the live configuration: made on a draft, shown, simulated if asked, committed as one. */
+/** Changes to the live configuration: edits a draft, previews or confirms the effect, and commits it atomically. */
 import type { Override } from '@systole/api';
 import { type Cib, diff, withQuorum } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
@@ -12,7 +12,7 @@ import { findOut } from './unknown-outcome.ts';
 import { waitIfAsked } from './wait.ts';
 import { type Subject, subjectsOf, type WantedState } from './wanted-state.ts';
 
-/** The history keeps so much of a command; the daemon refuses more than 4096. */
+/** Maximum length of the command line recorded in the history. The daemon rejects more than 4096 characters. */
 const COMMAND_CHARACTERS = 4000;
 
 export interface Committed {
@@ -20,7 +20,7 @@ export interface Committed {
   readonly cib: Cib;
 }
 
-/** The live CIB as the policy engine is to read it: whether there is quorum only the daemon knows. */
+/** Returns the live CIB as scheduler input, including the quorum state, which only the daemon knows. */
 export async function liveCib(context: Context): Promise<Cib> {
   const [cib, { quorate, timeZone }] = await Promise.all([context.client.cib(), context.client.status()]);
   setTimeZone(timeZone);
@@ -28,12 +28,13 @@ export async function liveCib(context: Context): Promise<Cib> {
 }
 
 /**
- * Edits the live configuration and commits. `command` is told in the history. Nothing changed is no failure.
+ * Edits the live configuration and commits the result. An edit that changes nothing is not an error.
  *
- * At a terminal, what would stop or move besides the resources that the command is about (`about`) is shown and asked
- * for first. `wants` says what the cluster is to make of it: after `--wait` that is so, or the command has failed.
- *
- * @returns undefined if nothing was changed: there was nothing to change, it was only to be shown, or the answer was no.
+ * @param command The command line to record in the history.
+ * @param about The resources that the command targets. On a terminal, stopping or moving any others requires
+ * confirmation.
+ * @param wants The state that the cluster should reach. With `--wait`, the command fails if it does not.
+ * @returns undefined if nothing was committed: there was no change, it was a dry run, or the user declined.
  */
 export async function changeConfiguration(
   context: Context,
@@ -62,10 +63,10 @@ async function isAgreed(context: Context, before: Cib, after: Cib, own: readonly
   context.terminal.error(
     `${own.length === 0 ? 'This would' : 'This would also'}:\n${others.map((text) => `  ${text}\n`).join('')}`,
   );
-  return (await context.terminal.ask('Go on?', ['no', 'yes'])) === 'yes';
+  return (await context.terminal.ask('Continue?', ['no', 'yes'])) === 'yes';
 }
 
-/** Sends what leads from `before` to `after`; undefined if that is nothing, or if it was only to be shown. */
+/** Sends the difference between `before` and `after`. Returns undefined if there is none, or for a dry run. */
 export async function commit(
   context: Context,
   command: string,
@@ -108,7 +109,7 @@ export async function commit(
   return { version: text, cib: after };
 }
 
-/** @throws SystoleError `notFound` with the nearest name. */
+/** @throws SystoleError `notFound`, suggesting the closest name. */
 export async function needNode(context: Context, name: string): Promise<void> {
   const { nodes } = await context.client.status();
   if (nodes.some((node) => node.name === name)) return;

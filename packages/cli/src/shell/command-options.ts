@@ -1,8 +1,8 @@
-/** Options of a single command; those that every command understands are in `options.ts`. */
+/** Parses the options of an individual command. Global options are in `options.ts`. */
 import { parseArgs, type ParseArgsConfig } from 'node:util';
 import { UsageError } from './failure.ts';
 
-/** @throws UsageError that says what nobody understands. */
+/** @throws UsageError for an unknown or malformed option. */
 export function readCommandOptions<Config extends ParseArgsConfig>(
   args: readonly string[],
   config: Config,

@@ -1,4 +1,4 @@
-/** Files as text, also those that gzip or bzip2 has packed: what the policy engine decided from is kept so, here and by Pacemaker. */
+/** Reads text files that may be compressed with gzip or bzip2, as the scheduler inputs of Systole and Pacemaker are. */
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
@@ -6,10 +6,13 @@ import { SystoleError } from '@systole/kernel';
 import { decodeText } from '@systole/language/decode';
 import { readStandardInput } from './terminal.ts';
 
-/** Unpacked, no CIB is larger. */
+/** Limit on the decompressed size; larger than any CIB. */
 const bytesMax = 256 * 1024 * 1024;
 
-/** `-` is standard input. @throws SystoleError `notFound` if it cannot be read, `invalid` if it cannot be unpacked. */
+/**
+ * `-` is standard input. @throws SystoleError `notFound` if the file cannot be read, `invalid` if it cannot be
+ * decompressed.
+ */
 export function readPacked(path: string): string {
   const bytes = readBytes(path);
   if (bytes[0] === 0x1f && bytes[1] === 0x8b) return gunzipped(bytes, path);
@@ -29,12 +32,12 @@ function gunzipped(bytes: Buffer, path: string): string {
   try {
     return gunzipSync(bytes, { maxOutputLength: bytesMax }).toString('utf8');
   } catch (error) {
-    throw new SystoleError('invalid', `${path} is damaged: ${(error as Error).message}`, { cause: error });
+    throw new SystoleError('invalid', `${path} is corrupt: ${(error as Error).message}`, { cause: error });
   }
 }
 
 function bunzipped(bytes: Buffer, path: string): string {
   const { status, stdout, stderr, error } = spawnSync('bzip2', ['-dc'], { input: bytes, maxBuffer: bytesMax });
   if (status === 0) return stdout.toString('utf8');
-  throw new SystoleError('invalid', `${path} cannot be unpacked by bzip2: ${error?.message ?? stderr.toString()}`);
+  throw new SystoleError('invalid', `cannot decompress ${path} with bzip2: ${error?.message ?? stderr.toString()}`);
 }

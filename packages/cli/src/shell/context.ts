@@ -1,6 +1,6 @@
 /**
- * What commands work with: the daemon, the terminal, the options. One context lives as long as the program; in the
- * interactive shell it also keeps the configuration being edited.
+ * The context that commands run in: the daemon client, the terminal and the options. One context lasts for the whole
+ * process; in the interactive shell it also holds the pending edits.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
@@ -23,25 +23,29 @@ export const DEFAULT_CONFIG = '/etc/systole/systole.yaml';
 export class Context {
   options: GlobalOptions;
   readonly terminal: Terminal;
-  /** The configuration being edited in an interactive shell or a script; absent when nothing is being edited. */
+  /** The editing session of the interactive shell or script; undefined if there is none. */
   session: { readonly session: Session; cib: Cib; readonly shadow?: string } | undefined;
-  /** The command that runs has said something on standard output. */
+  /** Whether the current command has written to standard output. */
   hasAnswered = false;
-  /** What the command that runs has remarked; programs get it with the answer. */
+  /** The current command's notes and warnings. JSON output includes them in the result. */
   remarks: string[] = [];
-  /** The version that the command that runs has committed. */
+  /** The CIB version that the current command committed. */
   committed: string | undefined;
-  /** This is the interactive shell: edits that are not committed stay until the user decides about them. */
+  /**
+   * Whether this is the interactive shell, where uncommitted edits are kept until the user commits or discards them.
+   */
   isShell = false;
-  /** Starts the interactive shell, in a level if one is named. `main.ts` sets it: no command knows the prompt. */
+  /**
+   * Starts the interactive shell, optionally in a level. Set by `main.ts`, so that commands do not depend on `prompt/`.
+   */
   interact: ((level?: string) => Promise<number>) | undefined;
-  /** What the cluster was called by this shell. */
+  /** The new cluster name after `cluster rename`, for the prompt. */
   renamedTo: string | undefined;
-  /** What commands of the history look at. */
+  /** The filter that history commands apply. */
   filter: HistoryFilter = {};
   /** The shadow copy in use. */
   shadow: string | undefined;
-  /** The CIB that takes the cluster's place, as `CIB_file` says. */
+  /** The file named by `CIB_file`, which is used instead of the live cluster. */
   readonly #cibFile = process.env['CIB_file'] || undefined;
   readonly #socket: string;
   #client: Client | undefined;
@@ -53,7 +57,7 @@ export class Context {
     this.shadow = options.cib ?? (process.env['SYSTOLE_SHADOW'] || process.env['CIB_shadow'] || undefined);
   }
 
-  /** The same work with other options: the same daemon, terminal and edits. */
+  /** Returns a context with different options but the same daemon, terminal and edits. */
   withOptions(options: GlobalOptions): Context {
     const other = new Context(options, this.terminal, this.#socket);
     other.session = this.session;
@@ -64,7 +68,9 @@ export class Context {
     return other;
   }
 
-  /** What is worked on: the cluster, or a copy in its place, which leaves the cluster alone. */
+  /**
+   * A client for the cluster or, if a copy is in use, one that operates on the copy and leaves the cluster unchanged.
+   */
   get client(): Client {
     const { copy } = this;
     if (copy === undefined) {
@@ -83,7 +89,7 @@ export class Context {
     return this.#cibFile === undefined ? undefined : { file: this.#cibFile };
   }
 
-  /** The same work on what shadow copies are made of and committed to. */
+  /** Returns a context for the CIB that shadow copies are created from and committed to. */
   withoutShadow(): Context {
     if (this.shadow === undefined) return this;
     const other = this.withOptions(this.options);
@@ -103,19 +109,25 @@ export class Context {
     else if (!page(this.terminal, whole, isStyled)) this.terminal.out(whole, isStyled);
   }
 
-  /** Facts for programs, or text for people. */
+  /** Prints the command's result: `facts` as JSON, or else `text`. */
   answer(facts: unknown, text: string | (() => string)): void {
     if (this.isJson) this.out(JSON.stringify(this.#withRemarks(facts)));
     else this.out(printableLines(typeof text === 'function' ? text() : text));
   }
 
-  /** The same where the text is what was asked for: a value, a configuration. In a file or a pipe nothing of it is changed. */
+  /**
+   * Like `answer`, for text that is itself the requested data, such as a value or a configuration. It is written to
+   * files and pipes unescaped.
+   */
   answerExactly(facts: unknown, text: string | (() => string)): void {
     if (this.isJson) this.answer(facts, '');
     else this.out(typeof text === 'function' ? text() : text);
   }
 
-  /** Remarks go to standard error, so that what is piped on stays clean; for programs, into the answer where that has fields. */
+  /**
+   * Prints a note to standard error, so that piped output stays clean. With JSON output, it is added to the result
+   * object instead.
+   */
   remark(text: string): void {
     this.remarks.push(text);
     if (!this.isJson) this.terminal.error(`${text}\n`);
@@ -126,17 +138,23 @@ export class Context {
     return hasFields && this.remarks.length > 0 ? { ...facts, remarks: this.remarks } : facts;
   }
 
-  /** True if the question was answered with yes, or need not be asked. @throws SystoleError `refused` if no person can be asked. */
+  /**
+   * Returns true if the user confirms or `--force` is set. @throws SystoleError `refused` if there is no terminal to
+   * prompt on.
+   */
   async confirm(question: string): Promise<boolean> {
     if (this.options.isForced) return true;
     if (!this.terminal.isInteractive) {
-      throw new SystoleError('refused', `${question} Nobody is there to ask; say --force if you mean it`);
+      throw new SystoleError(
+        'refused',
+        `${question}\nCannot prompt for confirmation: standard input is not a terminal. Use --force to proceed.`,
+      );
     }
     return (await this.terminal.ask(question, ['no', 'yes'])) === 'yes';
   }
 }
 
-/** Where the daemon listens: as told, as the environment says, as the node's file says, or the usual place. */
+/** Finds the daemon's socket from, in order: the options, the environment, the configuration file, the default. */
 export async function findSocket(options: GlobalOptions): Promise<string> {
   if (options.socket !== undefined) return options.socket;
   const fromEnvironment = process.env['SYSTOLE_SOCKET'];
@@ -146,7 +164,7 @@ export async function findSocket(options: GlobalOptions): Promise<string> {
   return file === undefined ? DEFAULT_SOCKET : await socketOf(file);
 }
 
-/** The socket that a node's file names, by the same rule as the daemon has. */
+/** Reads the socket path from a configuration file, using the same rules as the daemon. */
 async function socketOf(file: string): Promise<string> {
   const settings = await readSettings(file);
   const absolute = (path: string): string => (isAbsolute(path) ? path : join(dirname(resolve(file)), path));
@@ -161,7 +179,10 @@ interface NodeFile {
   readonly agents?: readonly string[];
 }
 
-/** Most files of programs are JSON, and then the YAML reader need not be loaded; a brace alone does not make it so. */
+/**
+ * Generated configuration files are usually JSON, which avoids loading the YAML parser. A leading brace may also be
+ * YAML.
+ */
 function readJson(text: string): NodeFile | undefined {
   if (!text.trimStart().startsWith('{')) return undefined;
   try {
@@ -171,7 +192,7 @@ function readJson(text: string): NodeFile | undefined {
   }
 }
 
-/** The daemon checks its file; here only a few of its settings count. */
+/** Reads the few settings that the shell needs. Validation is left to the daemon. */
 async function readSettings(file: string): Promise<NodeFile> {
   let text: string;
   try {

@@ -1,13 +1,13 @@
-/** How DRBD is set up on this machine. */
+/** Reads the DRBD configuration of this machine. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import type { DrbdSettings } from '@systole/diagnostics/lint/storage';
 
 const versionFile = '/proc/drbd';
-/** It only reads files. */
+/** Timeout for `drbdadm dump-xml`, which only reads files. */
 const answerMs = 10_000;
 
-/** Undefined where its module is not loaded, or `drbdadm` does not answer this user. */
+/** Returns undefined if the DRBD module is not loaded or `drbdadm` fails for this user. */
 export function drbdSettings(file: string | undefined): DrbdSettings | undefined {
   if (!existsSync(versionFile)) return undefined;
   const major = Number(/^version: (\d+)/.exec(readFileSync(versionFile, 'utf8'))?.[1]);

@@ -1,4 +1,4 @@
-/** Failures and exit statuses. Scripts rely on the numbers; `docs/reference/shell.md` lists them. */
+/** Error formatting and exit statuses. Scripts rely on the numbers; `docs/reference/shell.md` lists them. */
 import { type ErrorCode, SystoleError } from '@systole/kernel';
 import type { Trouble } from '@systole/api';
 import { troubleInWords } from '@systole/diagnostics/troubles/in-words';
@@ -15,7 +15,7 @@ export const exitStatus = {
   noDaemon: 7,
 } as const;
 
-/** The command line was wrong: which command, and how it is used. */
+/** An invalid command line. `hint` usually shows the correct usage. */
 export class UsageError extends Error {
   override readonly name = 'UsageError';
   readonly hint: string | undefined;
@@ -44,11 +44,11 @@ export interface Failure {
   readonly code: string;
   readonly message: string;
   readonly details?: Readonly<Record<string, unknown>>;
-  /** For people: the message with place and advice. */
+  /** The message formatted for the terminal, with its location and advice. */
   readonly text: string;
 }
 
-/** @returns undefined for a mistake in the shell itself, which is reported with its stack. */
+/** @returns undefined for an internal error, which the caller reports with its stack trace. */
 export function describeFailure(error: unknown): Failure | undefined {
   if (error instanceof UsageError) {
     const hint = error.hint === undefined ? '' : `\n${error.hint}`;
@@ -85,20 +85,20 @@ function describeProblems(error: LanguageProblem | LanguageProblems): Failure {
   };
 }
 
-/** What to do next, where that is known. */
+/** Returns a suggested next step for an error, if there is one. */
 function advice(error: SystoleError): string {
   if (error.code === 'unavailable')
-    return '\n  Is the daemon running here? systemctl status systoled; or name its socket: --socket PATH';
-  // A refusal of the daemon has its advice in it; this one is of the socket's own permissions.
+    return '\n  Check that the daemon is running (systemctl status systoled), or specify its socket with --socket PATH';
+  // A permission error from the daemon already includes advice. One with a cause comes from the socket's file mode.
   if (error.code === 'permission' && error.cause !== undefined)
-    return "\n  The socket's group decides who may: add yourself to it, or use sudo";
+    return '\n  Use sudo, or add your user to the group that owns the socket';
   if (error.code === 'noQuorum')
-    return '\n  This part of the cluster may not act now: systole quorum status says who is missing';
+    return '\n  This partition cannot make changes without quorum. Run systole quorum status to see which nodes are missing';
   if (error.code === 'conflict') return conflictText(error.details);
   return troublesText(error.details);
 }
 
-/** What is wrong in the cluster, where a command did not get what it wanted. */
+/** Lists the cluster's findings that were attached to the error of a failed command. */
 function troublesText({ troubles }: Readonly<Record<string, unknown>>): string {
   if (!Array.isArray(troubles)) return '';
   return (troubles as readonly Trouble[]).map((each) => `\n${troubleInWords(each)}`.replaceAll('\n', '\n  ')).join('');
@@ -110,7 +110,7 @@ interface Conflict {
   readonly found?: unknown;
 }
 
-/** Conflicts told at most. */
+/** Maximum number of conflicts listed. */
 const CONFLICTS_TOLD = 10;
 
 function conflictText(details: Readonly<Record<string, unknown>>): string {
@@ -118,11 +118,13 @@ function conflictText(details: Readonly<Record<string, unknown>>): string {
   if (!Array.isArray(conflicts)) return '';
   const lines = (conflicts as readonly Conflict[])
     .slice(0, CONFLICTS_TOLD)
-    .map((each) => `\n  ${subjectOf(each)}: ${stateOf(each.expected)} when you began, ${stateOf(each.found)} now`);
-  return `${lines.join('')}\n  Somebody else changed the same thing: history changes says who. Then try again; in configure, refresh drops your edits first`;
+    .map(
+      (each) => `\n  ${subjectOf(each)}: was ${stateOf(each.expected)} when you started, is now ${stateOf(each.found)}`,
+    );
+  return `${lines.join('')}\n  Someone else changed the same setting (see systole history changes). Try again; in configure, first discard your edits with refresh`;
 }
 
-/** The name of what differs, and in what it is: `batch-limit in cib-bootstrap-options`. */
+/** Names the conflicting value and its container: `batch-limit in cib-bootstrap-options`. */
 function subjectOf({ path, expected, found }: Conflict): string {
   const ids = [...path.matchAll(/\[([^\]]+)\]/g)].map(([, id = '']) => id);
   const value = (found ?? expected) as { readonly name?: unknown } | undefined;
@@ -139,7 +141,7 @@ function subjectOf({ path, expected, found }: Conflict): string {
 }
 
 function stateOf(value: unknown): string {
-  if (value === undefined) return 'not there';
+  if (value === undefined) return 'not set';
   const inner: unknown = typeof value === 'object' && value !== null && 'value' in value ? value.value : undefined;
   const text = JSON.stringify(typeof inner === 'string' ? inner : value);
   return text.length > 60 ? `${text.slice(0, 57)}…` : text;

@@ -1,20 +1,20 @@
 /**
- * What later commands of the history look at: a period, some nodes, lines that are left out. It lasts as long as the shell
- * or the script; `report` and `availability` look at everything.
+ * The filter that history commands apply: a time range, a set of nodes and an exclusion pattern. It lasts until the
+ * interactive shell or script exits. `report` and `availability` ignore it.
  */
 import type { GatheredPart } from '@systole/api';
 
 export interface HistoryFilter {
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly from?: number;
   readonly to?: number;
-  /** Only what these tell. */
+  /** Include only events reported by these nodes. */
   readonly nodes?: readonly string[];
-  /** Lines whose event or text this fits are left out. */
+  /** Exclude events whose name or text matches. */
   readonly exclude?: RegExp;
 }
 
-/** What the nodes told, as far as it is looked at. */
+/** Applies the filter to the events of each node. */
 export function applyFilter(filter: HistoryFilter, parts: readonly GatheredPart[]): readonly GatheredPart[] {
   const { from = 0, to = Number.MAX_SAFE_INTEGER, nodes, exclude } = filter;
   return parts

@@ -1,4 +1,4 @@
-/** The agents of this machine: where they are, which there are, what they say of themselves. */
+/** Finds and describes the agents installed on this machine. */
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -19,27 +19,30 @@ import { didYouMean } from '@systole/language/suggest';
 import { type AgentMetadata, metadataTimeoutMs } from '@systole/diagnostics/lint/parameters';
 import { agentFolders } from './agent-folders.ts';
 
-/** Our own agents are beside the shell's package, of which this file is deeper in the sources than in a build. */
+/** The bundled agents are next to the shell's package. This file's depth differs between the sources and a build. */
 const here = dirname(fileURLToPath(import.meta.url));
 const above = ['../../..', '../..', '..'].map((path) => join(here, path));
 const packages = above.find((folder) => existsSync(join(folder, 'ra', 'agents'))) ?? here;
-/** Where this machine's agents are, as its daemon has it. */
+/** The agent search paths, the same as the daemon's. */
 export const agentPlaces = (): AgentPlaces =>
   searchedFirst(agentFolders(), standardPlaces({ ra: join(packages, 'ra'), stonith: join(packages, 'stonith') }));
 const places = agentPlaces;
 
-/** All agents of this machine. */
+/** Lists all agents on this machine. */
 export const installedAgents = (): readonly AgentName[] => agentsIn(places());
 
 export const noAgent = (name: string): SystoleError => {
   const installed = installedAgents();
   return new SystoleError(
     'notFound',
-    `there is no agent "${name}" on this machine${didYouMean(name, [...installed.map(formatAgentName), ...installed.map((agent) => agent.type)])}`,
+    `the agent "${name}" is not installed on this machine${didYouMean(name, [...installed.map(formatAgentName), ...installed.map((agent) => agent.type)])}`,
   );
 };
 
-/** As in statements: a type alone is of ocf:heartbeat, a fence agent if it begins so, or the only one of that type. */
+/**
+ * Expands a short agent name as configuration statements do: `fence_*` is a fence agent; another bare type is from
+ * ocf:heartbeat, or else from the provider that has it.
+ */
 export function agentNamed(text: string): AgentName {
   const parts = text.split(':');
   const [first = '', second = '', third = ''] = parts;
@@ -56,8 +59,8 @@ export function agentNamed(text: string): AgentName {
 }
 
 /**
- * Why an agent cannot be run here; undefined if it can, or if only the daemon knows where it looks (its own places for
- * init scripts and units).
+ * Returns an error message if an agent is not installed. Init scripts and units are not checked, because only the
+ * daemon knows its search paths for them.
  */
 export function absenceOf(agent: AgentName): string | undefined {
   if (agent.class !== 'ocf' && agent.class !== 'stonith') return undefined;
@@ -65,23 +68,23 @@ export function absenceOf(agent: AgentName): string | undefined {
   return located === undefined ? noAgent(formatAgentName(agent)).message : undefined;
 }
 
-/** The program of an agent, or where it describes itself; undefined if it is not here. */
+/** Returns the path of an agent's executable or metadata, or undefined if it is not installed. */
 export function pathOf(agent: AgentName): string | undefined {
   const located = locateAgent(agent, places(), (paths) => paths.find((path) => existsSync(path)));
   return located?.path;
 }
 
-/** An agent and its program. What is written as a path (`./myagent`) is an OCF agent that is not installed yet. */
+/** An agent and its executable. A name given as a path (`./myagent`) is an OCF agent that is not installed yet. */
 export interface Found {
   readonly agent: AgentName;
   readonly located: LocatedAgent;
 }
 
-/** @throws SystoleError if there is no such agent here. */
+/** @throws SystoleError if the agent is not installed. */
 export function findAgent(text: string): Found {
   if (/^\.{0,2}\//.test(text)) {
     const path = resolve(text);
-    if (!existsSync(path)) throw new SystoleError('notFound', `there is no file ${path}`);
+    if (!existsSync(path)) throw new SystoleError('notFound', `the file ${path} does not exist`);
     const agent = { class: 'ocf', provider: basename(dirname(path)), type: basename(path) };
     return { agent, located: { kind: 'ocf', path } };
   }
@@ -89,17 +92,17 @@ export function findAgent(text: string): Found {
   const all = places();
   const located = locateAgent(agent, all, (paths) => paths.find((path) => existsSync(path)));
   if (located === undefined) throw noAgent(formatAgentName(agent));
-  // Every unit has the same program: whether there is such a unit its file tells.
+  // All systemd units share one executable, so check for the unit file.
   if (located.kind === 'systemd' && !hasUnit(agent.type, all, existsSync)) throw noAgent(formatAgentName(agent));
   return { agent, located };
 }
 
-/** @throws SystoleError if there is no such agent, or it does not describe itself. */
+/** @throws SystoleError if the agent is not installed or returns no valid metadata. */
 export const describeAgent = (agent: AgentName): AgentDescription => describeFound(findAgent(formatAgentName(agent)));
 
 export const describeFound = ({ agent, located }: Found): AgentDescription => describeLocated(agent, located, places());
 
-/** What admission control needs to know about an agent of this machine. */
+/** Returns what admission control needs to know about a local agent. */
 export function agentMetadata(agent: AgentName): AgentMetadata {
   const located = locateAgent(agent, places(), (paths) => paths.find((path) => existsSync(path)));
   if (located === undefined) return { type: 'absent', installed: () => installedAgents().map(formatAgentName) };

@@ -1,4 +1,4 @@
-/** Options that every command understands. They may stand anywhere on the command line, before `--`. */
+/** Global options. They may appear anywhere on the command line before `--`. */
 import { parseDuration } from '@systole/kernel';
 import { UsageError } from './failure.ts';
 
@@ -6,9 +6,9 @@ export interface GlobalOptions {
   readonly socket?: string;
   readonly config?: string;
   readonly format: 'text' | 'json';
-  /** Wait until the cluster is idle, at most so long. */
+  /** If set, wait for the cluster to become idle, with this timeout. */
   readonly waitMs?: number;
-  /** Do not ask. */
+  /** Do not prompt for confirmation. */
   readonly isForced: boolean;
   /** Show what would change, and change nothing. */
   readonly isDryRun: boolean;
@@ -16,13 +16,13 @@ export interface GlobalOptions {
   readonly file?: string;
   /** The shadow copy to work on. */
   readonly cib?: string;
-  /** Colours for this once, instead of the setting `output`. */
+  /** Overrides the `output` colour setting for this invocation. */
   readonly display?: string;
   readonly wantsHelp: boolean;
   readonly wantsVersion: boolean;
 }
 
-/** Long enough for anything that ends; `--wait=SECONDS` says otherwise. */
+/** Default timeout of `--wait`; `--wait=SECONDS` overrides it. */
 const WAIT_MS = 3_600_000;
 
 export const optionHelp: readonly (readonly [string, string])[] = [
@@ -39,7 +39,7 @@ export const optionHelp: readonly (readonly [string, string])[] = [
   ['--version', 'print the version'],
 ];
 
-/** Options that take a value, by their names. */
+/** Maps each option that takes a value to its field. */
 const withValue: Readonly<Record<string, 'socket' | 'config' | 'format' | 'file' | 'cib' | 'display'>> = {
   '--socket': 'socket',
   '--config': 'config',
@@ -52,7 +52,7 @@ const withValue: Readonly<Record<string, 'socket' | 'config' | 'format' | 'file'
   '-D': 'display',
 };
 
-/** Whether the next word is this option's value. */
+/** Whether the option consumes the next argument. */
 export const takesValue = (option: string): boolean => Object.hasOwn(withValue, option);
 
 /** Splits a command line into options and words. @throws UsageError */
@@ -82,7 +82,7 @@ export function readOptions(
     if (key !== undefined) {
       if (equals === -1) at += 1;
       const value = equals === -1 ? args[at] : arg.slice(equals + 1);
-      if (value === undefined) throw new UsageError(`${name} needs a value`);
+      if (value === undefined) throw new UsageError(`${name} requires a value`);
       values[key] = value;
     } else if (name === '--wait' || arg === '-w') waitMs = equals === -1 ? WAIT_MS : readWait(arg.slice(equals + 1));
     else if (arg === '--json') values.format = 'json';
@@ -93,10 +93,10 @@ export function readOptions(
     else words.push(arg);
   }
   const { format = defaults.format ?? 'text', ...others } = values;
-  if (format !== 'text' && format !== 'json') throw new UsageError(`--format is text or json, not "${format}"`);
+  if (format !== 'text' && format !== 'json') throw new UsageError(`--format must be text or json, not "${format}"`);
   const { display = 'color' } = values;
   if (!/^(?:plain|color|color-always)$/.test(display))
-    throw new UsageError(`--display is plain or color, not "${display}"`);
+    throw new UsageError(`--display must be plain or color, not "${display}"`);
   const options: GlobalOptions = {
     ...others,
     format,

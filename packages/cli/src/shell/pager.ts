@@ -1,4 +1,4 @@
-/** Shows long answers through a pager, on an interactive terminal only. */
+/** Shows long output through a pager, on an interactive terminal only. */
 import { accessSync, constants } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import process from 'node:process';
@@ -7,13 +7,13 @@ import type { Terminal } from './terminal.ts';
 import { readSettings } from './settings.ts';
 import { forTerminal } from '../render/terminal-text.ts';
 
-/** The screen, as far as it is known. */
+/** The terminal size, if known. */
 export interface Screen {
   readonly rows?: number | undefined;
   readonly columns?: number | undefined;
 }
 
-/** Whether a text and the prompt after it are more than a screen. */
+/** Whether the text and the following prompt exceed one screen. */
 export function isLong(text: string, { rows = 0, columns = 80 }: Screen): boolean {
   if (rows < 2) return false;
   let used = 1;
@@ -24,7 +24,7 @@ export function isLong(text: string, { rows = 0, columns = 80 }: Screen): boolea
   return false;
 }
 
-/** The pager to use: as set, as the environment says, less if it is here; undefined for none. */
+/** Chooses the pager: the setting, then `$PAGER`, then less if installed. Undefined means no pager. */
 export function pagerCommand(
   setting: string,
   environment: Readonly<Record<string, string | undefined>>,
@@ -42,29 +42,31 @@ function isOnPath(program: string, path: string): boolean {
       accessSync(join(folder, program), constants.X_OK);
       return true;
     } catch {
-      return false; // not in this one
+      return false; // not in this directory
     }
   });
 }
 
-/** Shows a text by a pager. @returns false if none is wanted or it did not run: then the text is to be printed. */
+/**
+ * Shows the text in a pager. @returns false if no pager is needed or it could not run; the caller then prints the text.
+ */
 export function page(terminal: Terminal, given: string, isStyled: boolean): boolean {
   if (!terminal.isInteractive || !terminal.isTerminal) return false;
   const text = forTerminal(given, isStyled);
   if (!isLong(text, process.stdout)) return false;
   const command = pagerCommand(readSettings().pager, process.env);
   if (command === undefined) return false;
-  // Ctrl-C is the pager's while it runs; the signal comes to us as well, and is told to us later.
+  // Ctrl-C belongs to the pager. This process receives the signal too, and its handler runs only after the pager exits.
   const ignore = (): void => undefined;
   process.on('SIGINT', ignore);
   const { spawnSync } = process.getBuiltinModule('node:child_process');
-  // Colours; no clearing of the screen; no waiting at the end of what fits after all.
+  // F: exit if the text fits after all. R: pass colours through. X: do not clear the screen.
   const env = { LESS: 'FRX', ...process.env };
   const { status, error } = terminal.lend(() =>
     spawnSync(command, { shell: true, input: text, stdio: ['pipe', 'inherit', 'inherit'], env }),
   );
   setImmediate(() => process.off('SIGINT', ignore));
-  // A pager that was left before its end has closed its input: that is no failure.
+  // Quitting the pager early closes its input, which is not an error.
   if (error !== undefined && (error as NodeJS.ErrnoException).code !== 'EPIPE') return false;
   return status !== 127 && status !== 126;
 }

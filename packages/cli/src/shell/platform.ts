@@ -32,7 +32,7 @@ export function detectPlatform(root = process.env['SYSTOLE_SYSTEM_ROOT'] ?? '/')
     try {
       return readFileSync(join(root, path), 'latin1').trim();
     } catch {
-      return ''; // this machine does not have the file, or this user may not read it
+      return ''; // missing, or not readable by this user
     }
   };
   const dmi = ['sys_vendor', 'product_name', 'bios_vendor', 'bios_version', 'chassis_asset_tag']

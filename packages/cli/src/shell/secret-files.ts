@@ -1,6 +1,7 @@
 /**
- * Values of parameters that are kept out of the configuration, in files of each node: the place and form of Pacemaker's
- * cibsecret, so that existing ones go on working. The configuration says `lrm://` where such a value is meant.
+ * Secret parameter values, stored in files on each node instead of in the configuration. The location and format are
+ * those of Pacemaker's cibsecret, so existing secrets keep working. The configuration contains `lrm://` in place of the
+ * value.
  */
 import { createHash } from 'node:crypto';
 import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -9,10 +10,10 @@ import { SystoleError } from '@systole/kernel';
 
 export const secretsFolder = '/var/lib/pacemaker/lrm/secrets';
 
-/** What the configuration says instead of the value. */
+/** The placeholder for a secret value in the configuration. */
 export const secretMark = 'lrm://';
 
-/** The names of files are made of these; nothing else may lead out of the folder. */
+/** Restricts file names so that they cannot escape the secrets directory. */
 const safeName = /^[\p{L}\p{N}_][\p{L}\p{N}_.-]*$/u;
 
 const digest = (value: string): string => createHash('md5').update(value).digest('hex');
@@ -24,7 +25,7 @@ export class SecretFiles {
     this.#folder = folder;
   }
 
-  /** Undefined if there is none. */
+  /** Returns undefined if the secret does not exist. */
   read(resource: string, parameter: string): string | undefined {
     return this.#reading(this.#path(resource, parameter))?.replace(/\n$/, '');
   }
@@ -38,7 +39,7 @@ export class SecretFiles {
         [`${path}.sign`, digest(value)],
       ] as const) {
         writeFileSync(file, content, { mode: 0o600 });
-        chmodSync(file, 0o600); // it may have been there with another mode
+        chmodSync(file, 0o600); // an existing file may have had a different mode
       }
     });
   }
@@ -51,7 +52,7 @@ export class SecretFiles {
     });
   }
 
-  /** Whether the file is what was written: its digest stands beside it. */
+  /** Whether the file matches the digest stored next to it. */
   isIntact(resource: string, parameter: string): boolean {
     const path = this.#path(resource, parameter);
     const [value, sign] = [this.#reading(path), this.#reading(`${path}.sign`)];
@@ -60,7 +61,8 @@ export class SecretFiles {
 
   #path(resource: string, parameter: string): string {
     for (const name of [resource, parameter])
-      if (!safeName.test(name)) throw new SystoleError('invalid', `"${name}" cannot be the name of a file of secrets`);
+      if (!safeName.test(name))
+        throw new SystoleError('invalid', `"${name}" is not valid in the file name of a secret`);
     return join(this.#folder, resource, parameter);
   }
 
@@ -85,7 +87,7 @@ function attempt<T>(path: string, act: () => T): T {
     const isForbidden = code === 'EACCES' || code === 'EPERM';
     throw new SystoleError(
       isForbidden ? 'permission' : 'failed',
-      isForbidden ? `only root may use the secrets of this node (${path})` : message,
+      isForbidden ? `only root can access the secrets on this node (${path})` : message,
     );
   }
 }

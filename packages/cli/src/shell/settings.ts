@@ -1,4 +1,4 @@
-/** The shell's own settings, in the user's folder. */
+/** The shell's per-user settings. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -8,7 +8,7 @@ export interface Settings {
   readonly pager: string;
   /** `color`, `plain`, or `auto`: colours on a terminal, unless NO_COLOR is set. */
   readonly output: string;
-  /** Wait after every change. */
+  /** Whether to wait for the cluster after every change. */
   readonly wait: string;
   readonly format: string;
 }
@@ -19,7 +19,7 @@ export const settingNames: readonly string[] = Object.keys(defaultSettings);
 const file = (): string =>
   join(process.env['XDG_CONFIG_HOME'] ?? join(homedir(), '.config'), 'systole', 'settings.json');
 
-/** Defaults where nothing was saved, or what was saved cannot be read. */
+/** Uses defaults for settings that are missing or unparsable. */
 export function readSettings(): Settings & Readonly<Record<string, string>> {
   let saved: unknown;
   try {
@@ -44,17 +44,17 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   format: ['text', 'json'],
 };
 
-/** What a setting may be; undefined: anything. */
+/** Returns a setting's allowed values, or undefined if any value is allowed. */
 export const valuesOf = (name: string): readonly string[] | undefined => allowed[name];
 
 let display: string | undefined;
 
-/** Colours for this run of the shell: `plain`, `color`. */
+/** Overrides the colour setting for this process: `plain` or `color`. */
 export const useDisplay = (given: string): void => {
   display = given.replace('-always', '');
 };
 
-/** Colours, as the command line, the settings and NO_COLOR say. */
+/** Whether to use colours, according to the command line, the settings and NO_COLOR. */
 export function wantsColours(isTerminal: boolean): boolean {
   const output = display ?? readSettings().output;
   if (output === 'plain') return false;

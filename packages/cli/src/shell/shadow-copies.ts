@@ -1,4 +1,7 @@
-/** Shadow copies: configurations in files of the user, which are edited without effect on the cluster and committed later. */
+/**
+ * Shadow copies: per-user copies of the configuration that can be edited without affecting the cluster and committed
+ * later.
+ */
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -7,13 +10,13 @@ import { checkCib } from '@systole/cib/schema';
 import { SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/language/suggest';
 
-/** A shadow copy and the live CIB that it was made from: what both sides changed since can be told apart. */
+/** A shadow copy and the live CIB that it was created from, which allows a three-way merge on commit. */
 interface ShadowFile {
   readonly base: Cib;
   readonly cib: Cib;
 }
 
-/** Where a user's own files are. */
+/** The directory for the user's shell state. */
 export function userFolder(): string {
   const base = process.env['XDG_STATE_HOME'] ?? join(homedir(), '.local', 'state');
   return join(base, 'systole');
@@ -23,7 +26,7 @@ const folder = (): string => join(userFolder(), 'shadow');
 
 function fileOf(name: string): string {
   if (!/^[A-Za-z0-9_][A-Za-z0-9._-]*$/.test(name))
-    throw new SystoleError('invalid', `"${name}" cannot name a shadow copy; use letters, digits, "-" and "_"`);
+    throw new SystoleError('invalid', `invalid shadow copy name "${name}"; use letters, digits, "-" and "_"`);
   return join(folder(), `${name}.json`);
 }
 
@@ -52,7 +55,7 @@ function read(name: string): ShadowFile {
   const file = JSON.parse(text) as ShadowFile;
   const checked = checkCib(file.cib);
   if (!checked.ok)
-    throw new SystoleError('invalid', `the shadow copy "${name}" is damaged: ${checked.error[0]?.message ?? ''}`);
+    throw new SystoleError('invalid', `the shadow copy "${name}" is corrupt: ${checked.error[0]?.message ?? ''}`);
   return file;
 }
 
@@ -61,7 +64,7 @@ export const readShadowBase = (name: string): Cib => read(name).base;
 
 export function createShadow(name: string, cib: Cib, base: Cib, mayReplace: boolean): void {
   if (!mayReplace && shadowNames().includes(name))
-    throw new SystoleError('refused', `there is a shadow copy "${name}" already; cib delete ${name} removes it`);
+    throw new SystoleError('refused', `the shadow copy "${name}" already exists; remove it with cib delete ${name}`);
   save(name, { base, cib });
 }
 

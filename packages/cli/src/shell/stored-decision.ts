@@ -1,6 +1,6 @@
 /**
- * What a decision was made from: kept by the node that led, as a file of that, or as a CIB in Pacemaker's XML. All that
- * the policy engine needs to decide again.
+ * Everything needed to replay a scheduler run. The source is an input stored by the DC, a file saved from one, or a CIB
+ * in Pacemaker XML.
  */
 import type { StoredInput } from '@systole/api';
 import type { Cib } from '@systole/cib';
@@ -11,35 +11,35 @@ import { clusterTimeZone } from './time-zone.ts';
 
 export interface StoredDecision {
   readonly cib: Cib;
-  /** What the policy engine took, or is to take, for the present; milliseconds since 1970. */
+  /** The scheduler's current time, as Unix time in milliseconds. */
   readonly at: number;
-  /** For dates in rules. */
+  /** The time zone for dates in rules. */
   readonly timeZone: string;
-  /** Secrets may have been taken out. */
+  /** Whether secrets may have been redacted. */
   readonly mayBeMasked: boolean;
-  /** Absent for a CIB of which no decision is known. */
+  /** Absent for a plain CIB, which has no recorded decision. */
   readonly origin?: Omit<StoredInput, 'cib'>;
 }
 
 export const isStoredInput = (text: string): boolean => /^\s*\{[^{]{0,4096}"systole-input\//.test(text);
 
-/** @throws SystoleError `invalid` if it is no such thing, or of a release that writes another format. */
+/** @throws SystoleError `invalid` if the value is not a scheduler input in a supported format. */
 export async function readStoredInput(value: unknown, name: string): Promise<StoredDecision> {
   const { cib, ...origin } = (value ?? {}) as Partial<StoredInput>;
   if (origin.format !== 'systole-input/1' || typeof origin.at !== 'number' || typeof origin.transition !== 'string')
-    throw new SystoleError('invalid', `${name} is not the input of a decision in a format that this release knows`);
+    throw new SystoleError('invalid', `${name} is not a scheduler input in a format that this release supports`);
   const { at } = origin;
   return {
     cib: await checkedCib(cib, name),
     at,
-    // Releases that do not say it knew no other.
+    // Releases that did not record a time zone always used UTC.
     timeZone: origin.timeZone ?? 'UTC',
     mayBeMasked: origin.isMasked === true,
     origin: origin as Omit<StoredInput, 'cib'>,
   };
 }
 
-/** A file's content: ours, a CIB as JSON, or Pacemaker's XML. `clock` counts where a CIB does not say when it was. */
+/** Parses a stored input, a JSON CIB or Pacemaker XML. `clock` is the time to use if the CIB does not record one. */
 export async function readStoredDecision(
   text: string,
   name: string,
@@ -72,7 +72,7 @@ function parsed(text: string, name: string): unknown {
 }
 
 async function checkedCib(value: unknown, name: string): Promise<Cib> {
-  // Loading the schemas takes longer than most decisions.
+  // Imported lazily, because loading the schemas takes longer than most scheduler runs.
   const { checkCib } = await import('@systole/cib/schema');
   const checked = checkCib(value);
   if (checked.ok) return checked.value;
@@ -82,11 +82,11 @@ async function checkedCib(value: unknown, name: string): Promise<Cib> {
 
 export interface ReplayedDecision {
   readonly decision: Decision;
-  /** What was decided then was the same; undefined where that is not known. */
+  /** Whether the result matches the original decision; undefined if that cannot be determined. */
   readonly isSame?: boolean;
 }
 
-/** @throws SystoleError `failed` if the policy engine fails on what it has failed on before. */
+/** @throws SystoleError `failed` if the scheduler fails again on an input that it originally failed on. */
 export function replayDecision({ cib, at, timeZone, mayBeMasked, origin }: StoredDecision): ReplayedDecision {
   let decision: Decision;
   try {
@@ -94,7 +94,7 @@ export function replayDecision({ cib, at, timeZone, mayBeMasked, origin }: Store
   } catch (error) {
     if (origin?.failure === undefined) throw error;
     const message = error instanceof Error ? error.message : String(error);
-    throw new SystoleError('failed', `the policy engine fails here as it did then: ${message}`, { cause: error });
+    throw new SystoleError('failed', `the scheduler still fails on this input: ${message}`, { cause: error });
   }
   if (origin === undefined || mayBeMasked) return { decision };
   return { decision, isSame: transitionDigest(decision.transition) === origin.decision };

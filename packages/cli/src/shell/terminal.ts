@@ -6,29 +6,29 @@ import { decodeText } from '@systole/language/decode';
 import { forTerminal } from '../render/terminal-text.ts';
 
 export interface Terminal {
-  /** `isStyled`: its colours are ours, and the words of others in it have been made printable. */
+  /** Set `isStyled` if the text contains the shell's own colours and all untrusted parts have already been escaped. */
   out(text: string, isStyled?: boolean): void;
   error(text: string): void;
-  /** In place of all that is on the screen. */
+  /** Clears the screen and prints the text. */
   redraw(text: string): void;
-  /** What goes on, on one line that is written over; nothing takes it away. Only on a terminal. */
+  /** Overwrites the progress line, or clears it if `text` is omitted. Does nothing unless output is a terminal. */
   progress(text?: string): void;
-  /** A person can answer questions. */
+  /** Whether the user can be prompted. */
   readonly isInteractive: boolean;
-  /** Standard output is a terminal. */
+  /** Whether standard output is a terminal. */
   readonly isTerminal: boolean;
-  /** Asks until one of `answers` (or its first letter) is given; the first is the default. */
+  /** Prompts until one of `answers`, or a prefix of one, is entered. The first answer is the default. */
   ask(question: string, answers: readonly string[]): Promise<string>;
-  /** All of standard input. */
+  /** Reads all of standard input. */
   readInput(): string;
-  /** Runs what starts another program that takes the terminal, and returns when that has ended. */
+  /** Hands the terminal to another program for the duration of `run`. */
   lend<Value>(run: () => Value): Value;
 }
 
-/** A moment, until the other end of a pipe has gone on. */
+/** Blocks briefly, so that the other end of a pipe can make progress. */
 const pause = (): void => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5);
 
-/** Writes all of it before it returns, so that nothing is lost when the program ends; waits out a full pipe. */
+/** Writes synchronously, waiting if the pipe is full, so that no output is lost when the process exits. */
 function writeAll(descriptor: number, text: string): void {
   let rest = Buffer.from(text, 'utf8');
   while (rest.length > 0) {
@@ -44,7 +44,7 @@ function writeAll(descriptor: number, text: string): void {
   }
 }
 
-/** All of standard input. Its writer may be slow, and a non-blocking pipe does not wait by itself. */
+/** Reads all of standard input. Retries on EAGAIN, because the pipe may be non-blocking and its writer slow. */
 export function readStandardInput(): Buffer {
   const chunks: Buffer[] = [];
   for (;;) {
@@ -62,12 +62,14 @@ export function readStandardInput(): Buffer {
   }
 }
 
-/** Node is asked only about a device: for its answer it makes a stream, and loads all that streams and sockets need. */
+/**
+ * Checked before `isTTY`, because accessing `process.stdout` or `process.stdin` loads Node's stream and socket modules.
+ */
 const isDevice = (descriptor: number): boolean => fstatSync(descriptor).isCharacterDevice();
 const isTerminal = isDevice(1) && process.stdout.isTTY;
 
 export const terminal: Terminal = {
-  // A file or a pipe gets it as it is: a configuration must read back as the same.
+  // Files and pipes get the text unescaped, so that a saved configuration reads back unchanged.
   out: (text, isStyled) => writeAll(1, isTerminal ? forTerminal(text, isStyled) : text),
   error: (text) => writeAll(2, forTerminal(text)),
   redraw: (text) => writeAll(1, `\u001b[H\u001b[2J${forTerminal(text, true)}`),

@@ -5,7 +5,7 @@ import { type Cib, withClusterFacts, withQuorum } from '@systole/cib';
 import { readClusterState } from '@systole/pe';
 import type { Context } from './context.ts';
 
-/** Voters answer within a round trip, and are asked again every second. */
+/** How long to wait for a pin. Voters respond within one round trip, and requests are repeated every second. */
 const pinPatienceMs = 5000;
 const pollMs = 100;
 

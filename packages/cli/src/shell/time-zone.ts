@@ -1,6 +1,6 @@
 /**
- * The zone in which the cluster reads dates without an offset. The daemon says it; without one it is the machine's. The zone
- * that a user has set for a terminal (`TZ`) does not count.
+ * The time zone in which the cluster interprets dates without an offset. It comes from the daemon, or else from this
+ * machine; the user's `TZ` does not override the machine's zone.
  */
 import { readlinkSync } from 'node:fs';
 import process from 'node:process';
@@ -9,12 +9,12 @@ import { localTimeZone } from '@systole/kernel';
 
 let known: string | undefined;
 
-/** What a daemon says of itself; nothing from one that does not know to say it. */
+/** Records the daemon's time zone. Older daemons do not report one. */
 export function setTimeZone(timeZone: string | undefined): void {
   known = timeZone ?? known;
 }
 
 export const clusterTimeZone = (): string => (known ??= localTimeZone(readlinkSync, process.env['TZ']));
 
-/** Now, as the cluster reads it. */
+/** The current time and the cluster's time zone. */
 export const present = (): Present => ({ now: Date.now(), timeZone: clusterTimeZone() });

@@ -7,7 +7,10 @@ import { SystoleError } from '@systole/kernel';
 
 const TIMEOUT_MS = 40_000;
 
-/** Not imported: a statement would fetch all that the module exports, fetch and WebSocket with it, in half of a short command's time. */
+/**
+ * Not a static import, which would initialize all of the module's exports, including fetch and WebSocket, and take half
+ * of a short command's time.
+ */
 const httpRequest = (): typeof request => process.getBuiltinModule('node:http').request;
 
 export function socketTransport(socketPath: string): Transport {
@@ -28,7 +31,7 @@ export function socketTransport(socketPath: string): Transport {
           outgoing.destroy(
             new SystoleError(
               'timedOut',
-              `no answer from the daemon within ${Math.round(timeoutMs / 1000)} s; the outcome is unknown`,
+              `no response from the daemon within ${Math.round(timeoutMs / 1000)} s; the outcome is unknown`,
             ),
           );
         }, timeoutMs);
@@ -51,38 +54,44 @@ function headers(body: string | undefined): Record<string, string> {
     : { ...own, 'content-type': 'application/json', 'content-length': String(Buffer.byteLength(body)) };
 }
 
-/** For the history; the daemon trusts the socket's permissions, not this. */
+/** The user name for the history. The daemon authorizes by socket permissions, not by this name. */
 function userName(): string {
   const real = process.env['SUDO_USER'];
   if (real !== undefined && real !== '') return real;
   try {
     return userInfo().username;
   } catch {
-    // A user id without a name, as in some containers.
+    // The user ID has no name, as in some containers.
     return String(process.getuid?.() ?? 'unknown');
   }
 }
 
-/** What was asked for may have been done before the daemon went: that is not the same as having no daemon. */
+/**
+ * The daemon may have executed the request before the connection was lost, so this is a timeout and not `unavailable`.
+ */
 function lostBeforeAnswer(error: Error, socketPath: string): Error {
   if (error instanceof SystoleError) return error;
-  return new SystoleError('timedOut', `the daemon at ${socketPath} went before it answered; the outcome is unknown`, {
-    cause: error,
-  });
+  return new SystoleError(
+    'timedOut',
+    `the daemon at ${socketPath} closed the connection before responding; the outcome is unknown`,
+    {
+      cause: error,
+    },
+  );
 }
 
 function explain(error: Error, socketPath: string): Error {
   if (error instanceof SystoleError) return error;
   const { code } = error as NodeJS.ErrnoException;
   if (code === 'EACCES' || code === 'EPERM') {
-    return new SystoleError('permission', `you may not use the daemon's socket ${socketPath}`, { cause: error });
+    return new SystoleError('permission', `permission denied for the daemon socket ${socketPath}`, { cause: error });
   }
   if (code === 'ENOENT' || code === 'ECONNREFUSED') {
-    return new SystoleError('unavailable', `no daemon answers at ${socketPath}`, { cause: error });
+    return new SystoleError('unavailable', `cannot connect to the daemon at ${socketPath}`, { cause: error });
   }
   return new SystoleError(
     'unavailable',
-    `lost the daemon at ${socketPath} while only reading from it: ${error.message}`,
+    `lost the connection to the daemon at ${socketPath} during a read-only request: ${error.message}`,
     { cause: error },
   );
 }

@@ -1,53 +1,57 @@
 /**
- * A change whose answer never came: quorum was lost while it was being stored, or the daemon went. Once the cluster has
- * a quorum again, its history says whether the change was made, so that the user need neither guess nor make it twice.
+ * Resolves the outcome of a change that got no response, because quorum was lost while it was being stored or the
+ * daemon exited. Once quorum returns, the history shows whether the change was applied, so the user neither has to
+ * guess nor risks applying it twice.
  *
- * A change may still be on its way when the history is read: a daemon that was frozen takes up what it had been told, and
- * what a view's end turned back is sent again in the next. So an empty change goes first, over the same daemon: it is
- * answered when all that was sent before it is in the history, or never will be.
+ * The change may still be in flight when the history is read: a frozen daemon resumes its pending requests, and
+ * messages interrupted by a view change are resent in the next view. An empty change through the same daemon therefore
+ * acts as a barrier. When it completes, every earlier change is either in the history or never will be.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SystoleError } from '@systole/kernel';
 import type { Context } from './context.ts';
 
-/** A lost node is noticed, a new view agreed and a fenced node back within that time, mostly. */
+/** Usually long enough to detect a lost node, agree on a new view and fence the node. */
 const PATIENCE_MS = 20_000;
 const LOOK_MS = 250;
 
 interface Unknown {
-  /** As it was told to the daemon. */
+  /** The command line exactly as it was sent to the daemon. */
   readonly command: string;
-  /** The epoch that the change was made from. */
+  /** The epoch that the change was based on. */
   readonly since: number;
   readonly cause: SystoleError;
 }
 
-/** @returns the version that the change made. @throws SystoleError `refused` if it was not made, `timedOut` if that stays unknown. */
+/**
+ * @returns the version that the change produced. @throws SystoleError `refused` if it was not applied, `timedOut` if
+ * the outcome is still unknown.
+ */
 export async function findOut(context: Context, { command, since, cause }: Unknown): Promise<string> {
-  context.remark(`${cause.message}; waiting to learn whether it was made`);
+  context.remark(`${cause.message}; checking whether the change was applied`);
   const end = performance.now() + PATIENCE_MS;
   while (performance.now() < end) {
     await sleep(LOOK_MS);
     const known = await look(context, command, since);
     if (known === undefined) continue;
     if (known === absent) {
-      throw new SystoleError('refused', `the change was not made: ${cause.message.replace(/;.*$/, '')}; try again`, {
+      throw new SystoleError('refused', `the change was not applied: ${cause.message.replace(/;.*$/, '')}; try again`, {
         cause,
       });
     }
-    context.remark('it was made');
+    context.remark('the change was applied');
     return known;
   }
   throw new SystoleError(
     'timedOut',
-    `${cause.message.replace(/;.*$/, '')}; it is not known whether the change was made. When there is a quorum again, systole history changes says so`,
+    `${cause.message.replace(/;.*$/, '')}; it is unknown whether the change was applied. When quorum returns, check with: systole history changes`,
     { cause },
   );
 }
 
-const absent = Symbol('the history does not have it');
+const absent = Symbol('not in the history');
 
-/** Undefined while the cluster that answers has no quorum, or none answers. */
+/** Looks the change up in the history. Returns undefined while the daemon is unreachable or has no quorum. */
 async function look(context: Context, command: string, since: number): Promise<string | typeof absent | undefined> {
   try {
     const { quorate, dc } = await context.client.status();

@@ -1,4 +1,4 @@
-/** Waits until the cluster is idle, shows progress meanwhile, and reports what a command wanted and did not get. */
+/** Waits until the cluster is idle, shows progress, and reports any requested state that was not reached. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StatusReport } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
@@ -6,16 +6,15 @@ import { interruptible } from './interrupt.ts';
 import type { Context } from './context.ts';
 import type { WantedState } from './wanted-state.ts';
 
-/** A change takes a moment to reach the DC and to be looked at; what is idle before that is not idle after. */
+/** Time for a change to reach the DC. An idle state seen before then may predate the change. */
 const SETTLE_MS = 200;
 
-const INTERRUPTED =
-  'interrupted: nobody waits any more, and the cluster goes on by itself; systole status shows how far it is';
+const INTERRUPTED = 'interrupted; the cluster continues in the background. Check its progress with systole status';
 
 /**
- * Waits as `--wait` says; without it the order is given, and what is known to stand in its way is told.
+ * With `--wait`, waits for the cluster. Otherwise reports any known obstacles to the request and returns.
  *
- * @throws SystoleError `timedOut` if the cluster is not idle within that time, `failed` if it did not do what was wanted.
+ * @throws SystoleError `timedOut` if the cluster is not idle in time, `failed` if it did not reach the wanted state.
  */
 export async function waitIfAsked(context: Context, wanted?: WantedState): Promise<void> {
   const { waitMs } = context.options;
@@ -25,7 +24,7 @@ export async function waitIfAsked(context: Context, wanted?: WantedState): Promi
   } else if (wanted !== undefined) await tellObstacles(context, wanted);
 }
 
-/** The change is in force, but resources may fail with it; a user who waits wants to know. */
+/** Prints the cluster's errors after a wait. The change was applied, but it may have caused resources to fail. */
 async function tellErrors(context: Context): Promise<void> {
   const report = await statusNow(context);
   if (report === undefined) return;
@@ -35,10 +34,10 @@ async function tellErrors(context: Context): Promise<void> {
   ]);
   const errors = troublesIn(report).filter(({ level }) => level === 'error');
   for (const error of errors.slice(0, TROUBLES_TOLD))
-    context.remark(`the cluster is idle, and not well: ${troubleText(error)}`);
+    context.remark(`the cluster is idle but has an error: ${troubleText(error)}`);
 }
 
-/** Undefined where no daemon says it. */
+/** Returns the status, or undefined if the daemon cannot provide it. */
 export async function statusNow(context: Context): Promise<StatusReport | undefined> {
   try {
     return await context.client.status();
@@ -48,10 +47,10 @@ export async function statusNow(context: Context): Promise<StatusReport | undefi
   }
 }
 
-/** @throws SystoleError `failed` where a resource is blocked: the order has no effect until that is repaired. */
+/** @throws SystoleError `failed` if a resource is blocked, because the request has no effect until that is fixed. */
 async function tellObstacles(context: Context, wanted: WantedState): Promise<void> {
   const report = await statusNow(context);
-  // The order is given, even if the daemon cannot be asked any more.
+  // The request has been accepted even if the daemon is no longer reachable.
   if (report === undefined || wanted.unmet(report).length === 0) return;
   const rows = wanted.concerns(report).filter(({ nodes }) => nodes.length > 0);
   const held = rows.filter(({ flags }) => flags.some((flag) => obstacles.has(flag)));
@@ -59,23 +58,23 @@ async function tellObstacles(context: Context, wanted: WantedState): Promise<voi
     ({ id, flags }) => `${id} is ${flags.flatMap((flag) => obstacles.get(flag) ?? []).join(', ')}`,
   );
   if (held.length === rows.length && held.some(({ flags }) => flags.includes('blocked')))
-    throw await failure(report, 'failed', 'it is noted, but nothing can come of it now', reasons);
+    throw await failure(report, 'failed', 'the change was saved but cannot take effect yet', reasons);
   if (held.length > 0)
-    context.remark(`it is noted; the cluster leaves alone what it may not touch: ${reasons.join('; ')}`);
+    context.remark(`the change was saved but does not affect these resources yet: ${reasons.join('; ')}`);
 }
 
-/** Flags of resources that the cluster does not touch, in words. */
+/** Descriptions of the flags that keep the cluster from acting on a resource. */
 const obstacles: ReadonlyMap<string, string> = new Map([
   ['blocked', 'blocked'],
   ['unmanaged', 'unmanaged'],
   ['maintenance', 'in maintenance'],
 ]);
 
-/** @throws SystoleError `timedOut`, or `failed` if the cluster is idle and `wanted` is not so. */
+/** @throws SystoleError `timedOut`, or `failed` if the cluster becomes idle without reaching `wanted`. */
 export const waitUntilIdle = (context: Context, timeoutMs: number, wanted?: WantedState): Promise<void> =>
   checked(context, untilIdle(context, timeoutMs), wanted);
 
-/** As `waitUntilIdle`, but also returns when `wanted` is so while the cluster is still busy with other work. */
+/** Like `waitUntilIdle`, but also returns once `wanted` is reached while the cluster is still busy with other work. */
 export function waitUntilReached(context: Context, timeoutMs: number, wanted: WantedState): Promise<void> {
   const isReached = async (): Promise<boolean> => {
     const report = await statusNow(context);
@@ -95,10 +94,10 @@ async function checked(context: Context, waiting: Promise<void>, wanted: WantedS
   if (wanted === undefined) return;
   const report = await context.client.status();
   const unmet = wanted.unmet(report);
-  if (unmet.length > 0) throw await failure(report, 'failed', 'the cluster did not do what was asked', unmet);
+  if (unmet.length > 0) throw await failure(report, 'failed', 'the cluster did not reach the requested state', unmet);
 }
 
-/** With what is wrong in the cluster: the reason is there, mostly. */
+/** Builds an error that includes the cluster's current findings, which usually contain the cause. */
 async function failure(
   report: StatusReport,
   code: 'failed' | 'timedOut',
@@ -110,7 +109,7 @@ async function failure(
   return new SystoleError(code, message, { details: { unmet, troubles: troublesIn(report).slice(0, TROUBLES_TOLD) } });
 }
 
-/** So much is told of what is not so, and of what is wrong. */
+/** Maximum numbers of unmet conditions and findings listed in an error. */
 const UNMET_TOLD = 8;
 const TROUBLES_TOLD = 5;
 
@@ -122,7 +121,7 @@ async function untilIdle(context: Context, timeoutMs: number, isReached?: () => 
     for (let calm = 0; calm < 2;) {
       const left = end - performance.now();
       if (left <= 0) throw timedOut(timeoutMs);
-      // In short turns, so that progress can be shown.
+      // Wait in short slices, so that progress can be shown.
       const isIdle = await interruptible(
         turn(context, Math.min(left, isReached === undefined ? 2000 : 500)),
         INTERRUPTED,
@@ -137,7 +136,7 @@ async function untilIdle(context: Context, timeoutMs: number, isReached?: () => 
   }
 }
 
-/** A daemon that is too busy to answer is not idle. */
+/** Waits for one slice. A daemon that is too busy to respond counts as not idle. */
 async function turn(context: Context, timeoutMs: number): Promise<boolean> {
   try {
     return await context.client.waitUntilIdle(timeoutMs);
@@ -150,10 +149,10 @@ async function turn(context: Context, timeoutMs: number): Promise<boolean> {
 const timedOut = (timeoutMs: number): SystoleError =>
   new SystoleError(
     'timedOut',
-    `the cluster is not idle after ${Math.round(timeoutMs / 1000)} s; systole status shows what it is doing`,
+    `timed out after ${Math.round(timeoutMs / 1000)} s waiting for the cluster to become idle; see systole status`,
   );
 
-/** One line on a terminal, rewritten; nothing elsewhere. */
+/** A progress line that is updated in place. Prints nothing unless output is a terminal. */
 class Progress {
   readonly #context: Context;
   #isShown = false;
@@ -165,7 +164,8 @@ class Progress {
   async show(): Promise<void> {
     if (!this.#context.terminal.isTerminal || this.#context.isJson) return;
     const { transition } = await this.#context.client.status();
-    const steps = transition.pending === undefined ? '' : `: ${transition.done ?? 0} done, ${transition.pending} to do`;
+    const steps =
+      transition.pending === undefined ? '' : `: ${transition.done ?? 0} done, ${transition.pending} pending`;
     this.#context.terminal.progress(`waiting for the cluster${steps}`);
     this.#isShown = true;
   }

@@ -1,27 +1,27 @@
 /**
- * What a command wants of the cluster, held against the status. That the cluster is idle does not mean that it did what it was
- * told: a stop may have failed, a node may be away, a resource may be unmanaged.
+ * The state that a command expects the cluster to reach, checked against the status. An idle cluster has not
+ * necessarily reached it: a stop may have failed, a node may be offline, or a resource may be unmanaged.
  */
 import type { FailureRow, ResourceRow, StatusReport } from '@systole/api';
 import type { Draft } from '@systole/language/draft';
 import { membersOf } from '@systole/language/items';
 
 export interface WantedState {
-  /** What of it is not so, a phrase each. */
+  /** Describes each condition that is not met. */
   readonly unmet: (report: StatusReport) => readonly string[];
-  /** The resources that it is about. */
+  /** The resources that the state applies to. */
   readonly concerns: (report: StatusReport) => readonly ResourceRow[];
 }
 
-/** What has rows of its own in the status: a primitive, or a bundle with all that is in it. */
+/** A resource that has its own status rows: a primitive, or a bundle with its contents. */
 export interface Subject {
   readonly id: string;
   readonly kind: 'primitive' | 'bundle';
-  /** It is to run in several places. */
+  /** Whether the resource is in a clone and so runs on several nodes. */
   readonly isCloned: boolean;
 }
 
-/** The subjects of resources, groups and clones. */
+/** Expands primitives, groups and clones to their subjects. */
 export function subjectsOf(draft: Draft, ids: readonly string[]): readonly Subject[] {
   const within = (id: string, isCloned: boolean): readonly Subject[] => {
     const item = draft.find(id);
@@ -37,7 +37,7 @@ function isInClone(draft: Draft, id: string): boolean {
   return outer !== undefined && (outer.kind === 'clone' || isInClone(draft, outer.id));
 }
 
-/** An instance's name without its number. */
+/** Strips the instance number from an ID. */
 const baseOf = (id: string): string => id.replace(/:\d+$/, '');
 
 const isOf = (row: ResourceRow, subject: Subject): boolean =>
@@ -45,7 +45,7 @@ const isOf = (row: ResourceRow, subject: Subject): boolean =>
 
 const isActive = ({ role, nodes }: ResourceRow): boolean => role !== 'Stopped' && nodes.length > 0;
 
-/** In how many places a subject runs, and is not only on its way. */
+/** Counts a subject's running instances, excluding those that are starting or stopping. */
 const placesOf = (report: StatusReport, subject: Subject): number =>
   report.resources
     .filter((row) => isOf(row, subject) && /^(?:Started|Unpromoted|Promoted)$/.test(row.role))
@@ -65,7 +65,8 @@ export function stopped(subjects: readonly Subject[]): WantedState {
 }
 
 /**
- * Every subject runs and has not failed; a clone also nowhere anew. `before`: it runs in as many places as then.
+ * Every subject is running and has not failed, and no clone has new failures since `before`. After a restart, each
+ * subject must also have as many instances as before.
  */
 export function started(
   subjects: readonly Subject[],
@@ -76,9 +77,9 @@ export function started(
   const unmet = (report: StatusReport): readonly string[] => {
     const missing = subjects.flatMap((subject) => {
       const places = placesOf(report, subject);
-      if (places === 0) return [`${subject.id} runs nowhere`];
+      if (places === 0) return [`${subject.id} is not running`];
       const earlier = isRestart && before !== undefined ? placesOf(before, subject) : 0;
-      return places < earlier ? [`${subject.id} runs in ${places} of ${earlier} places`] : [];
+      return places < earlier ? [`${subject.id} has ${places} of ${earlier} instances running`] : [];
     });
     const failed = concerns(report)
       .filter((row) => row.failed)
@@ -89,7 +90,7 @@ export function started(
   return { concerns, unmet };
 }
 
-/** Nothing has failed since it was forgotten. */
+/** No subject has failed again since the cleanup. */
 export function withoutFailures(subjects: readonly Subject[], node: string | undefined): WantedState {
   const concerns = concerning(subjects);
   const isThere = (nodes: readonly string[]): boolean => node === undefined || nodes.includes(node);
@@ -111,7 +112,7 @@ const isFailureOf = ({ resource }: FailureRow, id: string): boolean => baseOf(re
 const told = ({ resource, node, operation, reason }: FailureRow): string =>
   `${operation} of ${resource} on ${node} failed${reason === undefined ? '' : `: ${reason}`}`;
 
-/** Failures that were not there before, or were fewer. */
+/** Describes the failures whose count has increased since `before`. */
 function newFailures(subjects: readonly Subject[], before: StatusReport, after: StatusReport): readonly string[] {
   const isSame = (a: FailureRow, b: FailureRow): boolean =>
     a.resource === b.resource && a.node === b.node && a.operation === b.operation && a.intervalMs === b.intervalMs;
@@ -121,7 +122,7 @@ function newFailures(subjects: readonly Subject[], before: StatusReport, after: 
     .map(told);
 }
 
-/** Promoted somewhere, or nowhere. */
+/** At least one instance is promoted or, if `isWanted` is false, none is. */
 export function promoted(subjects: readonly Subject[], isWanted: boolean): WantedState {
   const concerns = concerning(subjects);
   return {
@@ -131,17 +132,17 @@ export function promoted(subjects: readonly Subject[], isWanted: boolean): Wante
       if (!isWanted) return there.map(described);
       return there.some(({ role }) => role === 'Promoted')
         ? []
-        : [`${subjects.map(({ id }) => id).join(', ')} is promoted nowhere`];
+        : [`${subjects.map(({ id }) => id).join(', ')} is not promoted on any node`];
     },
   };
 }
 
-/** Nothing runs on these nodes. */
+/** No resources are running on these nodes. */
 export function emptied(nodes: readonly string[]): WantedState {
   const concerns: WantedState['concerns'] = ({ resources }) =>
     resources.filter((row) => isActive(row) && row.nodes.some((node) => nodes.includes(node)));
   return {
     concerns,
-    unmet: (report) => concerns(report).map((row) => `${row.id} still runs on ${row.nodes.join(', ')}`),
+    unmet: (report) => concerns(report).map((row) => `${row.id} is still running on ${row.nodes.join(', ')}`),
   };
 }

@@ -1,7 +1,7 @@
 /**
- * A copy that is worked on in place of the cluster: a shadow copy, or the CIB in the file that `CIB_file` names, as with
- * Pacemaker's programs. Requests that only read, or that change the CIB, are answered from it; what else the cluster is asked
- * to do is refused. No command needs to know of copies to leave the cluster alone.
+ * Redirects requests to a copy of the CIB: a shadow copy, or the file named by `CIB_file` as in Pacemaker's tools.
+ * Reads and CIB changes are served from the copy, and all other actions are refused. Commands therefore need no special
+ * code to leave the cluster unchanged.
  */
 import { readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
@@ -15,23 +15,23 @@ import { readCibXml } from './cib-xml.ts';
 import { readShadow, writeShadow } from './shadow-copies.ts';
 import { clusterTimeZone } from './time-zone.ts';
 
-/** Which copy is worked on. */
+/** Identifies the copy in use. */
 export type CopyInUse = { readonly shadow: string } | { readonly file: string };
 
-/** `the shadow copy test` */
+/** Names the copy for messages: `the shadow copy test`. */
 export const titleOf = (copy: CopyInUse): string =>
   'shadow' in copy ? `the shadow copy ${copy.shadow}` : `the file ${copy.file} (CIB_file)`;
 
-/** How to work on the cluster again. */
+/** Explains how to switch back to the live cluster. */
 const wayBack = (copy: CopyInUse): string =>
   'shadow' in copy
-    ? 'For the cluster itself: cib use live; or without --cib, SYSTOLE_SHADOW and CIB_shadow'
-    : 'For the cluster itself: unset CIB_file';
+    ? 'To use the live cluster, run cib use live, or omit --cib, SYSTOLE_SHADOW and CIB_shadow'
+    : 'To use the live cluster, unset CIB_file';
 
 export const refusal = (copy: CopyInUse): SystoleError =>
   new SystoleError(
     'refused',
-    `that is done by the cluster itself, and you work on ${titleOf(copy)}: nothing was done. ${wayBack(copy)}`,
+    `this command requires the live cluster, but you are working on ${titleOf(copy)}; nothing was done. ${wayBack(copy)}`,
   );
 
 const readCopy = (copy: CopyInUse): Cib => ('shadow' in copy ? readShadow(copy.shadow) : readCibFile(copy.file));
@@ -42,7 +42,7 @@ function readCibFile(file: string): Cib {
     text = decodeText(readFileSync(file), file);
   } catch (error) {
     if (!(error instanceof Error && 'code' in error && 'syscall' in error)) throw error;
-    throw new SystoleError('notFound', `cannot read ${file}, which CIB_file names: ${error.message}`, { cause: error });
+    throw new SystoleError('notFound', `cannot read ${file} (from CIB_file): ${error.message}`, { cause: error });
   }
   return readCibXml(text, file).cib;
 }
@@ -52,7 +52,7 @@ function writeCopy(copy: CopyInUse, cib: Cib): void {
     writeShadow(copy.shadow, cib);
     return;
   }
-  // Whole or not at all; the file keeps its mode.
+  // Replace the file atomically and preserve its mode.
   const aside = `${copy.file}.new`;
   try {
     writeFileSync(aside, exportCib(cib), { mode: statSync(copy.file).mode & 0o777, flush: true });
@@ -62,7 +62,7 @@ function writeCopy(copy: CopyInUse, cib: Cib): void {
   }
 }
 
-/** `live` answers what the copy cannot know: what happened, and what the cluster's machines have. */
+/** Serves a request from the copy. Reads that the copy cannot serve, such as the history, are passed on to `live`. */
 export async function requestOfCopy(
   copy: CopyInUse,
   live: Transport,
@@ -78,7 +78,7 @@ export async function requestOfCopy(
 function answerFrom(copy: CopyInUse, { method, path, body = '' }: TransportRequest): unknown {
   if (method === 'POST') return path === routes.change ? change(copy, JSON.parse(body) as ChangeRequest) : undefined;
   if (path === routes.cib) return { cib: readCopy(copy) };
-  // Nothing comes of a change in a copy, so that there is nothing to wait for.
+  // Changing a copy triggers no actions, so there is nothing to wait for.
   return path.startsWith(routes.wait) ? { isIdle: true } : undefined;
 }
 
@@ -86,7 +86,7 @@ function change(copy: CopyInUse, request: ChangeRequest): unknown {
   const before = readCopy(copy);
   const changed = applyChange(before, request.change);
   if (!changed.ok)
-    throw new SystoleError('conflict', `${titleOf(copy)} has changed meanwhile`, {
+    throw new SystoleError('conflict', `${titleOf(copy)} was modified concurrently`, {
       details: { conflicts: changed.error },
     });
   const version = afterConfigurationChange(before.version);
@@ -96,7 +96,7 @@ function change(copy: CopyInUse, request: ChangeRequest): unknown {
 
 type Identity = Pick<StatusReport, 'node' | 'cluster' | 'dc'>;
 
-/** Copies are also worked on where no daemon runs. */
+/** Returns the node and cluster names, with placeholders if no daemon is running. */
 async function whoAnswers(live: Transport): Promise<Identity> {
   try {
     return await new Client(live).status();
@@ -106,7 +106,7 @@ async function whoAnswers(live: Transport): Promise<Identity> {
   }
 }
 
-/** The cluster as it is in the copy: as it was when that was made, with what was configured since. */
+/** Builds a status report from the copy: the state when it was created, plus later configuration changes. */
 function statusOf(cib: Cib, { node, cluster, dc = node }: Identity): StatusReport {
   const timeZone = clusterTimeZone();
   const clusterState = readClusterState(cib, Date.now(), { timeZone });
@@ -119,7 +119,7 @@ function statusOf(cib: Cib, { node, cluster, dc = node }: Identity): StatusRepor
     dc,
     timeZone,
     quorate: hasQuorum,
-    quorum: { state: hasQuorum ? 'held' : 'lost', reason: 'as it is in the copy' },
+    quorum: { state: hasQuorum ? 'held' : 'lost', reason: 'as recorded in the copy' },
     cibVersion: formatVersion(cib.version),
     nodes: nodes.map((row) => ({ ...row, isDc: row.name === dc })),
     resources: resourceRows(clusterState, { isComplete: true }),
@@ -127,7 +127,7 @@ function statusOf(cib: Cib, { node, cluster, dc = node }: Identity): StatusRepor
     fencing: [],
     failures: [],
     messages: [
-      { level: 'warning', text: 'this is a copy, and not the cluster as it is now' },
+      { level: 'warning', text: 'this status is from a copy of the CIB, not from the live cluster' },
       ...clusterState.messages,
     ],
   };

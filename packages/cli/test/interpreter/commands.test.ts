@@ -27,7 +27,7 @@ describe('commands', () => {
 
   test('of other levels are found behind configure, as in other shells', () => {
     expect(find(top, ['configure', 'ra', 'info', 'Dummy'])).toMatchObject({ path: ['ra'], rest: ['Dummy'] });
-    expect(() => find(top, ['configure', 'nosuch'])).toThrow('there is no command "nosuch" in configure');
+    expect(() => find(top, ['configure', 'nosuch'])).toThrow('unknown command "nosuch" in configure');
   });
 
   test.each([
@@ -94,7 +94,7 @@ describe('commands', () => {
     const small = topOf({ word: 'small', summary: 'a tree of one word', children: [hello] });
     const context = new Context(readOptions([]).options, quietTerminal, '/nowhere');
     expect(await runWords(context, small, ['hel'])).toBe(4);
-    await expect(runWords(context, small, ['resource'])).rejects.toThrow('there is no command "resource"');
+    await expect(runWords(context, small, ['resource'])).rejects.toThrow('unknown command "resource"');
     expect(helpText(small.root, ['hello'])).toContain('hello: greet');
   });
 

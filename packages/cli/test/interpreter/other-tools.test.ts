@@ -49,7 +49,7 @@ describe('a line for another tool', () => {
   test.each(['pcs resource create x Dummy clone', 'pcs node standby --all', 'pcs cluster auth n1 n2'])(
     'that one line cannot say is not guessed at: %s',
     (line) => {
-      expect(translateOtherTool(wordsOf(line))?.hint).toBe('  help lists what there is here');
+      expect(translateOtherTool(wordsOf(line))?.hint).toBe('  run help to list the available commands');
     },
   );
 
@@ -59,6 +59,8 @@ describe('a line for another tool', () => {
   });
 
   test('is refused where commands are looked up', () => {
-    expect(() => find(topOf(root), ['pcs', 'status'])).toThrow('pcs is another tool; nothing was done');
+    expect(() => find(topOf(root), ['pcs', 'status'])).toThrow(
+      'pcs commands are not supported in this shell; nothing was done',
+    );
   });
 });

@@ -28,12 +28,12 @@ test('a paste that fails takes back all that it edited, from its first line on',
   const { context, shell, said } = openShell();
   const text = 'crm configure primitive a Dummy\ncrm configure primitive b Dummy\nnonsense';
   expect(await runPaste(context, shell, text, () => '')).not.toBe(0);
-  expect(said.at(-1)).toBe('the paste ends at line 3, which failed: what lines 1-2 edited is taken back\n');
+  expect(said.at(-1)).toBe('the paste was aborted at line 3: the edits of lines 1-2 were rolled back\n');
   expect(context.session?.session.isChanged ?? false).toBe(false);
 });
 
 test('a paste of nothing but commands behind a # is told to have done nothing', async () => {
   const { context, shell, said } = openShell();
   expect(await runPaste(context, shell, '# crm configure primitive a Dummy\n# crm status', () => '')).toBe(0);
-  expect(said).toEqual(['what begins with # is a comment, so nothing was done; leave out the # to run it\n']);
+  expect(said).toEqual(['lines starting with # are comments, so nothing was done; remove the # to run the command\n']);
 });

@@ -63,6 +63,6 @@ describe('the status of messaging', () => {
 
   test('says when the view is not active, and when nobody is heard', () => {
     expect(renderNetwork({ ...facts, active: false })).toContain('NOT ACTIVE');
-    expect(renderNetwork({ node: 1, names: { 1: 'n1' } })).toContain('no other node is heard');
+    expect(renderNetwork({ node: 1, names: { 1: 'n1' } })).toContain('no other node is reachable');
   });
 });

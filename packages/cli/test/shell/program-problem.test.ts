@@ -20,7 +20,7 @@ test('an alert whose program cannot be run is told of', () => {
     alert name tell-me`);
   const found = lintAlerts(configuration, programProblem);
   expect(found.map(({ level, text }) => `${level}: ${text.replaceAll(folder, '')}`)).toEqual([
-    'warning: alert private: /private may not be run by the cluster’s user on this machine, so that this node tells nobody',
+    'warning: alert private: /private is not executable by the cluster user on this machine, so that this node tells nobody',
     'warning: alert gone: /gone is not there on this machine, so that this node tells nobody',
     'warning: alert folder:  is no program on this machine, so that this node tells nobody',
     'error: alert part: bin/alert is not a whole path, so that nobody is told of anything',

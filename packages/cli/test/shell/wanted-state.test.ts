@@ -167,14 +167,14 @@ describe.concurrent('a command that waits', () => {
   ])('%s: fails where the cluster is idle and it is not so', async (line, after, text) => {
     const { status, error } = await run(line, clusterOf({}, after));
     expect(status).toBe(1);
-    expect(error).toContain(`error: the cluster did not do what was asked: ${text}`);
+    expect(error).toContain(`error: the cluster did not reach the requested state: ${text}`);
   });
 
   test('that runs out of time has another exit status, and says what is not so yet', async () => {
     const { status, error } = await run('--wait=1 resource stop a', clusterOf({}, { isBusy: true }));
     expect(status).toBe(6);
     expect(error).toContain(
-      'the cluster is not idle after 1 s; systole status shows what it is doing: a is Started on n1',
+      'timed out after 1 s waiting for the cluster to become idle; see systole status: a is Started on n1',
     );
   });
 
@@ -185,7 +185,7 @@ describe.concurrent('a command that waits', () => {
       details: {
         unmet: ['b is Started on n1', 'c is Started on n1'],
         troubles: [{ level: 'error', text: expect.stringContaining('c is blocked') }],
-        remarks: ['g was not restarted; the stop is taken back'],
+        remarks: ['g was not restarted; restoring the previous target role'],
       },
     });
   });
@@ -231,7 +231,7 @@ describe('a command that does not wait', () => {
   test('fails where nothing can come of it, since the resource is blocked', async () => {
     const { status, error } = await run('resource stop c', clusterOf({ resources: blocked }));
     expect(status).toBe(1);
-    expect(error).toContain('it is noted, but nothing can come of it now: c is blocked');
+    expect(error).toContain('the change was saved but cannot take effect yet: c is blocked');
   });
 
   test('says what the cluster was told to leave alone', async () => {

@@ -1,4 +1,7 @@
-/** `systole ra test AGENT`: puts an agent on this machine through its contract. It starts and stops what the agent runs. */
+/**
+ * `systole ra test AGENT`: runs the OCF compliance checks against a local agent. This starts and stops the agent's
+ * service.
+ */
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
@@ -9,13 +12,16 @@ import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { agentPlaces, findAgent } from '../../shell/installed-agents.ts';
 
-/** One action takes this long at most. */
+/** Timeout for each agent action. */
 const ACTION_MS = 120_000;
 const OUTPUT_LENGTH_MAX = 1024 * 1024;
 
-const marks = { kept: 'ok', broken: 'BROKEN', warning: 'warning' } as const;
+const marks = { kept: 'ok', broken: 'FAILED', warning: 'warning' } as const;
 
-/** `NAME=VALUE` are parameters; `promotable=true` also promotes and demotes. Exit status 1 if the contract is broken. */
+/**
+ * Passes `NAME=VALUE` arguments as parameters; `promotable=true` also tests promote and demote. Exits with 1 if a check
+ * fails.
+ */
 export async function test(context: Context, args: readonly string[]): Promise<number> {
   const [name = '', ...pairs] = args;
   const given = pairs.map((pair): readonly [string, string] => {
@@ -25,9 +31,12 @@ export async function test(context: Context, args: readonly string[]): Promise<n
   });
   const { agent, located } = findAgent(name);
   if (agent.class === 'stonith') {
-    throw new SystoleError('refused', 'a fence agent is tried with its device: systole fencing test DEVICE');
+    throw new SystoleError(
+      'refused',
+      'fence agents are tested through a configured device: systole stonith test DEVICE',
+    );
   }
-  // As the daemon takes it; a trial that is not to meet what an earlier one left running gives a folder of its own.
+  // Honour HA_RSCTMP as the daemon does, so that a test can use its own state directory, isolated from earlier runs.
   const { HA_RSCTMP: agentState } = process.env;
   const places = { ...agentPlaces(), ...(agentState === undefined ? {} : { agentState }) };
   const findings: Finding[] = [];
@@ -49,15 +58,18 @@ export async function test(context: Context, args: readonly string[]): Promise<n
     [marks[verdict], check, durationMs === undefined ? '' : `${durationMs} ms`, text],
     ...(advice === undefined ? [] : [['', '', '', `→ ${advice}`]]),
   ]);
-  const verdict = broken === 0 ? 'keeps its contract' : `breaks its contract in ${broken} of ${findings.length} checks`;
+  const verdict = broken === 0 ? 'passed all checks' : `failed ${broken} of ${findings.length} checks`;
   context.answer(findings, () => `${table(rows)}\n\n${formatAgentName(agent)} (${located.path}) ${verdict}.`);
   return broken === 0 ? 0 : 1;
 }
 
-/** Output that is still open so long after the agent's exit belongs to something that it left running. */
+/** If the agent's pipes are still open this long after it exits, a process that it left behind is holding them. */
 const PIPES_MS = 500;
 
-/** Over when the agent has exited: what it leaves running may keep its pipes open. */
+/**
+ * Runs an agent action. Resolves on exit instead of waiting for the pipes to close, because a child process may keep
+ * them open.
+ */
 function run(command: AgentCommand, timeoutMs: number): Promise<Run> {
   const [program = '', ...rest] = command.argv;
   const begin = performance.now();
@@ -91,7 +103,7 @@ function run(command: AgentCommand, timeoutMs: number): Promise<Run> {
           ? { type: 'exited', code: code ?? 0 }
           : { type: 'signalled', signal };
       const patience = setTimeout(() => finish(outcome, durationMs, true), PIPES_MS);
-      // All of its output has been read.
+      // `close` fires once all output has been read.
       child.once('close', () => {
         clearTimeout(patience);
         finish(outcome, durationMs);

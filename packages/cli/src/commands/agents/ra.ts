@@ -1,4 +1,4 @@
-/** `systole ra`: agents on this machine, their descriptions, and running one action by hand. */
+/** `systole ra`: lists and describes the agents installed on this machine, and runs single actions manually. */
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { exitCodeWord, SystoleError } from '@systole/kernel';
@@ -18,10 +18,10 @@ import {
   noAgent,
 } from '../../shell/installed-agents.ts';
 
-/** One action by hand takes so long at most. */
+/** Timeout for a manually run action. */
 const ACTION_MS = 120_000;
 
-// --- what there is ---------------------------------------------------------------------------------------------
+// --- listing and describing ------------------------------------------------------------------------------------
 
 export function classes(context: Context): void {
   const agents = installedAgents();
@@ -35,7 +35,7 @@ export function classes(context: Context): void {
     table(
       rows.map((row) => [
         row.class,
-        row.class === 'service' ? 'lsb or systemd, whichever is there' : `${row.agents} agents`,
+        row.class === 'service' ? 'lsb or systemd, whichever is installed' : `${row.agents} agents`,
         row.providers.join(', '),
       ]),
     ),
@@ -90,12 +90,12 @@ function infoText(agent: AgentName, description: AgentDescription): string {
     intervalMs === undefined || intervalMs === 0 ? '' : `interval ${intervalMs / 1000}s`,
     role ?? '',
   ]);
-  return `${formatAgentName(agent)}: ${clean(description.shortDescription)}\n\n${description.longDescription.trim()}\n\n${lines.length === 0 ? 'It takes no parameters.' : `Parameters (* required):\n${lines.join('\n')}`}\n\nActions, with the times the agent advises:\n${table(actions, '  ')}`;
+  return `${formatAgentName(agent)}: ${clean(description.shortDescription)}\n\n${description.longDescription.trim()}\n\n${lines.length === 0 ? 'This agent has no parameters.' : `Parameters (* required):\n${lines.join('\n')}`}\n\nActions (recommended timeouts and intervals):\n${table(actions, '  ')}`;
 }
 
 const clean = (text: string): string => text.replace(/\s+/g, ' ').trim();
 
-// --- running by hand -------------------------------------------------------------------------------------------
+// --- running actions manually ----------------------------------------------------------------------------------
 
 function runAction(
   agent: AgentName,
@@ -170,7 +170,10 @@ export async function validateResource(context: Context, args: readonly string[]
   return tell(context, 'validate-all', runAction(agent, 'validate-all', args[0] ?? '', parameters));
 }
 
-/** Only for what the cluster leaves alone: else it would work against it. */
+/**
+ * Runs an agent action manually. Actions that change state require an unmanaged resource, or the cluster would undo
+ * them.
+ */
 export async function action(context: Context, args: readonly string[]): Promise<number> {
   const [id = '', operation = ''] = args;
   const { agent, parameters, isManaged } = await primitiveOf(context, id);
@@ -178,7 +181,7 @@ export async function action(context: Context, args: readonly string[]): Promise
   if (isManaged && !isHarmless && !context.options.isForced) {
     throw new SystoleError(
       'refused',
-      `${id} is managed by the cluster, which would work against you; first: systole resource unmanage ${id}`,
+      `${id} is managed by the cluster, which would undo this action; first run: systole resource unmanage ${id}`,
     );
   }
   return tell(context, operation, runAction(agent, operation, id, parameters));

@@ -1,4 +1,4 @@
-/** `alert test`: whether those who are to be told can be told, from the node that is asked. */
+/** `systole alert test`: sends a test notification from this node and reports the result for each recipient. */
 import type { Context } from '../../shell/context.ts';
 import { exitStatus } from '../../shell/failure.ts';
 import { table } from '../../render/table.ts';
@@ -7,12 +7,12 @@ export async function testAlerts(context: Context, [alert]: readonly string[]): 
   const rows = await context.client.testAlerts(alert);
   context.answer(rows, () =>
     rows.length === 0
-      ? 'there is no alert that could tell anybody; for example: systole configure alert ops systole:mail to ops@example.com'
+      ? 'no alerts are configured; to add one: systole configure alert ops systole:mail to ops@example.com'
       : table(
           rows.map(({ alert: id, recipient, isOk, durationMs, problem }) => [
             id,
             recipient,
-            isOk ? `told in ${(durationMs / 1000).toFixed(1)} s` : `NOT TOLD: ${problem ?? ''}`,
+            isOk ? `delivered in ${(durationMs / 1000).toFixed(1)} s` : `delivery failed: ${problem ?? ''}`,
           ]),
         ),
   );

@@ -1,4 +1,7 @@
-/** Has the daemon check a settings file before it is installed, so that the shell never writes one that the daemon refuses. */
+/**
+ * Validates a configuration file with `systoled --check` before it is installed, so that the shell never writes one
+ * that the daemon rejects.
+ */
 import { spawnSync } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -9,19 +12,20 @@ import type { Context } from '../../shell/context.ts';
 const checkTimeoutMs = 60_000;
 
 /**
- * @param previous The content that is replaced. If the daemon refuses that too, the change may be one step of a repair.
- * @throws SystoleError with the daemon's reasons, if it would refuse `content` as the file `path`.
+ * @param previous The content being replaced. If that is invalid too, the change may be one step of a repair and only
+ * causes a warning.
+ * @throws SystoleError with the daemon's errors if it would reject `content` at `path`.
  */
 export function checkNodeFile(context: Context, path: string, content: string, previous?: string): void {
   const reasons = refusal(context, path, content);
   if (reasons === undefined) return;
   if (previous === undefined || refusal(context, path, previous) === undefined)
-    throw new SystoleError('invalid', `${path} was not written, because the daemon would refuse it:\n${reasons}`);
-  context.remark(`warning: the daemon still refuses ${path}:\n${reasons}`);
+    throw new SystoleError('invalid', `${path} was not written, because the daemon would reject it:\n${reasons}`);
+  context.remark(`warning: the daemon still rejects ${path}:\n${reasons}`);
 }
 
 function refusal(context: Context, path: string, content: string): string | undefined {
-  // In the same directory, because relative paths start there.
+  // Use the same directory, because relative paths in the file are resolved from there.
   const draft = `${path}.check`;
   writeFileSync(draft, content, { mode: 0o600 });
   try {

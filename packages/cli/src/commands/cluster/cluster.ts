@@ -1,4 +1,4 @@
-/** `systole cluster`: the daemon on this machine, started, stopped and waited for; the state of the cluster around it. */
+/** `systole cluster`: starts, stops and waits for the local daemon, and reports cluster status and health. */
 import { spawnSync } from 'node:child_process';
 import type { StatusReport } from '@systole/api';
 import { SystoleError, parseDuration } from '@systole/kernel';
@@ -14,7 +14,7 @@ export async function service(context: Context, action: 'start' | 'restart' | 'e
   const { status: code, stderr, error } = spawnSync('systemctl', [action, 'systoled.service'], { encoding: 'utf8' });
   if (error !== undefined) {
     const file = context.options.config ?? DEFAULT_CONFIG;
-    throw new SystoleError('failed', `there is no systemd here; run the daemon yourself: systoled --config ${file}`, {
+    throw new SystoleError('failed', `systemd is not available; start the daemon manually: systoled --config ${file}`, {
       cause: error,
     });
   }
@@ -32,7 +32,7 @@ export async function stop(context: Context): Promise<void> {
   if (
     context.terminal.isInteractive &&
     here.length > 0 &&
-    !(await context.confirm(`${here.join(', ')} will move away or stop. Stop the daemon on ${report.node}?`))
+    !(await context.confirm(`${here.join(', ')} will be moved or stopped. Stop the daemon on ${report.node}?`))
   )
     return;
   await context.client.shutDown();
@@ -44,7 +44,7 @@ export async function stop(context: Context): Promise<void> {
   );
 }
 
-/** Until no daemon answers any more. @throws SystoleError `timedOut` with what it still waits for. */
+/** Waits until the daemon has exited. @throws SystoleError `timedOut`, listing the resources that are still running. */
 async function untilGone(context: Context, node: string, timeoutMs: number): Promise<void> {
   const end = performance.now() + timeoutMs;
   const { setTimeout: sleep } = await import('node:timers/promises');
@@ -59,7 +59,10 @@ async function untilGone(context: Context, node: string, timeoutMs: number): Pro
     if (performance.now() > end) {
       const running = emptied([node]).unmet(report);
       const why = running.length === 0 ? '' : `: ${running.join('; ')}`;
-      throw new SystoleError('timedOut', `${node} has not left after ${Math.round(timeoutMs / 1000)} s${why}`);
+      throw new SystoleError(
+        'timedOut',
+        `timed out after ${Math.round(timeoutMs / 1000)} s waiting for ${node} to leave the cluster${why}`,
+      );
     }
     await sleep(200);
   }
@@ -79,7 +82,7 @@ export async function waitForStartup(context: Context, args: readonly string[]):
       if (!(error instanceof SystoleError) || error.code !== 'unavailable') throw error;
     }
     if (performance.now() > end)
-      throw new SystoleError('timedOut', `the daemon here has no quorate cluster within ${text}`);
+      throw new SystoleError('timedOut', `timed out after ${text} waiting for quorum and a DC`);
     await sleep(200);
   }
 }
@@ -90,11 +93,11 @@ export async function status(context: Context): Promise<void> {
   context.answer(
     { ...report, messaging },
     `daemon on ${report.node}: ${report.transition.controller}\ncluster ${report.cluster}, ${report.quorate ? 'with' : 'WITHOUT'} quorum (${report.quorum.reason})\n` +
-      `${report.dc === undefined ? 'no DC' : `led by ${report.dc}`}\nmembers: ${members.join(', ')}\nconfiguration ${report.cibVersion}`,
+      `${report.dc === undefined ? 'no DC' : `DC: ${report.dc}`}\nmembers: ${members.join(', ')}\nconfiguration ${report.cibVersion}`,
   );
 }
 
-/** Checks for what usually goes wrong; what cannot be known from here is left out. */
+/** Checks the cluster status, the configuration and this machine. Other machines are not inspected. */
 export async function health(context: Context): Promise<number> {
   const report = await context.client.status();
   const found = troublesIn(report);
@@ -109,6 +112,6 @@ export async function health(context: Context): Promise<number> {
     ...findings.map(findingInWords),
     ...machine.map((text) => `this machine: ${text}`),
   ];
-  context.answer({ troubles: found, findings, machine }, lines.length === 0 ? 'nothing is wrong' : lines.join('\n'));
+  context.answer({ troubles: found, findings, machine }, lines.length === 0 ? 'Cluster is healthy' : lines.join('\n'));
   return [...found, ...findings].some(({ level }) => level === 'error') ? exitStatus.failed : exitStatus.done;
 }

@@ -1,4 +1,4 @@
-/** `console enable`, `disable`, `link` and `end`: this node's port for browsers, and how one gets in and out. */
+/** `systole console`: enables and disables the web console on this node, and creates and revokes sign-ins. */
 import type { ConsoleAccess, ConsoleCeiling } from '@systole/api';
 import { parseDuration, SystoleError } from '@systole/kernel';
 import { readCommandOptions } from '../../shell/command-options.ts';
@@ -10,17 +10,22 @@ const ceilings: readonly string[] = ['look', 'operate', 'configure'] satisfies r
 export async function enableConsole(context: Context, args: readonly string[]): Promise<void> {
   const options = { listen: { type: 'string' }, may: { type: 'string' } } as const;
   const { listen, may } = readCommandOptions(args, { options }).values;
-  if (may !== undefined && !ceilings.includes(may)) throw new UsageError(`--may is ${ceilings.join(', ')}, not ${may}`);
+  if (may !== undefined && !ceilings.includes(may))
+    throw new UsageError(`--may must be one of ${ceilings.join(', ')}, not "${may}"`);
   await context.client.enableConsole({
     ...(listen === undefined ? {} : { listen }),
     ...(may === undefined ? {} : { may: may as ConsoleCeiling }),
   });
-  await link(context, [], '\n\nDo the same on the other nodes: then the page leads on to them when this one dies.');
+  await link(
+    context,
+    [],
+    '\n\nEnable the console on the other nodes too, so that the page can link to them if this node fails.',
+  );
 }
 
 export async function disableConsole(context: Context): Promise<void> {
   await context.client.disableConsole();
-  context.answer({}, 'browsers cannot ask this node any more');
+  context.answer({}, 'the web console is disabled on this node');
 }
 
 export async function link(context: Context, args: readonly string[], advice = ''): Promise<void> {
@@ -32,7 +37,10 @@ export async function link(context: Context, args: readonly string[], advice = '
     ...(look === true ? { look } : {}),
     ...(limit === undefined ? {} : { forMs: limit.value }),
   });
-  context.answer(made, () => `${made.url}\n\nsigns you in, once, within ten minutes.${about(made)}${advice}`);
+  context.answer(
+    made,
+    () => `${made.url}\n\nThis sign-in link is single-use and expires in ten minutes.${about(made)}${advice}`,
+  );
   if (!made.isUp && !context.isJson) throw new SystoleError('failed', notUp(made));
 }
 
@@ -41,22 +49,24 @@ export async function endPasses(context: Context, args: readonly string[]): Prom
   const { values, positionals } = readCommandOptions(args, { options, allowPositionals: true });
   const [user] = positionals;
   if (user === '' || positionals.length > (values.all === true ? 0 : 1))
-    throw new UsageError('name one user, or say --all');
+    throw new UsageError('specify one user, or --all');
   const ended = await context.client.endPasses(
     values.all === true ? { all: true } : user === undefined ? {} : { user },
   );
   const later =
     ended.unreached.length === 0
       ? ''
-      : `\nnot yet on ${ended.unreached.join(', ')}: a node that is away learns it when it joins, one of an earlier release when it is upgraded`;
-  context.answer(ended, `${ended.user ?? 'everybody'} is signed out of the console${later}`);
+      : `\nnot yet applied on ${ended.unreached.join(', ')}: offline nodes apply it when they rejoin, and nodes on an older release when they are upgraded`;
+  context.answer(ended, `signed ${ended.user ?? 'all users'} out of the console${later}`);
 }
 
-/** A browser warns of a certificate that nobody has told it of: then its digest says whether it is the right one. */
+/** Browsers warn about a certificate from an unknown authority. The fingerprint lets the user verify it. */
 const about = ({ print, node }: ConsoleAccess): string =>
-  print === undefined ? '' : ` The browser will warn of the certificate of ${node}; its SHA-256 is\n${print}`;
+  print === undefined
+    ? ''
+    : ` Your browser will show a certificate warning. The SHA-256 fingerprint of the certificate of ${node} is:\n${print}`;
 
 const notUp = ({ start, url }: ConsoleAccess): string =>
   start === undefined
-    ? `nothing answers at ${url}; systemctl status systole-console says why`
-    : `nothing answers there before systole-console runs: ${start}`;
+    ? `no response from ${url}; check systemctl status systole-console`
+    : `systole-console is not running; start it with: ${start}`;

@@ -1,4 +1,4 @@
-/** `systole stonith`: fencing devices, what they can fence, whether they work, and in which order they are used. */
+/** `systole stonith`: lists and tests fence devices, and shows fencing levels and history. */
 import { SystoleError } from '@systole/kernel';
 import { isDevice } from '@systole/diagnostics/lint/finding';
 import { fromConfiguration } from '@systole/language/items';
@@ -13,13 +13,13 @@ export async function showFencing(context: Context): Promise<void> {
   context.answer(
     rows,
     rows.length === 0
-      ? 'nothing was fenced that this cluster remembers'
+      ? 'the fencing history is empty'
       : table(
           rows.map((row) => [
             formatTime(row.startedAt),
             row.action,
             row.target,
-            row.outcome === 'refused' ? 'not done' : row.state, // called off, or the same as another
+            row.outcome === 'refused' ? 'skipped' : row.state, // cancelled, or a duplicate of another request
             row.devices.join(', '),
             row.endedAt === undefined ? '' : formatSpan(row.endedAt - row.startedAt),
             [row.cause, row.reason, ...(row.setbacks ?? []).map((setback) => `failed attempt: ${setback}`)]
@@ -40,7 +40,7 @@ export async function fencingDevices(context: Context, args: readonly string[]):
   if (devices.length === 0)
     throw new SystoleError(
       'notFound',
-      `no device can fence ${target}: it would stay unclean, and its resources would not be recovered`,
+      `no device can fence ${target}: if it fails, it stays unclean and its resources are not recovered`,
     );
   context.answer(devices, devices.join('\n'));
 }
@@ -48,15 +48,15 @@ export async function fencingDevices(context: Context, args: readonly string[]):
 export async function testDevice(context: Context, args: readonly string[]): Promise<number> {
   const [device = '', action = 'monitor', target] = args;
   if (action !== 'monitor' && action !== 'list' && action !== 'status')
-    throw new UsageError(`a device is asked to monitor, list or status, not "${action}"`);
+    throw new UsageError(`expected monitor, list or status, found "${action}"`);
   const answer = await context.client.device({ device, action, ...(target === undefined ? {} : { target }) });
   const targets = answer.targets === undefined ? '' : `\ncan fence: ${answer.targets.join(', ')}`;
   const why = answer.reason === '' ? '' : `: ${answer.reason}`;
-  context.answer(answer, `${device} ${answer.isOk ? 'works' : 'DOES NOT WORK'}${why}${targets}`);
+  context.answer(answer, `${device} ${answer.isOk ? 'works' : 'FAILED'}${why}${targets}`);
   return answer.isOk ? 0 : 1;
 }
 
-/** Which nodes each device can fence, as the node that answers knows it. */
+/** Maps each node to the devices that can fence it, according to the local daemon. */
 async function devicesByNode(context: Context): Promise<ReadonlyMap<string, readonly string[]>> {
   const { nodes } = await context.client.status();
   const rows = await Promise.all(
@@ -65,7 +65,7 @@ async function devicesByNode(context: Context): Promise<ReadonlyMap<string, read
   return new Map(rows);
 }
 
-/** All devices: their agents, where they are started, whom they can fence. */
+/** Lists all fence devices with their agent, the nodes they run on and the nodes they can fence. */
 export async function listDevices(context: Context): Promise<void> {
   const [{ configuration }, report, byNode] = await Promise.all([
     context.client.cib(),
@@ -83,19 +83,19 @@ export async function listDevices(context: Context): Promise<void> {
     }));
   context.answer(devices, () =>
     devices.length === 0
-      ? 'there is no fencing device: a node that is lost would not be recovered from\nsystole ra list stonith shows the agents; then: systole configure primitive ID stonith:AGENT params …'
+      ? 'no fence devices are configured, so the cluster cannot recover from a node failure\nList the agents with: systole ra list stonith\nThen add a device with: systole configure primitive ID stonith:AGENT params …'
       : table(
           devices.map(({ device, agent, nodes, fences }) => [
             device,
             agent,
             nodes.length === 0 ? 'not started' : `started on ${nodes.join(', ')}`,
-            fences.length === 0 ? 'can fence NO node' : `fences ${fences.join(', ')}`,
+            fences.length === 0 ? 'CANNOT fence any node' : `fences ${fences.join(', ')}`,
           ]),
         ),
   );
 }
 
-/** The order in which devices are tried; without levels every device that can is used, one after the other. */
+/** Shows the fencing topology. Without levels, all capable devices are tried in turn. */
 export async function showLevels(context: Context): Promise<void> {
   const { configuration } = await context.client.cib();
   const items = fromConfiguration(configuration);
@@ -103,14 +103,16 @@ export async function showLevels(context: Context): Promise<void> {
   context.answer(
     configuration.fencingLevels,
     levels.length === 0
-      ? 'there are no levels: devices that can fence a node are tried one after the other'
+      ? 'no fencing levels are configured: all devices that can fence a node are tried in turn'
       : printItems(levels, items),
   );
 }
 
 type DeviceAnswer = Awaited<ReturnType<Context['client']['device']>>;
 
-/** Asks every device whether it works, and whether every node can be fenced. @returns 1 if not. */
+/**
+ * Runs the monitor action of every device, and checks that every node has a device. @returns 1 if either check fails.
+ */
 export async function verifyDevices(context: Context): Promise<number> {
   const [{ configuration }, byNode] = await Promise.all([context.client.cib(), devicesByNode(context)]);
   const items = fromConfiguration(configuration);
@@ -119,7 +121,7 @@ export async function verifyDevices(context: Context): Promise<number> {
   );
   const answers: (DeviceAnswer & { readonly device: string })[] = [];
   for (const device of devices) {
-    context.terminal.progress(`asking ${device}`);
+    context.terminal.progress(`checking ${device}`);
     answers.push({ device, ...(await context.client.device({ device, action: 'monitor' })) });
   }
   context.terminal.progress();
@@ -127,8 +129,7 @@ export async function verifyDevices(context: Context): Promise<number> {
   context.answer({ devices: answers, withoutDevice: open }, () =>
     [
       ...answers.map(
-        ({ device, isOk, reason }) =>
-          `${device} ${isOk ? 'works' : 'DOES NOT WORK'}${reason === '' ? '' : `: ${reason}`}`,
+        ({ device, isOk, reason }) => `${device} ${isOk ? 'works' : 'FAILED'}${reason === '' ? '' : `: ${reason}`}`,
       ),
       ...open.map((node) => `error: no device can fence ${node}: its resources would not be recovered`),
       ...(open.length === 0 ? ['every node can be fenced'] : []),

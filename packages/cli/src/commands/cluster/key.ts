@@ -1,4 +1,4 @@
-/** `systole key rotate` and `status`: the cluster key is changed while the cluster runs. */
+/** `systole key rotate` and `key status`: online rotation of the cluster key. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import type { KeyReport } from '@systole/api';
@@ -7,15 +7,15 @@ import { table } from '../../render/table.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 
-/** Between two looks at how far the members are. */
+/** Interval between polls of the rotation's progress. */
 const LOOK_MS = 100;
-/** Members that are all here need well under a second; after so long something holds it up, and it is said what. */
+/** How long to wait before reporting what blocks the rotation. With all members online it takes well under a second. */
 const PATIENCE_MS = 10_000;
 
 export async function rotateKey(context: Context, args: readonly string[]): Promise<void> {
   const without = readWithout(args);
   const { to } = await context.client.rotateKey(without);
-  context.remark(`key ${to} is on its way: it is accepted everywhere first, then used, then the old one is forgotten`);
+  context.remark(`rotating to key ${to}: all members accept it, switch to it, and then discard the old key`);
   const end = performance.now() + PATIENCE_MS;
   let report = await context.client.keys();
   while (report.rotation?.to === to && performance.now() < end) {
@@ -25,16 +25,16 @@ export async function rotateKey(context: Context, args: readonly string[]): Prom
   if (report.rotation?.to === to) {
     context.answer(
       report,
-      () => `the change of the key is not done yet: ${report.waiting ?? ''}\nIt goes on by itself.`,
+      () => `key rotation is still in progress: ${report.waiting ?? ''}\nIt will continue in the background.`,
     );
     return;
   }
   if (report.primary !== to) {
-    throw new SystoleError('failed', 'the key was not changed: the membership changed meanwhile; try again');
+    throw new SystoleError('failed', 'key rotation was aborted because the membership changed; try again');
   }
   const left =
     without.length === 0 ? '' : `\nCopy the key file to ${without.join(', ')} before starting systoled there.`;
-  context.answer(report, () => `the cluster key is key ${to} now, on all members${left}`);
+  context.answer(report, () => `all members now use key ${to}${left}`);
 }
 
 function readWithout(args: readonly string[]): readonly string[] {
@@ -52,32 +52,32 @@ export async function keyStatus(context: Context): Promise<void> {
 }
 
 const stageWords = {
-  before: 'has not got the new key',
+  before: 'has not received the new key',
   added: 'accepts the new key',
   primary: 'uses the new key, accepts the old one',
-  done: 'has the new key alone',
+  done: 'has only the new key',
 } as const;
 
 export function renderKeys({ keys, primary, rotation, members, waiting }: KeyReport): string {
   const rows = keys.map(({ id, print }) => [
     `key ${id}`,
     print,
-    id === primary ? 'seals' : rotation === undefined ? 'accepted' : id === rotation.to ? 'new' : 'old, accepted',
+    id === primary ? 'active' : rotation === undefined ? 'accepted' : id === rotation.to ? 'new' : 'old, accepted',
   ]);
   if (rotation === undefined) return table(rows);
-  const left = rotation.without.length === 0 ? [] : [`left out: ${rotation.without.join(', ')}`];
+  const left = rotation.without.length === 0 ? [] : [`excluded: ${rotation.without.join(', ')}`];
   const stages = members.map(({ node, stage }) => [node, stageWords[stage]]);
-  return [table(rows), `changing to key ${rotation.to}: ${waiting ?? ''}`, ...left, table(stages, '  ')]
+  return [table(rows), `rotating to key ${rotation.to}: ${waiting ?? ''}`, ...left, table(stages, '  ')]
     .filter((line) => line !== '')
     .join('\n');
 }
 
-/** The line of a key file that a new node starts with. @throws SystoleError while the key is being changed. */
+/** Returns the line of a key file that goes into a join token. @throws SystoleError during a key rotation. */
 export function tokenKey(content: string): string {
   if (content.includes('#systole rotation'))
     throw new SystoleError(
       'refused',
-      'the cluster key is being changed; ask again when systole key status shows one key',
+      'a key rotation is in progress; try again when systole key status shows only one key',
     );
   const [first = ''] = content.split('\n').flatMap((line) => {
     const key = line.replace(/#.*/, '').trim();
@@ -86,5 +86,5 @@ export function tokenKey(content: string): string {
   return first;
 }
 
-/** A key as it stands in a key file and in a join token: 64 digits, with its id before them or not. */
+/** Whether the text has the key format of key files and join tokens: 64 hex digits, optionally prefixed with `ID:`. */
 export const isKeyLine = (text: string): boolean => /^(?:\d{1,5}:)?[0-9a-f]{64}$/.test(text);

@@ -1,4 +1,4 @@
-/** `systole maintenance on|off`: of the whole cluster. */
+/** `systole maintenance on|off`: cluster-wide maintenance mode. */
 import { setMaintenance } from '@systole/language/edits/edits';
 import { changeConfiguration } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';

@@ -1,4 +1,7 @@
-/** `metrics enable` and `disable`: this node's port for monitoring, with all that Prometheus has to be told. */
+/**
+ * `systole metrics`: enables and disables this node's metrics endpoint, and prints the matching Prometheus
+ * configuration.
+ */
 import type { MetricsAccess, MetricsRequest, OpenToAll } from '@systole/api';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
@@ -13,7 +16,7 @@ export async function enableMetrics(context: Context, args: readonly string[]): 
 
 export async function disableMetrics(context: Context): Promise<void> {
   await context.client.disableMetrics();
-  context.answer({}, 'monitoring cannot ask this node any more');
+  context.answer({}, 'the metrics endpoint is disabled on this node');
 }
 
 function readRequest(args: readonly string[]): MetricsRequest {
@@ -24,31 +27,31 @@ function readRequest(args: readonly string[]): MetricsRequest {
 
 const canBeOpen: readonly string[] = ['here', 'health'] satisfies readonly OpenToAll[];
 
-/** An empty word closes what was open. */
+/** Parses `--open`. An empty value makes all endpoints require the token again. */
 function readOpen(written: string): readonly OpenToAll[] {
   const words = written.split(',').filter((word) => word !== '');
   const unknown = words.find((word) => !canBeOpen.includes(word));
-  if (unknown !== undefined) throw new UsageError(`--open takes ${canBeOpen.join(' and ')}, not ${unknown}`);
+  if (unknown !== undefined) throw new UsageError(`--open accepts ${canBeOpen.join(' and ')}, not "${unknown}"`);
   return words as readonly OpenToAll[];
 }
 
-/** To be pasted as it is. */
+/** Setup instructions that can be pasted unchanged. */
 function instructions({ node, url, targets, token, authority, isUp, start }: MetricsAccess): string {
   const file = (name: string, text: string): string => `cat >${folder}/${name} <<'END'\n${text.trim()}\nEND`;
   const state = isUp
-    ? `${node} answers at ${url}: /metrics, /health, /here/RESOURCE`
-    : `${node} will answer at ${url} once systole-console runs: ${start ?? 'systemctl status systole-console says why it does not'}`;
+    ? `${node} serves /metrics, /health and /here/RESOURCE at ${url}`
+    : `${node} will serve metrics at ${url} once systole-console is running: ${start ?? 'check systemctl status systole-console'}`;
   const tls = authority === undefined ? '' : `    tls_config: { ca_file: ${folder}/systole.pem }\n`;
   return `${state}
-Do the same on the other nodes: what follows is the same for all.
+Run this command on the other nodes too. The configuration below is the same for all nodes.
 
-On the machine with Prometheus, as root:
+On the Prometheus server, run as root:
 
 ${[file('systole.token', token), ...(authority === undefined ? [] : [file('systole.pem', authority)])].join('\n')}
 
-and in ${folder}/prometheus.yml:
+Then add to ${folder}/prometheus.yml:
 
-rule_files: [systole-alerts.yaml]   # /usr/share/systole/monitoring/alerts.yaml of a node; grafana.json is beside it
+rule_files: [systole-alerts.yaml]   # copy /usr/share/systole/monitoring/alerts.yaml from a node; grafana.json is in the same directory
 scrape_configs:
   - job_name: systole
     scheme: https

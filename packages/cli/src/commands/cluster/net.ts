@@ -1,4 +1,4 @@
-/** `systole net`: members and links as messaging sees them, and changes of the network on all nodes while the cluster runs. */
+/** `systole net`: shows members and links, and changes the network settings of all nodes without downtime. */
 import { copyFileSync } from 'node:fs';
 import { SystoleError } from '@systole/kernel';
 import { table } from '../../render/table.ts';
@@ -20,21 +20,23 @@ export async function showLinks(context: Context, args: readonly string[]): Prom
   if (wanted !== undefined && shown.length === 0)
     throw new SystoleError(
       'notFound',
-      `there is no link ${wanted}; there are ${all.map(({ link }) => link).join(', ')}`,
+      `link ${wanted} does not exist; configured links: ${all.map(({ link }) => link).join(', ')}`,
     );
   context.answer(shown, () => renderLinks(shown));
 }
 
-/** What messaging did lately, as a file here; the daemon wrote it on this machine. */
+/**
+ * Makes the local daemon write its recent messaging activity to a file, and copies the file if a destination is given.
+ */
 export async function record(context: Context, args: readonly string[]): Promise<void> {
   const written = await context.client.recordMessaging();
   const [file = written] = args;
   try {
     if (file !== written) copyFileSync(written, file);
   } catch (error) {
-    throw new SystoleError('failed', `${written} cannot be copied: ${(error as Error).message}`, { cause: error });
+    throw new SystoleError('failed', `cannot copy ${written}: ${(error as Error).message}`, { cause: error });
   }
-  context.answer({ file }, `recorded in ${file}; systoled --replay ${file} tells what happened`);
+  context.answer({ file }, `saved to ${file}; inspect it with: systoled --replay ${file}`);
 }
 
 // --- changes ---------------------------------------------------------------------------------------------------
@@ -47,26 +49,29 @@ export async function addLink(context: Context, args: readonly string[]): Promis
   const { links } = await context.client.network();
   const used = new Set(links.map(({ id }) => id));
   const link = Array.from({ length: LINKS_MAX }, (_, id) => id).find((id) => !used.has(id));
-  if (link === undefined) throw new SystoleError('refused', `there are ${LINKS_MAX} links already`);
+  if (link === undefined) throw new SystoleError('refused', `cannot add a link: the maximum is ${LINKS_MAX}`);
   await context.client.changeNetwork({ type: 'setLink', link, isNew: true, addresses, options });
-  context.answer({ link }, `link ${link} is up to all members, and in the files of all nodes`);
+  context.answer({ link }, `link ${link} is up on all members and saved in their configuration files`);
 }
 
 export async function updateLink(context: Context, [word = '', ...args]: readonly string[]): Promise<void> {
   const link = readLink(word);
   const { addresses, options } = readPairs(args);
   await context.client.changeNetwork({ type: 'setLink', link, isNew: false, addresses, options });
-  context.answer({ link }, `link ${link} is changed, and up to all members`);
+  context.answer({ link }, `link ${link} was updated and is up on all members`);
 }
 
 export async function removeLink(context: Context, [word = '']: readonly string[]): Promise<void> {
   const link = readLink(word);
   const { links } = await context.client.network();
   if (!links.some(({ id }) => id === link)) {
-    throw new SystoleError('notFound', `there is no link ${link}; there are ${links.map(({ id }) => id).join(', ')}`);
+    throw new SystoleError(
+      'notFound',
+      `link ${link} does not exist; configured links: ${links.map(({ id }) => id).join(', ')}`,
+    );
   }
   await context.client.changeNetwork({ type: 'removeLink', link });
-  context.answer({ link }, `link ${link} is removed from all nodes`);
+  context.answer({ link }, `link ${link} was removed from all nodes`);
 }
 
 export async function getValue(context: Context, [name]: readonly string[]): Promise<void> {
@@ -81,18 +86,19 @@ export async function getValue(context: Context, [name]: readonly string[]): Pro
     return context.answer(values, () => table(Object.entries(values).map(([key, value]) => [key, String(value)])));
   const value = values[name];
   if (value === undefined)
-    throw new SystoleError('notFound', `there is no value ${name}; there are ${Object.keys(values).join(', ')}`);
+    throw new SystoleError('notFound', `unknown setting "${name}"; expected one of ${Object.keys(values).join(', ')}`);
   context.answer({ [name]: value }, String(value));
 }
 
 export async function setValue(context: Context, [name = '', value = '']: readonly string[]): Promise<void> {
   await context.client.changeNetwork({ type: 'setValue', name, value: typed(value) });
-  context.answer({ [name]: value }, `${name} is ${value} on all nodes`);
+  context.answer({ [name]: value }, `${name} is now ${value} on all nodes`);
 }
 
 function readLink(word: string): number {
   const link = Number(word);
-  if (!/^\d$/.test(word) || link >= LINKS_MAX) throw new UsageError(`"${word}" is no link; links have numbers from 0`);
+  if (!/^\d$/.test(word) || link >= LINKS_MAX)
+    throw new UsageError(`invalid link "${word}": links are numbered from 0`);
   return link;
 }
 
@@ -103,9 +109,9 @@ function readPairs(args: readonly string[]): {
   const addresses: Record<string, string> = {};
   const options: Record<string, string | number | boolean> = {};
   for (const arg of args) {
-    if (arg === 'options') continue; // as crmsh writes it
+    if (arg === 'options') continue; // crmsh syntax
     const at = arg.indexOf('=');
-    if (at <= 0) throw new UsageError(`"${arg}" is neither NODE=ADDRESS nor OPTION=VALUE`);
+    if (at <= 0) throw new UsageError(`expected NODE=ADDRESS or OPTION=VALUE, found "${arg}"`);
     const [name, value] = [arg.slice(0, at), arg.slice(at + 1)];
     if (linkOptions.has(name)) options[name] = typed(value);
     else addresses[name] = value;
@@ -113,7 +119,7 @@ function readPairs(args: readonly string[]): {
   return { addresses, options };
 }
 
-/** Numbers and truth values are written as such into the files. */
+/** Converts digits to a number, so that the value is not written to the configuration files as a string. */
 function typed(value: string): string | number {
   return /^\d+$/.test(value) ? Number(value) : value;
 }

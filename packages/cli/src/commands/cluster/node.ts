@@ -1,4 +1,4 @@
-/** `systole node`. */
+/** `systole node`: node status, standby, maintenance, fencing and removal. */
 import type { NodeRow } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/language/suggest';
@@ -31,7 +31,7 @@ export async function show(context: Context, args: readonly string[]): Promise<v
       described.map((node) => [
         node.name,
         stateOf(node),
-        node.isDc ? 'leads' : '',
+        node.isDc ? 'DC' : '',
         Object.entries(node.attributes)
           .map(([name, value]) => `${name}=${value}`)
           .join(' '),
@@ -52,7 +52,7 @@ const stateOf = (node: NodeRow): string =>
 const noNode = (name: string, names: readonly string[]): SystoleError =>
   new SystoleError('notFound', `there is no node "${name}"${didYouMean(name, names)}`);
 
-/** `reboot` as last word: until the node leaves the cluster, by an attribute that is forgotten then. */
+/** With a final `reboot` argument, sets a transient attribute, which is cleared when the node leaves the cluster. */
 export async function standby(context: Context, args: readonly string[]): Promise<void> {
   const last = args.at(-1);
   const given = last === 'reboot' || last === 'forever' ? args.slice(0, -1) : args;
@@ -63,7 +63,7 @@ export async function standby(context: Context, args: readonly string[]): Promis
   const nodes = await namedNodes(context, given);
   for (const node of nodes) {
     await context.client.setAttributes({ node, values: { standby: 'on' } });
-    context.remark(`${node} is in standby until it leaves the cluster, or until: systole node online ${node}`);
+    context.remark(`${node} is in standby until it leaves the cluster or you run: systole node online ${node}`);
   }
   await waitIfAsked(context, emptied(nodes));
 }
@@ -84,7 +84,7 @@ export const maintenance = (context: Context, args: readonly string[]): Promise<
 export const ready = (context: Context, args: readonly string[]): Promise<void> =>
   setAttribute(context, args, 'maintenance', undefined);
 
-/** Without a name: the node that answers. @throws SystoleError `notFound` */
+/** Validates node names; defaults to the local node. @throws SystoleError `notFound` */
 async function namedNodes(context: Context, args: readonly string[]): Promise<readonly string[]> {
   const status = await context.client.status();
   const nodes = args.length > 0 ? args : [status.node];
@@ -135,15 +135,17 @@ export async function fence(context: Context, args: readonly string[]): Promise<
   if (machine !== undefined)
     throw new SystoleError(
       'refused',
-      `${target} is a guest node, which no device fences: its machine is a resource; systole resource restart ${machine}`,
+      `${target} is a guest node and has no fence device; restart its resource instead: systole resource restart ${machine}`,
     );
   const running = resources.filter((resource) => resource.nodes.includes(target)).map((resource) => resource.id);
   const what =
-    running.length === 0 ? 'It runs nothing.' : `It runs ${running.join(', ')}, which start elsewhere afterwards.`;
+    running.length === 0
+      ? 'It is not running any resources.'
+      : `${running.join(', ')} will then be started on other nodes.`;
   if (context.terminal.isInteractive && !(await context.confirm(`Fence ${target} (${action})? ${what}`))) return;
   const done = await context.client.fence({ target, action: action as 'reboot' | 'off' | 'on' });
   await waitIfAsked(context);
-  context.answer(done, `${target} is fenced${done.reason === '' ? '' : `: ${done.reason}`}`);
+  context.answer(done, `${target} was fenced${done.reason === '' ? '' : `: ${done.reason}`}`);
 }
 
 export async function clearState(context: Context, args: readonly string[]): Promise<void> {
@@ -155,19 +157,19 @@ export async function clearState(context: Context, args: readonly string[]): Pro
       target,
       nodes.map((each) => each.name),
     );
-  if (node.state === 'online') throw new SystoleError('refused', `${target} is online: it cannot be declared down`);
-  const question = `If ${target} still runs something, that will run twice and may destroy data. Is it certainly off?`;
+  if (node.state === 'online') throw new SystoleError('refused', `cannot confirm that ${target} is down: it is online`);
+  const question = `If ${target} is still running resources, they will run twice and may corrupt data. Are you sure that it is powered off?`;
   if (!(await context.confirm(question))) return;
   await context.client.confirmDown(target);
   await waitIfAsked(context);
-  context.answer({ node: target, confirmed: true }, `${target} counts as down`);
+  context.answer({ node: target, confirmed: true }, `${target} is confirmed down`);
 }
 
 export async function readmit(context: Context, args: readonly string[]): Promise<void> {
   const [target] = await namedNodes(context, args);
   if (target === undefined) return;
   await context.client.readmit(target);
-  context.answer({ node: target, readmitted: true }, `${target} may come back at once`);
+  context.answer({ node: target, readmitted: true }, `${target} can now rejoin`);
 }
 
 export async function remove(context: Context, args: readonly string[]): Promise<void> {
@@ -177,12 +179,12 @@ export async function remove(context: Context, args: readonly string[]): Promise
   if (node?.state === 'online') {
     throw new SystoleError(
       'refused',
-      `${target} is a member of the cluster now; stop its daemon first (systole cluster stop, there)`,
+      `${target} is still a cluster member; first run systole cluster stop on that node`,
     );
   }
   if (node?.unclean === true)
-    throw new SystoleError('refused', `${target} is unclean: it must be fenced before it can be taken out`);
-  // The nodes' files expect it too; else it would be entered again, and its vote would go on counting.
+    throw new SystoleError('refused', `${target} is unclean and must be fenced before it can be removed`);
+  // Remove the node from the configuration files too. Otherwise it would be added back and its vote would still count.
   if (node !== undefined && !context.options.isDryRun)
     await context.client.changeNetwork({ type: 'removeNode', name: target });
   await changeConfiguration(context, `node delete ${target}`, (draft) => {
@@ -193,6 +195,6 @@ export async function remove(context: Context, args: readonly string[]): Promise
   const away = nodes.filter(({ name, state }) => name !== target && state === 'offline').map(({ name }) => name);
   if (away.length > 0)
     context.remark(
-      `${away.join(', ')} did not hear of it: should it come back, take ${target} out of \`nodes\` in its file first`,
+      `offline nodes did not receive this change (${away.join(', ')}): before starting them, remove ${target} from \`nodes\` in their configuration files`,
     );
 }

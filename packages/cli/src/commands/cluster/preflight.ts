@@ -1,15 +1,15 @@
 /**
- * What is missing on this machine for a cluster to work well: programs, names, the clock, the port, and whether the
- * cluster is heard. Sentences only; nothing here stops a cluster from being made.
+ * Preflight checks of this machine: required programs, name resolution, time synchronization, the UDP port and
+ * multicast. The checks only produce warnings and never prevent cluster setup.
  */
 import { spawnSync } from 'node:child_process';
 import { createSocket, type Socket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { existsSync } from 'node:fs';
 
-/** A running node sends a heartbeat every 50 ms; a second is twenty chances. */
+/** How long to listen for the cluster. Running nodes send a heartbeat every 50 ms, so this covers twenty of them. */
 const LISTEN_MS = 1000;
-/** A resolver that says nothing by then is as good as none. */
+/** Timeout for name lookups and external commands. */
 const RESOLVE_MS = 2000;
 
 const has = (program: string): boolean =>
@@ -18,20 +18,20 @@ const has = (program: string): boolean =>
 const says = (program: string, ...args: readonly string[]): string =>
   spawnSync(program, args, { encoding: 'utf8', timeout: RESOLVE_MS }).stdout?.trim() ?? '';
 
-/** The machine itself. */
+/** Returns warnings about this machine that do not depend on the network settings. */
 export function preflight(): readonly string[] {
   const missing: string[] = [];
-  if (!has('ip')) missing.push('the program "ip" (iproute2) is missing: addresses cannot be moved');
-  if (!has('systemctl')) missing.push('there is no systemd here: start the daemon yourself, systoled --config FILE');
+  if (!has('ip')) missing.push('the ip command (iproute2) is not installed, so floating IP addresses will not work');
+  if (!has('systemctl')) missing.push('systemd is not available; start the daemon manually: systoled --config FILE');
   if (says('systemctl', 'is-active', 'pacemaker') === 'active')
     missing.push(
-      'Pacemaker runs here: two managers would each start the same services; systemctl disable --now pacemaker corosync, before resources are defined here; to take over what it runs: systole takeover check',
+      'Pacemaker is running, and two cluster managers would both start the same services; before defining resources, run systemctl disable --now pacemaker corosync, or migrate with systole takeover check',
     );
   if (!existsSync('/dev/watchdog'))
-    missing.push('there is no /dev/watchdog: a node that hangs can only be fenced from outside');
+    missing.push('/dev/watchdog does not exist, so a hung node can only be stopped by a fence device');
   if (says('timedatectl', 'show', '--property=NTPSynchronized', '--value') === 'no')
     missing.push(
-      'the clock is not synchronised (chrony or systemd-timesyncd): histories of nodes will not fit, rules with dates fire at different times',
+      'the clock is not synchronized (use chrony or systemd-timesyncd): event times will not line up across nodes, and time-based rules will apply at different times',
     );
   return missing;
 }
@@ -42,11 +42,11 @@ export interface NetworkPlan {
   readonly address?: string | undefined;
   readonly port: number;
   readonly multicast?: string | undefined;
-  /** The cluster runs already, so it must be heard. */
+  /** Whether the cluster is already running, in which case its heartbeats should be arriving. */
   readonly isJoining: boolean;
 }
 
-/** The network that the cluster is to use, before the daemon runs. */
+/** Returns warnings about the planned network settings. Must run before the daemon has bound the port. */
 export async function networkPreflight(plan: NetworkPlan): Promise<readonly string[]> {
   const found = await Promise.all([...names(plan), port(plan)]);
   return [...firewall(plan), ...found.flat()];
@@ -62,21 +62,25 @@ const names = ({ node, nodes }: NetworkPlan): readonly Promise<readonly string[]
       new Promise<undefined>((resolve) => setTimeout(() => resolve(undefined), RESOLVE_MS).unref()),
     ]);
     if (address === undefined)
-      return [`the name ${name} does not resolve here: enter it in /etc/hosts on all nodes; many agents look names up`];
+      return [
+        `cannot resolve host name ${name}; add it to /etc/hosts on all nodes, because many agents look up node names`,
+      ];
     return name === node && /^127\.|^::1$/.test(address)
-      ? [`${name} resolves to ${address} here: agents that tell others this address will mislead them (/etc/hosts)`]
+      ? [
+          `${name} resolves to the loopback address ${address}, which agents may advertise to other nodes; correct /etc/hosts`,
+        ]
       : [];
   });
 
 function firewall({ port: number }: NetworkPlan): readonly string[] {
   return says('firewall-cmd', '--state') === 'running'
     ? [
-        `firewalld runs here: let the cluster in with firewall-cmd --permanent --add-port=${number}/udp --add-protocol=igmp`,
+        `firewalld is running; allow cluster traffic with: firewall-cmd --permanent --add-port=${number}/udp --add-protocol=igmp`,
       ]
     : [];
 }
 
-/** Whether the port is free, and who is heard on it. */
+/** Checks that the UDP port is free and, when joining a multicast cluster, that its traffic arrives. */
 async function port({ address, port: number, multicast, isJoining }: NetworkPlan): Promise<readonly string[]> {
   if (address === undefined) return [];
   const socket = createSocket({ type: address.includes(':') ? 'udp6' : 'udp4', reuseAddr: multicast !== undefined });
@@ -88,14 +92,16 @@ async function port({ address, port: number, multicast, isJoining }: NetworkPlan
     return !isJoining || isHeard
       ? []
       : [
-          `nothing of the cluster is heard at ${multicast}, port ${number}, within ${LISTEN_MS / 1000} s: ` +
-            `is a node running? If so, multicast is filtered between you: look at switches (IGMP querier) and firewalls, or use peers in place of multicast`,
+          `no cluster traffic received on ${multicast} port ${number} within ${LISTEN_MS / 1000} s; ` +
+            'if another node is running, multicast is being filtered: check the switches (IGMP querier) and firewalls, or use unicast (peers) instead',
         ];
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code === 'EADDRINUSE')
-      return [`UDP port ${number} of ${address} is in use: is corosync running here? ss -ulpn says who has it`];
-    return [`UDP port ${number} of ${address} cannot be used: ${message}`];
+      return [
+        `UDP port ${number} on ${address} is already in use, possibly by corosync; find the process with ss -ulpn`,
+      ];
+    return [`cannot use UDP port ${number} on ${address}: ${message}`];
   } finally {
     socket.close();
   }

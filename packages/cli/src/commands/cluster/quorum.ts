@@ -1,4 +1,4 @@
-/** `systole quorum`: votes and who is missing; how to go on without absent nodes. */
+/** `systole quorum`: shows votes and missing nodes, and overrides quorum. */
 import type { StatusReport } from '@systole/api';
 import { table } from '../../render/table.ts';
 import type { Context } from '../../shell/context.ts';
@@ -11,25 +11,28 @@ export async function status(context: Context): Promise<void> {
   const missing = report.nodes.filter((node) => node.state !== 'online').map((node) => node.name);
   const { device } = report.quorum;
   const lines = [
-    `${report.quorate ? 'quorum is held' : 'NO QUORUM'}: ${report.quorum.reason}`,
+    `${report.quorate ? 'partition has quorum' : 'NO QUORUM'}: ${report.quorum.reason}`,
     table(rows, '  '),
     device === undefined ? '' : deviceInWords(device),
-    missing.length === 0 ? 'all nodes are here' : `missing: ${missing.join(', ')}`,
+    missing.length === 0 ? 'all nodes are online' : `missing: ${missing.join(', ')}`,
   ];
   context.answer(facts, lines.filter((line) => line !== '').join('\n'));
 }
 
 function deviceInWords({ kind, hasVoted }: NonNullable<StatusReport['quorum']['device']>): string {
-  if (kind === 'arbiter') return hasVoted ? 'the arbiter votes for this partition' : 'the arbiter gives no vote';
-  const name = kind === 'disk' ? 'the witness disk' : 'the witness behind HTTP';
-  return hasVoted ? `${name} votes for this partition` : `${name} has not voted: it is asked where its vote is needed`;
+  if (kind === 'arbiter')
+    return hasVoted ? 'the arbiter votes for this partition' : 'the arbiter is not voting for this partition';
+  const name = kind === 'disk' ? 'the witness disk' : 'the HTTP witness';
+  return hasVoted
+    ? `${name} votes for this partition`
+    : `${name} has not voted: it is only consulted when its vote is needed`;
 }
 
 export async function proceed(context: Context): Promise<void> {
   await context.client.quorumProceed();
   context.answer(
     { done: true },
-    'the cluster no longer waits for all nodes: those that do not come within dc-deadtime (20 s) are taken for lost, and fenced',
+    'no longer waiting for all nodes: nodes that do not join within dc-deadtime (20 s) will be considered lost and fenced',
   );
 }
 
@@ -38,9 +41,9 @@ export async function force(context: Context): Promise<void> {
   const absent = nodes.filter((node) => node.state !== 'online').map((node) => node.name);
   const stake =
     quorum.loss ??
-    `The newest configuration here is ${cibVersion}; what was changed without these nodes since is lost.`;
-  const question = `${quorum.reason === quorum.loss ? '' : `${quorum.reason}. `}${stake}\n${absent.length === 0 ? 'No known node' : absent.join(', ')} is absent. If one of them still runs services, they will run twice. Are they off, and will they stay off?`;
+    `The latest configuration in this partition is ${cibVersion}; any later changes made by other nodes will be lost.`;
+  const question = `${quorum.reason === quorum.loss ? '' : `${quorum.reason}. `}${stake}\nMissing nodes: ${absent.length === 0 ? 'none known' : absent.join(', ')}. If any of them is still running resources, those will run twice (split brain). Are they powered off, and will they stay off?`;
   if (!(await context.confirm(question))) return;
   await context.client.quorumForce();
-  context.answer({ absent }, 'this partition acts now, without the absent nodes');
+  context.answer({ absent }, 'quorum forced: this partition now manages resources without the missing nodes');
 }

@@ -1,4 +1,4 @@
-/** `systole remote`: keys of remote nodes, and whether the members reach them. */
+/** `systole remote`: prints keys for remote nodes, adds them and checks that the members can reach them. */
 import type { GatheredPart } from '@systole/api';
 import {
   allPrimitives,
@@ -23,7 +23,9 @@ import { exitStatus, UsageError } from '../../shell/failure.ts';
 
 interface Address extends RemoteAddress {
   readonly node: string;
-  /** Of a guest node: the resource that it runs in. Only that one's host is a way to it. */
+  /**
+   * For a guest node, the resource that it runs in. The guest is reachable only from the node that hosts that resource.
+   */
   readonly machine?: string;
 }
 
@@ -48,12 +50,12 @@ function configured(configuration: Configuration): readonly Address[] {
   return [...machines, ...replicas];
 }
 
-/** `HOST`, `HOST:PORT`, `[IPV6]:PORT` or an IPv6 address. */
+/** Parses `HOST`, `HOST:PORT`, `[IPV6]:PORT` or a bare IPv6 address. */
 function readAddress(node: string, text: string): Address {
   const match =
     /^\[(.+)\](?::(\d+))?$/.exec(text) ?? (text.split(':').length > 2 ? null : /^([^:]+)(?::(\d+))?$/.exec(text));
   const port = Number(match?.[2] ?? remotePort);
-  if (port < 1 || port > 65_535) throw new UsageError(`there is no port ${port}`, '  usage: HOST[:PORT]');
+  if (port < 1 || port > 65_535) throw new UsageError(`invalid port ${port}`, '  usage: HOST[:PORT]');
   return { node, server: match?.[1] ?? text, port };
 }
 
@@ -72,26 +74,31 @@ async function look(context: Context, { node, server, port }: Address): Promise<
       isReached: part.remote !== undefined && part.remote.problem === undefined,
       text: words(part),
     })),
-    ...missing.map((member) => ({ node, member, isReached: false, text: 'did not answer: an older release?' })),
+    ...missing.map((member) => ({
+      node,
+      member,
+      isReached: false,
+      text: 'no response (the member may be running an older release)',
+    })),
   ].toSorted((a, b) => (a.member < b.member ? -1 : 1));
 }
 
-/** From its host; a row of its own says that it does not run. */
+/** Checks a guest node from its host only. Returns a single failure row if the guest's resource is not running. */
 async function lookInside(context: Context, address: Address, machine: string): Promise<readonly Row[]> {
   const { resources } = await context.client.status();
   const hosts = new Set(rowsNamed(resources, machine).flatMap(({ nodes }) => nodes));
   if (hosts.size === 0)
-    return [{ node: address.node, member: '-', isReached: false, text: `NOT REACHED: ${machine} does not run` }];
+    return [{ node: address.node, member: '-', isReached: false, text: `UNREACHABLE: ${machine} is not running` }];
   return (await look(context, address)).filter(({ member }) => hosts.has(member));
 }
 
-function words({ remote, problem = 'cannot tell: an older release?' }: GatheredPart): string {
+function words({ remote, problem = 'unknown (the member may be running an older release)' }: GatheredPart): string {
   if (remote === undefined) return problem;
-  if (remote.problem !== undefined) return `NOT REACHED: ${remote.problem}`;
+  if (remote.problem !== undefined) return `UNREACHABLE: ${remote.problem}`;
   const { holder, heardMs = 0, durationMs } = remote;
-  const heard = heardMs < 0 ? '' : `, heard ${(heardMs / 1000).toFixed(1)} s ago`;
-  const state = holder === undefined ? 'waits: nobody has connected to it yet' : `obeys ${holder}${heard}`;
-  return `reached in ${durationMs} ms; it ${state}`;
+  const heard = heardMs < 0 ? '' : `, last contact ${(heardMs / 1000).toFixed(1)} s ago`;
+  const state = holder === undefined ? 'waiting for a first connection' : `controlled by ${holder}${heard}`;
+  return `reached in ${durationMs} ms; ${state}`;
 }
 
 export async function checkRemotes(context: Context, [node, address]: readonly string[]): Promise<number> {
@@ -105,7 +112,7 @@ export async function checkRemotes(context: Context, [node, address]: readonly s
   if (node !== undefined && wanted.length === 0)
     throw new SystoleError(
       'notFound',
-      `${node} is no remote node of this cluster; to look before it is configured: systole remote check ${node} ADDRESS`,
+      `${node} is not a configured remote node; to check it before adding it: systole remote check ${node} ADDRESS`,
     );
   const rows = (
     await Promise.all(
@@ -114,7 +121,7 @@ export async function checkRemotes(context: Context, [node, address]: readonly s
   ).flat();
   context.answer(rows, () =>
     rows.length === 0
-      ? 'there are no remote nodes; to add one: systole remote add NODE ADDRESS'
+      ? 'no remote nodes are configured; to add one: systole remote add NODE ADDRESS'
       : table(rows.map((row) => [row.node, `from ${row.member}`, row.text])),
   );
   return rows.some(({ isReached }) => !isReached) ? exitStatus.failed : exitStatus.done;
@@ -128,8 +135,8 @@ export async function addRemote(context: Context, [node = '', given = '']: reado
     const { cluster } = await context.client.remoteKey(node);
     throw new SystoleError(
       'refused',
-      `no member reaches ${node}. On ${node}: install systole, write /etc/systole/remote.yaml with "cluster: ${cluster}" and "node: ${node}", ` +
-        `put what "systole remote key ${node}" prints into /etc/systole/remote-key (mode 0600), and start systole-remote. --force configures it all the same`,
+      `no member can reach ${node}. On ${node}: install systole, create /etc/systole/remote.yaml with "cluster: ${cluster}" and "node: ${node}", ` +
+        `save the output of "systole remote key ${node}" as /etc/systole/remote-key (mode 0600), and start systole-remote. Use --force to add the node anyway`,
     );
   }
   const { server, port } = address;

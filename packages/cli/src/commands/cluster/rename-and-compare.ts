@@ -1,4 +1,4 @@
-/** `cluster rename`, and `cluster diff`, which shows in what the nodes differ. */
+/** `systole cluster rename`, and `cluster diff`, which shows how the nodes differ. */
 import { clusterOption } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { table } from '../../render/table.ts';
@@ -7,21 +7,24 @@ import { exitStatus, UsageError } from '../../shell/failure.ts';
 
 export async function rename(context: Context, [name = '']: readonly string[]): Promise<void> {
   if (!/^[^\s]{1,64}$/.test(name))
-    throw new UsageError(`"${name}" cannot be the name of a cluster: 1 to 64 characters without blanks`);
+    throw new UsageError(`invalid cluster name "${name}": use 1 to 64 characters without whitespace`);
   const { cluster } = await context.client.status();
-  if (cluster === name) throw new SystoleError('refused', `the cluster is called ${name} already`);
+  if (cluster === name) throw new SystoleError('refused', `the cluster is already named ${name}`);
   await context.client.changeNetwork({ type: 'rename', name });
   context.renamedTo = name;
-  context.answer({ cluster: name, before: cluster }, `the cluster ${cluster} is called ${name} now, on all nodes`);
-  // Rules may ask for it, so it is for the operator to say.
+  context.answer({ cluster: name, before: cluster }, `renamed cluster ${cluster} to ${name} on all nodes`);
+  // Rules may depend on the cluster-name property, so the operator must decide whether to change it.
   const option = clusterOption((await context.client.cib()).configuration, 'cluster-name');
   if (option !== undefined && option !== name)
     context.remark(
-      `the option cluster-name, which rules may refer to, still says ${option}: configure property cluster-name=${name}`,
+      `the cluster-name property, which rules may refer to, is still ${option}; to update it: systole configure property cluster-name=${name}`,
     );
 }
 
-/** Versions, settings and agents in which the nodes differ; with `all`, also what is the same. @returns 1 if they differ, as diff does. */
+/**
+ * Shows the versions, settings and agents that differ between nodes; with `all`, also the identical ones. @returns 1 if
+ * any differ, like diff(1).
+ */
 export async function compare(context: Context, [word]: readonly string[]): Promise<number> {
   const { parts, missing } = await context.client.gather('likeness');
   const known = parts
@@ -44,6 +47,6 @@ export async function compare(context: Context, [word]: readonly string[]): Prom
       ...(shown.length === 0 ? [] : [table([['', ...nodes], ...shown.map(({ name, values }) => [name, ...values])])]),
     ].join('\n'),
   );
-  if (missing.length > 0) context.remark(`${missing.join(', ')} did not answer`);
+  if (missing.length > 0) context.remark(`no response from ${missing.join(', ')}`);
   return differing.length === 0 ? exitStatus.done : exitStatus.failed;
 }

@@ -1,6 +1,6 @@
 /**
- * `systole sbd`: the watchdog of this node, and the shared disks through which nodes are fenced. The daemon's own program reads
- * and writes the disks, in a process for each, so that a disk that hangs does not delay the answers of the others.
+ * `systole sbd`: configures this node's watchdog and the shared disks used for fencing. Disk I/O is done by one of the
+ * daemon's programs, with one process per disk, so that a hung disk does not delay the others.
  */
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -17,7 +17,7 @@ import { UsageError } from '../../shell/failure.ts';
 import { checkNodeFile } from './check-node-file.ts';
 
 const DISKS_MAX = 3;
-/** A disk that takes longer is of no use. */
+/** Timeout for one disk command. A slower disk is unusable for fencing. */
 const ANSWER_MS = 10_000;
 
 interface Times {
@@ -41,17 +41,18 @@ interface Found {
   readonly problem?: string;
 }
 
-// --- the disks ---------------------------------------------------------------------------------------------------
+// --- disk access -------------------------------------------------------------------------------------------------
 
-/** In the sources, and beside the folder of what the built programs share. */
+/** Locates the daemon's disk program, either in the source tree or in the built distribution. */
 function diskCommandProgram(): string {
   const places = ['../../../../daemon/src/host/disk/disk-command-process.ts', '../daemon/src/disk-command-process.js'];
   const found = places.map((path) => fileURLToPath(new URL(path, import.meta.url))).find((path) => existsSync(path));
-  if (found === undefined) throw new SystoleError('notFound', 'the daemon’s programs are not installed here');
+  if (found === undefined)
+    throw new SystoleError('notFound', 'the systoled programs are not installed on this machine');
   return found;
 }
 
-/** Runs one disk command on several disks at once. */
+/** Runs one disk command on several disks concurrently. */
 function runOnDisks(disks: readonly string[], command: object): Promise<readonly Found[]> {
   const program = diskCommandProgram();
   return Promise.all(
@@ -64,7 +65,7 @@ function runOnDisks(disks: readonly string[], command: object): Promise<readonly
             else
               resolve({
                 disk,
-                problem: stderr.trim() === '' ? `did not answer within ${ANSWER_MS} ms` : stderr.trim(),
+                problem: stderr.trim() === '' ? `no response within ${ANSWER_MS} ms` : stderr.trim(),
               });
           });
         }),
@@ -72,12 +73,12 @@ function runOnDisks(disks: readonly string[], command: object): Promise<readonly
   );
 }
 
-// --- the node's file ---------------------------------------------------------------------------------------------
+// --- the configuration file --------------------------------------------------------------------------------------
 
 interface NodeFile {
   readonly path: string;
   readonly document: Document;
-  /** JSON stays JSON: other programs may read the file. */
+  /** A JSON file is written back as JSON, because other programs may read it. */
   readonly isJson: boolean;
 }
 
@@ -87,7 +88,7 @@ function readNodeFile({ options }: Context): NodeFile {
     const text = readFileSync(path, 'utf8');
     return { path, document: parseDocument(text), isJson: isJson(text) };
   } catch (error) {
-    const text = `this machine is no node of a cluster: ${(error as Error).message}`;
+    const text = `this machine is not a cluster node: ${(error as Error).message}`;
     throw new SystoleError('notFound', text, { cause: error });
   }
 }
@@ -101,12 +102,18 @@ function isJson(text: string): boolean {
   }
 }
 
-/** A machine that loses power meanwhile finds the old file or the new one: without either its daemon would not start. */
+/**
+ * Replaces the file atomically. After a power failure the daemon must find either the old or the new file, or it cannot
+ * start.
+ */
 function writeNodeFile(context: Context, { path, document, isJson: staysJson }: NodeFile): void {
   const text = staysJson ? `${JSON.stringify(document.toJS(), undefined, 2)}\n` : document.toString();
   writeFileSync(`${path}.new`, text, { mode: statSync(path).mode, flush: true });
   renameSync(`${path}.new`, path);
-  context.answer(settingsOf(document), `${path} is written; it counts when the daemon starts: systole cluster restart`);
+  context.answer(
+    settingsOf(document),
+    `wrote ${path}; restart the daemon to apply the change: systole cluster restart`,
+  );
 }
 
 const devicesOf = (document: Document): readonly string[] => {
@@ -114,7 +121,7 @@ const devicesOf = (document: Document): readonly string[] => {
   return devices ?? [];
 };
 
-/** Settings by the shell's name, and where they stand in the file. */
+/** Maps each setting's command-line name to its path in the configuration file. */
 const places: Readonly<Record<string, readonly string[]>> = {
   'watchdog-device': ['watchdog'],
   'watchdog-timeout': ['watchdog_timeout'],
@@ -140,7 +147,9 @@ export async function status(context: Context): Promise<number> {
   const disks = live?.disks.map(({ disk }) => disk) ?? (file === undefined ? [] : devicesOf(file));
   const found = await runOnDisks(disks, { type: 'describe' });
   const lines = [
-    live === undefined ? 'The daemon here is not running, or runs without these; from its file:' : undefined,
+    live === undefined
+      ? 'The daemon is not running, or is running without a watchdog or disks. Settings from the configuration file:'
+      : undefined,
     watchdogText(live, file),
     disks.length === 0 ? 'disks: none' : undefined,
     ...found.map((one) => diskText(one, live)),
@@ -178,10 +187,10 @@ function diskText({ disk, header, slots = [], problem }: Found, live: SelfFencin
       ? 'watchdog unknown'
       : watcher.isArmed
         ? `reset within ${watcher.deathS} s`
-        : 'no watchdog, or it has left',
+        : 'no watchdog, or shut down',
   ]);
   const head = `disk ${disk}: watchdog ${header.watchdogS} s, msgwait ${header.msgwaitS} s${watched}`;
-  return rows.length === 0 ? `${head}\n  no slots are taken` : `${head}\n${table(rows, '  ')}`;
+  return rows.length === 0 ? `${head}\n  no slots are allocated` : `${head}\n${table(rows, '  ')}`;
 }
 
 export function configure(context: Context, args: readonly string[]): void {
@@ -199,9 +208,9 @@ export function configure(context: Context, args: readonly string[]): void {
   for (const [name, value] of pairs) {
     const place = places[name];
     if (place === undefined)
-      throw new UsageError(`there is no setting "${name}"; there are ${Object.keys(places).join(', ')}`);
+      throw new UsageError(`unknown setting "${name}"; expected one of ${Object.keys(places).join(', ')}`);
     if (place[0] === 'disks' && devicesOf(file.document).length === 0) {
-      throw new SystoleError('refused', `${name} is for nodes with disks: systole sbd device add DEVICE first`);
+      throw new SystoleError('refused', `${name} requires an SBD disk; first run: systole sbd device add DEVICE`);
     }
     if (value === '') file.document.deleteIn(place);
     else file.document.setIn(place, value);
@@ -228,8 +237,8 @@ function readTimes(words: readonly string[]): Times {
   for (const [name, value] of words.map(pair)) {
     const field = timeNames[name];
     if (field === undefined)
-      throw new UsageError(`there is no time "${name}"; there are ${Object.keys(timeNames).join(', ')}`);
-    if (!/^\d{1,5}$/.test(value)) throw new UsageError(`${name}: "${value}" is no number of seconds`);
+      throw new UsageError(`unknown timeout "${name}"; expected one of ${Object.keys(timeNames).join(', ')}`);
+    if (!/^\d{1,5}$/.test(value)) throw new UsageError(`${name}: expected a number of seconds, found "${value}"`);
     given[field] = Number(value);
   }
   const watchdogS = given['watchdogS'] ?? 5;
@@ -241,24 +250,27 @@ export async function addDevices(context: Context, words: readonly string[]): Pr
   const added = words.filter((word) => !word.includes('='));
   const times = readTimes(words.filter((word) => word.includes('=')));
   const devices = [...new Set([...devicesOf(file.document), ...added])];
-  if (added.length === 0) throw new UsageError('which disks?');
-  if (added.some((path) => !isAbsolute(path))) throw new UsageError('name disks by their whole path');
-  if (devices.length > DISKS_MAX) throw new SystoleError('refused', `${devices.length} disks; ${DISKS_MAX} at most`);
+  if (added.length === 0) throw new UsageError('sbd device add: missing argument DEVICE');
+  if (added.some((path) => !isAbsolute(path))) throw new UsageError('specify each disk by its absolute path');
+  if (devices.length > DISKS_MAX)
+    throw new SystoleError('refused', `too many disks: ${devices.length} (the maximum is ${DISKS_MAX})`);
   if (times.msgwaitS < 2 * times.watchdogS) {
     context.remark(
-      'msgwait is less than twice the watchdog’s time: only watchers that note their own time are waited for',
+      'warning: msgwait-timeout is less than twice watchdog-timeout; fencing waits long enough only for nodes that record their own watchdog timeout on the disk',
     );
   }
   for (const { disk, header, problem } of await runOnDisks(added, { type: 'describe' })) {
     if (header !== undefined) {
-      context.remark(`${disk} has slots already; it keeps them, and its times`);
+      context.remark(`${disk} is already initialized; keeping its slots and timeouts`);
     } else if (problem?.includes('has not been initialised') !== true) {
       throw new SystoleError('failed', `${disk}: ${problem ?? 'unknown'}`);
-    } else if (await context.confirm(`The beginning of ${disk} is overwritten. Is nothing else on it?`)) {
+    } else if (
+      await context.confirm(`This overwrites the beginning of ${disk} and destroys any data on it. Continue?`)
+    ) {
       const [made] = await runOnDisks([disk], { type: 'create', times, uuid: randomBytes(16).toString('hex') });
       if (made?.problem !== undefined) throw new SystoleError('failed', `${disk}: ${made.problem}`);
     } else {
-      throw new SystoleError('refused', `${disk} is left alone`);
+      throw new SystoleError('refused', `${disk} was not changed`);
     }
   }
   file.document.setIn(['disks', 'devices'], devices);
@@ -269,7 +281,8 @@ export function removeDevices(context: Context, removed: readonly string[]): voi
   const file = readNodeFile(context);
   const devices = devicesOf(file.document);
   const unknown = removed.find((path) => !devices.includes(path));
-  if (unknown !== undefined) throw new SystoleError('notFound', `${unknown} is not one of ${devices.join(', ')}`);
+  if (unknown !== undefined)
+    throw new SystoleError('notFound', `${unknown} is not a configured disk; configured disks: ${devices.join(', ')}`);
   const left = devices.filter((path) => !removed.includes(path));
   if (left.length === 0) file.document.delete('disks');
   else file.document.setIn(['disks', 'devices'], left);
@@ -278,8 +291,12 @@ export function removeDevices(context: Context, removed: readonly string[]): voi
 
 export async function message(context: Context, [node = '', text = '']: readonly string[]): Promise<number> {
   const disks = devicesOf(readNodeFile(context).document);
-  if (disks.length === 0) throw new SystoleError('notFound', 'this node has no disks: systole sbd device add DEVICE');
-  if (!['clear', 'test'].includes(text) && !(await context.confirm(`${node} is told to ${text}. Go on?`))) return 1;
+  if (disks.length === 0)
+    throw new SystoleError(
+      'notFound',
+      'no SBD disks are configured on this node; to add one: systole sbd device add DEVICE',
+    );
+  if (!['clear', 'test'].includes(text) && !(await context.confirm(`Send "${text}" to ${node}?`))) return 1;
   const letter = { message: text, from: hostname() };
   const found = await runOnDisks(disks, { type: 'post', node, letter });
   const written = found.filter(({ problem }) => problem === undefined).length;
@@ -290,7 +307,12 @@ export async function message(context: Context, [node = '', text = '']: readonly
 
 export async function purge(context: Context): Promise<void> {
   const file = readNodeFile(context);
-  if (!(await context.confirm('Without watchdog and disks this node can only be fenced from outside. Go on?'))) return;
+  if (
+    !(await context.confirm(
+      'Without a watchdog and SBD disks, this node can only be fenced by an external device. Continue?',
+    ))
+  )
+    return;
   for (const name of ['watchdog', 'watchdog_timeout', 'disks']) file.document.delete(name);
   writeNodeFile(context, file);
 }

@@ -1,4 +1,4 @@
-/** `systole cluster init`, `join`, `token` and `key`: what makes a machine a node of a cluster. */
+/** `systole cluster init`, `join` and `token`, and `key generate`: sets up a machine as a cluster node. */
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
@@ -15,21 +15,21 @@ import { networkPreflight, preflight } from './preflight.ts';
 
 export const FOLDER = '/etc/systole';
 const PORT = 5405;
-/** In the range that organisations use for themselves. */
+/** Default multicast group, from the administratively scoped range (RFC 2365). */
 const GROUP = '239.255.77.1';
 
-// --- the key ---------------------------------------------------------------------------------------------------
+// --- the cluster key -------------------------------------------------------------------------------------------
 
 export const newKey = (): string => randomBytes(32).toString('hex');
 
-/** Never overwrites: a cluster whose nodes have different keys falls apart. */
+/** Never overwrites an existing key, because nodes with different keys cannot communicate. */
 export function writeKey(file: string, key: string): void {
   try {
     writeFileSync(file, `${key}\n`, { mode: 0o600, flag: 'wx' });
   } catch (error) {
     const exists = (error as NodeJS.ErrnoException).code === 'EEXIST';
     const message = exists
-      ? `${file} exists; a cluster's key is not overwritten`
+      ? `${file} already exists; refusing to overwrite a key`
       : `cannot write ${file}: ${(error as Error).message}`;
     throw new SystoleError(exists ? 'refused' : 'failed', message, { cause: error });
   }
@@ -38,10 +38,10 @@ export function writeKey(file: string, key: string): void {
 export function generateKey(context: Context, args: readonly string[], where = 'every node'): void {
   const [file = ''] = args;
   writeKey(file, newKey());
-  context.answer({ file }, `wrote ${file}; copy it to ${where}, readable by its owner only`);
+  context.answer({ file }, `wrote ${file}; copy it to ${where} with mode 0600`);
 }
 
-// --- making and joining ----------------------------------------------------------------------------------------
+// --- init and join ---------------------------------------------------------------------------------------------
 
 const initOptions = {
   name: { type: 'string' },
@@ -65,24 +65,25 @@ function readInitOptions(
   wordsAllowed: number,
 ): { readonly values: InitValues; readonly words: readonly string[] } {
   const { values, positionals } = readCommandOptions(args, { options: initOptions, allowPositionals: true });
-  if (positionals.length > wordsAllowed) throw new UsageError(`no use for "${positionals[wordsAllowed] ?? ''}"`);
+  if (positionals.length > wordsAllowed)
+    throw new UsageError(`unexpected argument "${positionals[wordsAllowed] ?? ''}"`);
   return { values, words: positionals };
 }
 
-/** What a machine needs to join; it holds the key, so it is a secret. */
+/** The content of a join token. It includes the cluster key and is therefore secret. */
 export interface Token {
   readonly cluster: string;
-  /** What the nodes recognise each other by, if the cluster was renamed. */
+  /** The original cluster name, still used on the wire after a rename. */
   readonly wireName?: string;
   readonly key: string;
   readonly port: number;
   readonly multicast?: string;
   readonly peers?: readonly string[];
-  /** Names of all nodes that the cluster is to have: their votes are counted from the start. */
+  /** Names of all planned nodes, so that their votes count from the first start. */
   readonly nodes?: readonly string[];
-  /** One vote of two is enough; fencing decides. */
+  /** Whether one of two votes is enough for quorum; fencing then resolves a split brain. */
   readonly isTwoNode?: boolean;
-  /** The nodes speak through Corosync, and need no addresses. */
+  /** Whether cluster traffic goes through Corosync, in which case no addresses are needed. */
   readonly isOverCorosync?: boolean;
   /** The `fencing-grace` that the cluster starts with. Every node needs it, because any of them may be the first DC. */
   readonly graceMs?: number;
@@ -95,7 +96,7 @@ export const writeToken = (token: Token): string =>
 
 export function readToken(text: string): Token {
   try {
-    if (!text.startsWith(TOKEN_MARK)) throw new Error('no mark');
+    if (!text.startsWith(TOKEN_MARK)) throw new Error('missing token prefix');
     const token = JSON.parse(
       Buffer.from(text.slice(TOKEN_MARK.length), 'base64url').toString('utf8'),
     ) as Partial<Token>;
@@ -117,7 +118,7 @@ export function readToken(text: string): Token {
   } catch (error) {
     throw new SystoleError(
       'invalid',
-      'this is not a join token; systole cluster token prints one, on a node of the cluster',
+      'invalid join token; get one by running systole cluster token on an existing node',
       { cause: error },
     );
   }
@@ -127,7 +128,7 @@ export async function init(context: Context, args: readonly string[]): Promise<v
   const { values } = readInitOptions(args, 0);
   if (values.name === undefined)
     throw new UsageError(
-      'cluster init lacks --name CLUSTER',
+      'cluster init: missing option --name CLUSTER',
       '  usage: systole cluster init --name CLUSTER --address ADDRESS',
     );
   const grace = initialGrace(values['fencing-grace']);
@@ -142,7 +143,7 @@ export async function init(context: Context, args: readonly string[]): Promise<v
     ...(grace === undefined ? {} : { graceMs: grace.ms }),
   };
   if (token.isTwoNode === true && token.nodes?.length !== 2)
-    throw new UsageError('--two-node needs the names of the two: --nodes NAME,NAME');
+    throw new UsageError('--two-node requires exactly two node names: --nodes NAME,NAME');
   const file = await setUp(context, token, values, false);
   const text = writeToken(token);
   context.answer(
@@ -153,12 +154,14 @@ export async function init(context: Context, args: readonly string[]): Promise<v
       ...(grace === undefined ? {} : { fencingGraceMs: grace.ms }),
     },
     (grace === undefined ? '' : `${grace.text}\n`) +
-      `This machine is the first node of the cluster ${token.cluster}. Start it with: systole cluster start\n` +
-      `On each further machine (the token is a secret):\n  systole cluster join ${text}${token.isOverCorosync === true ? '' : ' --address ITS-ADDRESS'}`,
+      `This machine is the first node of cluster ${token.cluster}. Start it with: systole cluster start\n` +
+      `On each additional machine, run (keep the token secret):\n  systole cluster join ${text}${token.isOverCorosync === true ? '' : ' --address ITS-ADDRESS'}`,
   );
 }
 
-/** From `--fencing-grace`, or else from the platform; undefined on a physical machine. */
+/**
+ * The initial `fencing-grace`: from `--fencing-grace`, or else the platform's default. Undefined on a physical machine.
+ */
 function initialGrace(given: string | undefined): { readonly ms: number; readonly text: string } | undefined {
   if (given !== undefined) {
     const parsed = parseDuration(given);
@@ -180,7 +183,10 @@ export async function join(context: Context, args: readonly string[]): Promise<v
   const { values, words } = readInitOptions(args, 1);
   const [text] = words;
   if (text === undefined)
-    throw new UsageError('cluster join lacks the token', '  usage: systole cluster join TOKEN --address ADDRESS');
+    throw new UsageError(
+      'cluster join: missing argument TOKEN',
+      '  usage: systole cluster join TOKEN --address ADDRESS',
+    );
   if (values['fencing-grace'] !== undefined)
     throw new UsageError(
       '--fencing-grace applies to the whole cluster: systole configure property fencing-grace=DURATION',
@@ -189,45 +195,50 @@ export async function join(context: Context, args: readonly string[]): Promise<v
   const file = await setUp(context, token, values, true);
   context.answer(
     { cluster: token.cluster, configuration: file },
-    `This machine is a node of the cluster ${token.cluster}. Start it with: systole cluster start`,
+    `This machine is now a node of cluster ${token.cluster}. Start it with: systole cluster start`,
   );
 }
 
 function readPort(text: string | undefined): number {
   const port = text === undefined ? PORT : Number(text);
-  if (!Number.isInteger(port) || port < 1 || port > 65_535) throw new UsageError(`"${text ?? ''}" is not a port`);
+  if (!Number.isInteger(port) || port < 1 || port > 65_535) throw new UsageError(`invalid port "${text ?? ''}"`);
   return port;
 }
 
-/** Writes the node's file and key after checking what usually is wrong. */
+/**
+ * Validates the options, writes the configuration file and key, and prints preflight warnings. @returns the file's
+ * path.
+ */
 async function setUp(context: Context, token: Token, values: InitValues, isJoining: boolean): Promise<string> {
   const folder = values.dir ?? FOLDER;
   const file = joinPath(folder, 'systole.yaml');
-  if (existsSync(file)) throw new SystoleError('refused', `${file} exists: this machine is a node already`);
+  if (existsSync(file))
+    throw new SystoleError('refused', `${file} already exists: this machine is already a cluster node`);
   const { address } = values;
   const { isOverCorosync = false } = token;
   const strange =
     isOverCorosync && (['address', 'interface', 'multicast', 'peers', 'port'] as const).find((name) => name in values);
   if (typeof strange === 'string')
-    throw new UsageError(
-      `the nodes speak through Corosync, whose addresses are in corosync.conf: no use for --${strange}`,
-    );
+    throw new UsageError(`--${strange} cannot be used with Corosync, which takes its addresses from corosync.conf`);
   if (!isOverCorosync && address === undefined && values.interface === undefined)
-    throw new UsageError('name this machine: --address ADDRESS, or --interface NAME');
+    throw new UsageError("specify this machine's network with --address ADDRESS or --interface NAME");
   const local = Object.values(networkInterfaces()).flatMap((list) => (list ?? []).map((each) => each.address));
   if (address !== undefined && !local.includes(address)) {
-    throw new SystoleError('invalid', `${address} is no address of this machine; it has ${local.join(', ')}`);
+    throw new SystoleError(
+      'invalid',
+      `${address} is not an address of this machine; local addresses: ${local.join(', ')}`,
+    );
   }
   const node = values.node ?? hostname().split('.')[0] ?? hostname();
   try {
     mkdirSync(folder, { recursive: true, mode: 0o755 });
   } catch (error) {
-    throw new SystoleError('permission', `cannot make ${folder}: ${(error as Error).message}`, { cause: error });
+    throw new SystoleError('permission', `cannot create ${folder}: ${(error as Error).message}`, { cause: error });
   }
   const nodes = token.nodes ?? [];
   if (nodes.length > 0 && !nodes.includes(node)) {
     context.remark(
-      `${node} is not one of ${nodes.join(', ')}: enter it on a running node, systole configure node ${node}`,
+      `${node} is not in the node list (${nodes.join(', ')}); add it by running this on an existing node: systole configure node ${node}`,
     );
   }
   // Names such as 2024 or true must be quoted, or YAML does not read them as text.
@@ -247,7 +258,7 @@ async function setUp(context: Context, token: Token, values: InitValues, isJoini
     token.graceMs === undefined
       ? ''
       : `# Copied to the cluster property fencing-grace when the cluster first forms, and not used afterwards.\ninitial_fencing_grace: ${formatDuration(token.graceMs)}\n`;
-  const text = `# One node of a Systole cluster. docs/reference/configuration.md explains every field.
+  const text = `# Systole node configuration. docs/reference/configuration.md explains every field.
 cluster: ${scalar(token.cluster)}
 ${token.wireName === undefined ? '' : `wire_name: ${scalar(token.wireName)}\n`}node: ${scalar(node)}
 ${nodes.length === 0 ? '' : `nodes: ${list(nodes)}\n`}key: ${scalar(resolve(folder, 'key'))}
@@ -255,7 +266,7 @@ ${network}
 ${grace}${token.isTwoNode === true ? 'quorum:\n  two_node: true\n' : ''}`;
   checkNodeFile(context, file, text);
   writeKey(joinPath(folder, 'key'), token.key);
-  // Left by the daemon of an earlier node on this machine; this node is a new one.
+  // Remove the membership marker of any previous node on this machine: this node is new.
   rmSync(`${file}.member`, { force: true });
   writeFileSync(file, text, { mode: 0o644, flag: 'wx' });
   const { port, multicast } = token;
@@ -273,7 +284,7 @@ ${grace}${token.isTwoNode === true ? 'quorum:\n  two_node: true\n' : ''}`;
   return file;
 }
 
-/** The token of the cluster that this machine is a node of. */
+/** Prints the join token of this machine's cluster. */
 export async function token(context: Context, args: readonly string[]): Promise<void> {
   const { values } = readInitOptions(args, 0);
   const file = context.options.config ?? joinPath(values.dir ?? FOLDER, 'systole.yaml');
@@ -284,12 +295,12 @@ export async function token(context: Context, args: readonly string[]): Promise<
     settings = (parse(readFileSync(file, 'utf8')) ?? {}) as NodeFile;
     key = readFileSync(resolve(dirname(file), settings.key ?? 'key'), 'utf8');
   } catch (error) {
-    throw new SystoleError('notFound', `this machine is no node of a cluster: ${(error as Error).message}`, {
+    throw new SystoleError('notFound', `this machine is not a cluster node: ${(error as Error).message}`, {
       cause: error,
     });
   }
   const [link = {}] = settings.links ?? [];
-  // Addresses of peers stand in the order of the nodes.
+  // Peer addresses are listed in the same order as the node names.
   const at = Math.max(0, settings.nodes?.indexOf(settings.node ?? '') ?? 0);
   const own = (link.peers ?? []).toSpliced(at, 0, ...(link.address === undefined ? [] : [link.address]));
   const written = settings.initial_fencing_grace ?? '';
@@ -308,7 +319,7 @@ export async function token(context: Context, args: readonly string[]): Promise<
   context.answer({ token: result }, result);
 }
 
-/** What of a node's file a joining machine needs to know; the daemon has checked the file. */
+/** The fields of the configuration file that go into a join token. The daemon has already validated the file. */
 interface NodeFile {
   readonly cluster?: string;
   readonly wire_name?: string;

@@ -1,8 +1,9 @@
 /**
- * `site ticket`: which tickets this site holds, and who manages them. Where this cluster knows other sites, an order is written
- * beside the ticket, and the DC carries it out with their votes. Where nobody manages a ticket, sites do not know of each other, so the
- * operator who grants a ticket makes sure that no other site has it. The change is as durable as one of the configuration, but
- * not in its history.
+ * `systole site ticket`: shows and changes the tickets of this site.
+ *
+ * If other sites are configured, the command records a request on the ticket, and the DC executes it with their votes.
+ * If a ticket is managed manually, the sites do not communicate, and the operator must ensure that only one site holds
+ * it. A ticket change is as durable as a configuration change, but does not appear in the configuration history.
  */
 import {
   type Cib,
@@ -41,13 +42,13 @@ export type TicketAction =
   | `move ${string}`;
 
 interface Ticket extends TicketState {
-  /** Who grants and revokes it. */
+  /** The authority that grants and revokes the ticket. */
   readonly manager: 'booth' | 'sites' | 'operator';
-  /** Constraints that ask for it. */
+  /** IDs of the constraints that depend on the ticket. */
   readonly constraints: readonly string[];
 }
 
-/** Tickets that were granted or revoked here, and those that a constraint asks for. */
+/** Returns the tickets that have a recorded state or that a constraint refers to. */
 function ticketsOf({ configuration, status }: Cib, hasSites: boolean): readonly Ticket[] {
   const wanted = configuration.constraints.flatMap((one) => (one.kind === 'ticket' ? [one] : []));
   const ids = new Set([...status.tickets.map(({ id }) => id), ...wanted.map(({ ticket }) => ticket)]);
@@ -60,21 +61,21 @@ function ticketsOf({ configuration, status }: Cib, hasSites: boolean): readonly 
 
 function stateOf(ticket: TicketState): string {
   if (ticket.isGranted !== true) return 'not granted';
-  if (!isTicketHeld(ticket, Math.floor(Date.now() / 1000))) return 'lost: not renewed in time';
+  if (!isTicketHeld(ticket, Math.floor(Date.now() / 1000))) return 'lost: lease expired';
   return ticket.isStandby === true ? 'granted, in standby' : 'granted';
 }
 
 function managerOf(ticket: Ticket): string {
-  if (ticket.manager === 'operator') return 'managed by hand';
+  if (ticket.manager === 'operator') return 'managed manually';
   const expiry = ticket.isGranted === true ? ticketExpiry(ticket) : undefined;
   const isGuarded = ticket.other?.[ticketGuardName] !== 'off';
-  const until = expiry === undefined ? '' : `, until ${formatTime(expiry * 1000)} unless it is renewed`;
+  const until = expiry === undefined ? '' : `, expires ${formatTime(expiry * 1000)} unless renewed`;
   if (ticket.manager === 'sites') {
     const order = ticket.other?.[siteTicketNames.order];
     const note = ticket.other?.[siteTicketNames.note];
-    const news = order === undefined ? (note === undefined ? '' : `; ${note}`) : `; under way: ${order}`;
+    const news = order === undefined ? (note === undefined ? '' : `; ${note}`) : `; in progress: ${order}`;
     const pin = isPinnedTicket(ticket) ? '; pinned to this site' : '';
-    return `lent by the sites${until}${pin}${news}`;
+    return `leased among the sites${until}${pin}${news}`;
   }
   return `managed by booth${isGuarded ? until : ', not guarded'}`;
 }
@@ -87,7 +88,7 @@ export async function showTickets(context: Context, [id]: readonly string[]): Pr
     ticket.id,
     stateOf(ticket),
     ticket.lastGranted === undefined ? '' : `since ${formatTime(Number(ticket.lastGranted) * 1000)}`,
-    ticket.constraints.length === 0 ? 'nothing asks for it' : `for ${ticket.constraints.join(', ')}`,
+    ticket.constraints.length === 0 ? 'not used by any constraint' : `for ${ticket.constraints.join(', ')}`,
     managerOf(ticket),
   ]);
   context.answer(shown, () => (rows.length === 0 ? 'there are no tickets' : table(rows)));
@@ -96,28 +97,29 @@ export async function showTickets(context: Context, [id]: readonly string[]): Pr
 const unknown = (id: string, all: readonly Ticket[]): SystoleError =>
   new SystoleError(
     'notFound',
-    `no constraint asks for a ticket "${id}" (configure rsc_ticket)${didYouMean(
+    `no rsc_ticket constraint refers to ticket "${id}"${didYouMean(
       id,
       all.map((ticket) => ticket.id),
     )}`,
   );
 
-/** This cluster as one of several sites; undefined where its nodes' files name no others, or no daemon is asked. */
+/** The multi-site status; undefined if no other sites are configured or the command is not using a daemon. */
 const siteOf = async (context: Context) => (await statusNow(context))?.site;
 
 const questions: Partial<Readonly<Record<TicketAction, string>>> = {
-  grant: 'If another site holds it too, its services run twice. Does no other site hold it?',
+  grant:
+    'If another site also holds this ticket, its resources will run twice. Are you sure that no other site holds it?',
   seize:
-    'If its resources still run at the site that has pinned it, they will run twice. Are they certainly stopped there?',
-  revoke: 'What needs it is stopped, demoted or fenced, as its loss-policy says. Go on?',
-  'guard off': 'If boothd dies here, its services go on while another site starts them. Go on?',
+    'If its resources are still running at the site that pinned it, they will run twice. Are you sure that they are stopped there?',
+  revoke: 'Dependent resources will be stopped, demoted or fenced according to their loss-policy. Continue?',
+  'guard off': 'If boothd dies at this site, the resources will keep running while another site starts them. Continue?',
 };
 
-/** What would only part the sites in what they know of a ticket. */
+/** The booth equivalents of actions that would make the sites disagree if they were applied only here. */
 const boothsCommands: Partial<Readonly<Record<TicketAction, string>>> = {
   grant: 'booth grant TICKET',
   revoke: 'booth revoke TICKET',
-  delete: 'booth revoke TICKET, and take it out of booth.conf',
+  delete: 'booth revoke TICKET, then remove it from booth.conf',
 };
 
 export async function changeTicket(context: Context, action: TicketAction, id: string): Promise<number> {
@@ -128,21 +130,24 @@ export async function changeTicket(context: Context, action: TicketAction, id: s
   if (ticket === undefined) throw unknown(id, known);
   const byBooth = ticket.manager === 'booth' && !context.options.isForced ? boothsCommands[action] : undefined;
   if (byBooth !== undefined) {
-    const text = `${id} is managed by booth: ${byBooth.replace('TICKET', id)}. --force changes it here, without the other sites`;
+    const text = `${id} is managed by booth; run ${byBooth.replace('TICKET', id)}. Use --force to change it at this site only`;
     throw new SystoleError('refused', text);
   }
   if (action === 'seize' && ticket.manager !== 'sites')
     throw new SystoleError(
       'refused',
-      `${id} is not leased among sites, so nobody can have pinned it: systole site ticket grant ${id}`,
+      `${id} is not leased among sites, so it cannot be pinned; use: systole site ticket grant ${id}`,
     );
   const isOrder = ticket.manager === 'sites' && /^(?:grant|seize|revoke|move )/.test(action);
   if (action.startsWith('move ')) {
     const to = action.slice('move '.length);
     if (site === undefined)
-      throw new SystoleError('refused', `this cluster knows no other sites: revoke ${id} here, then grant it there`);
+      throw new SystoleError(
+        'refused',
+        `no other sites are configured; revoke ${id} here, then grant it at the other site`,
+      );
     const names = site.voters.map(({ name }) => name);
-    if (!names.includes(to)) throw new SystoleError('notFound', `no site is called "${to}"${didYouMean(to, names)}`);
+    if (!names.includes(to)) throw new SystoleError('notFound', `unknown site "${to}"${didYouMean(to, names)}`);
   }
   const tickets = changed(before.status.tickets, action, id, isOrder);
   const after: Cib = { ...before, status: { ...before.status, tickets } };
@@ -156,7 +161,7 @@ export async function changeTicket(context: Context, action: TicketAction, id: s
     context.out(renderPlan(before, after, present()));
     return exitStatus.done;
   }
-  // The other sites are asked, and not the operator.
+  // A leased grant needs no confirmation: the other sites vote on it.
   const question = isOrder && action === 'grant' ? undefined : questions[action];
   if (question !== undefined && !(await context.confirm(`${action} ${id}: ${question}`))) return exitStatus.failed;
   await context.client.change(change, { command: `site ticket ${action} ${id}` });
@@ -166,11 +171,15 @@ export async function changeTicket(context: Context, action: TicketAction, id: s
   return exitStatus.done;
 }
 
-/** A ticket that is free moves within a second; what must stop first takes its time. */
+/**
+ * How long to wait for a ticket request. An unused ticket moves within a second, but stopping resources takes longer.
+ */
 const orderPatienceMs = 60_000;
 const lookMs = 300;
 
-/** @throws SystoleError with why it came to nothing. */
+/**
+ * Waits until the DC has executed the pending request. @throws SystoleError with the reason if the grant was denied.
+ */
 async function untilCarriedOut(context: Context, id: string): Promise<void> {
   const end = Date.now() + orderPatienceMs;
   const watch = async (): Promise<string | undefined> => {
@@ -183,10 +192,11 @@ async function untilCarriedOut(context: Context, id: string): Promise<void> {
   };
   const note = await interruptible(
     watch(),
-    `interrupted: the order stays; how far it is: systole site ticket show ${id}`,
+    `interrupted; the request is still pending. Check its progress with: systole site ticket show ${id}`,
   );
   if (note?.startsWith('not granted') === true) throw new SystoleError('refused', `${id} was ${note}`);
-  if (Date.now() > end) context.remark(`${id} is still being dealt with: systole site ticket show ${id}`);
+  if (Date.now() > end)
+    context.remark(`the request for ${id} is still in progress; check it with: systole site ticket show ${id}`);
 }
 
 function changed(
@@ -224,6 +234,6 @@ function afterAction(before: TicketState, action: Exclude<TicketAction, 'delete'
       return { ...before, other };
     }
     default:
-      return before; // moving and seizing are orders
+      return before; // move and seize are always requests to the DC
   }
 }

@@ -1,8 +1,10 @@
 /**
- * `systole cib import --adopt`: takes over services that another cluster manager has left running, with what it knew of them.
+ * `systole cib import --adopt`: adopts services that another cluster manager left running, along with their runtime
+ * state.
  *
- * Attributes are set before the configuration: once that is there, agents are asked what runs, and what they say then of their
- * own scores is newer and stays. Tickets come in the same change as the constraints that ask for them.
+ * Node attributes are set before the configuration, because the configuration triggers probes, and scores that agents
+ * set during a probe are newer and must not be overwritten. Tickets are set in the same change as the constraints that
+ * depend on them.
  */
 import { type Cib, type Configuration, withNodelistIndexes } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
@@ -26,20 +28,20 @@ import {
 import { scsiNodelist } from '@systole/takeover/scsi-keys';
 import { scsiEvidence } from './scsi-evidence.ts';
 
-/** The cluster before an import, and as it will be. */
+/** The CIB before and after an import. */
 export interface After {
   readonly live: Cib;
-  /** The live CIB with the configuration of the file. */
+  /** The live CIB with the imported configuration. */
   readonly cib: Cib;
 }
 
-/** Probes of all resources on all nodes; agents of databases take seconds. */
+/** Default timeout for probing all resources on all nodes. Database agents can take seconds per probe. */
 const PROBES_MS = 300_000;
 
 const text = ({ resource, node, role }: Running): string => `${resource} (${role}) on ${node}`;
 
 export interface AdoptionReport {
-  /** So many instances run as they did. */
+  /** Number of instances found in the same state as before. */
   readonly found: number;
   readonly missing: readonly Running[];
   readonly unexpected: readonly Running[];
@@ -50,7 +52,7 @@ export interface AdoptionReport {
 export async function adopt(context: Context, file: string, saved: Cib, after: After): Promise<number> {
   if (context.copy !== undefined)
     throw new UsageError(
-      'cib import --adopt is about what runs: it needs the cluster, not a copy of its configuration',
+      'cib import --adopt requires the live cluster and cannot be used on a copy of the configuration',
     );
   refuseMissing(context, runningIn(saved, Date.now()), after.live);
   const report = await adoptServices(context, `cib import --adopt ${file}`, saved, after);
@@ -60,8 +62,11 @@ export async function adopt(context: Context, file: string, saved: Cib, after: A
 }
 
 /**
- * Undefined if it was only to be shown. `command` is told in the history. Services of a node that is missing are not found, and
- * the cluster fences it before it starts them elsewhere.
+ * Imports the configuration in maintenance mode and waits for the probes. Services on a missing node are not found; the
+ * cluster fences that node before starting them elsewhere.
+ *
+ * @param command The command line to record in the history.
+ * @returns undefined for a dry run.
  */
 export async function adoptServices(
   context: Context,
@@ -87,7 +92,10 @@ export async function adoptServices(
   return compared(before, await liveCib(context));
 }
 
-/** A node that is no member cannot be asked what runs there: its services would be started a second time, or it would be fenced. */
+/**
+ * Refuses the import if a node that ran services is not a member. It cannot be probed, so its services would be started
+ * twice or it would be fenced.
+ */
 function refuseMissing(context: Context, before: readonly Running[], live: Cib): void {
   const members = membersOf(live);
   const missing = [...new Set(before.map(({ node }) => node))].filter((node) => !members.has(node));
@@ -96,11 +104,11 @@ function refuseMissing(context: Context, before: readonly Running[], live: Cib):
     const resources = before.filter((one) => one.node === node).map(({ resource }) => resource);
     return `${node}, which ran ${resources.join(', ')}`;
   });
-  const problem = `members of this cluster are ${[...members].join(', ')}; missing: ${what.join('; ')}.`;
+  const problem = `the cluster members are ${[...members].join(', ')}; missing: ${what.join('; ')}.`;
   if (!context.options.isForced)
     throw new SystoleError(
       'refused',
-      `${problem} Nothing was imported. Start systoled there first, or say --force if it is certain that nothing runs there`,
+      `${problem} Nothing was imported. Start systoled on the missing nodes, or use --force if you are sure that nothing is running there`,
       { details: { missing } },
     );
   context.remark(`warning: ${problem}`);
@@ -118,7 +126,8 @@ async function setAttributes(context: Context, { attributes }: Adoption, live: C
   const members = membersOf(live);
   for (const [node, values] of attributes) {
     if (members.has(node)) await context.client.setAttributes({ node, values });
-    else context.remark(`${node} is not a member: its attributes are left behind (${Object.keys(values).join(', ')})`);
+    else
+      context.remark(`${node} is not a member; its attributes were not imported (${Object.keys(values).join(', ')})`);
   }
 }
 
@@ -127,7 +136,7 @@ function compared(before: readonly Running[], live: Cib): AdoptionReport {
   return { found: before.length - missing.length, missing, unexpected, changes: changesAfterMaintenance(live) };
 }
 
-/** In words; empty: nothing but monitors, and fence devices that start. */
+/** Describes what the cluster would do after maintenance. Monitors and starts of fence devices are omitted. */
 export function changesAfterMaintenance(live: Cib): readonly string[] {
   const after = { ...live, configuration: withMaintenance(live.configuration, false) };
   const devices = new Set(devicesIn(live.configuration));
@@ -136,29 +145,29 @@ export function changesAfterMaintenance(live: Cib): readonly string[] {
     .map((change) => changeText(change, after));
 }
 
-/** The fence devices. */
+/** Returns the IDs of all fence devices. */
 export function devicesIn(configuration: Configuration): readonly string[] {
   const items = fromConfiguration(configuration);
   return items.flatMap((item) => (item.kind === 'primitive' && isDevice(item.value, items) ? [item.id] : []));
 }
 
-/** `end`: the command that ends maintenance. */
+/** @param end The command that ends maintenance mode. */
 export function reportText({ found, missing, unexpected, changes }: AdoptionReport, end: string): string {
   const differences = [
     ...missing.map((one) => `not found: ${text(one)}`),
-    ...unexpected.map((one) => `found, and not known before: ${text(one)}`),
+    ...unexpected.map((one) => `running unexpectedly: ${text(one)}`),
   ];
   const next =
     changes.length === 0
-      ? `When maintenance ends, no service is started, stopped or moved: ${end}`
+      ? `No service will be started, stopped or moved when you end maintenance: ${end}`
       : `When maintenance ends (${end}), the cluster will:\n${changes.map((line) => `  ${line}`).join('\n')}`;
-  const all = differences.length === 0 ? `all ${found} that ran are found as they were` : differences.join('\n');
+  const all = differences.length === 0 ? `all ${found} running instances were found unchanged` : differences.join('\n');
   return `${all}\n${next}`;
 }
 
 /**
- * A plain import leaves behind what the file's status says of running services. If they still run, that ends in demotions or
- * stops; then it is told how to bring it along.
+ * A plain import ignores the file's status section. Warns, and suggests `--adopt`, if that would demote or stop
+ * services that are still running.
  */
 export async function warnOfLoss(context: Context, file: string, saved: Cib, { live, cib }: After): Promise<void> {
   const adoption = adoptionOf(saved);
@@ -168,6 +177,6 @@ export async function warnOfLoss(context: Context, file: string, saved: Cib, { l
   if (lost.length === 0) return;
   const lines = lost.map((line) => `  ${line}`).join('\n');
   context.remark(
-    `warning: promotion scores, fail counts and tickets of ${file} stay behind. Where its services still run, the cluster will:\n${lines}\n  → to bring them along: systole cib import --adopt ${file}`,
+    `warning: the promotion scores, fail counts and tickets in ${file} are not imported. If its services are still running, the cluster will:\n${lines}\n  → to import them too: systole cib import --adopt ${file}`,
   );
 }

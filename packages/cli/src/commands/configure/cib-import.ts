@@ -1,4 +1,4 @@
-/** `systole cib import`: a configuration from elsewhere, or from an earlier time. */
+/** `systole cib import`: imports a configuration from a file or a past transition. */
 import { existsSync } from 'node:fs';
 import { type Cib, withoutFacts } from '@systole/cib';
 import { commit, liveCib } from '../../shell/change.ts';
@@ -13,8 +13,8 @@ import { decidedFrom, namesTransition } from '../history/policy-inputs.ts';
 import { saveShadow } from '../history/transition.ts';
 
 /**
- * Of a CIB in Pacemaker's XML: takes over the configuration; the status is the cluster's own, and nodes that are members
- * here stay. Of what a transition was decided from, and of a CIB with a name: makes a shadow copy, as in crmsh.
+ * Given a CIB in Pacemaker XML, replaces the live configuration but keeps the cluster's own status and nodes. Given a
+ * scheduler input, or a CIB and a name, creates a shadow copy, as crmsh does.
  */
 export async function importCopy(context: Context, args: readonly string[]): Promise<number | void> {
   if (args.includes('--adopt')) return await importAdopted(context, args);
@@ -38,8 +38,10 @@ const readText = (context: Context, file: string): string =>
 
 async function importAdopted(context: Context, args: readonly string[]): Promise<number> {
   const [file, more] = args.filter((word) => word !== '--adopt');
-  if (file === undefined) throw new UsageError('cib import --adopt needs the file: what cibadmin --query printed');
-  if (more !== undefined) throw new UsageError(`cib import --adopt has no use for "${more}": it makes no shadow copy`);
+  if (file === undefined)
+    throw new UsageError('cib import --adopt: missing argument FILE (the output of cibadmin --query)');
+  if (more !== undefined)
+    throw new UsageError(`cib import --adopt: unexpected argument "${more}"; it cannot create a shadow copy`);
   const cib = readXml(context, file, readText(context, file));
   const after = await configurationAfter(context, cib);
   if (after === undefined) return exitStatus.failed;
@@ -68,9 +70,9 @@ async function takeOver(context: Context, file: string, cib: Cib): Promise<void>
   await commit(context, `cib import ${file}`, after.live, after.cib, undefined, 'import');
 }
 
-/** Undefined if a person has thought better of it. */
+/** Builds the CIB that the import would produce. Returns undefined if the user declines the confirmation. */
 export async function configurationAfter(context: Context, cib: Cib): Promise<After | undefined> {
-  const configuration = withoutFacts(cib.configuration); // a file of ours may hold what a decision was made from
+  const configuration = withoutFacts(cib.configuration); // a saved scheduler input also contains runtime facts
   const live = await liveCib(context);
   const known = new Set(configuration.nodes.map((node) => node.name));
   const nodes = [...configuration.nodes, ...live.configuration.nodes.filter((node) => !known.has(node.name))];

@@ -1,4 +1,4 @@
-/** `systole cib`: Pacemaker's XML out (`cib-import.ts`: in), and shadow copies. */
+/** `systole cib`: XML export and shadow copies. Import is in `cib-import.ts`. */
 import { existsSync, readFileSync } from 'node:fs';
 import { applyChange, type Cib, diff, emptyCib, exportCib, importCib } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
@@ -33,15 +33,17 @@ function readText(file: string): string {
 
 // --- shadow copies ---------------------------------------------------------------------------------------------
 
-/** The status is always the cluster's own, so that withstatus, as crmsh has it, is nothing else. */
+/**
+ * `withstatus` is accepted for crmsh compatibility. It has no effect, because a copy always uses the cluster's status.
+ */
 const newWords = ['empty', 'force', 'withstatus'];
 
-/** What is not committed must not go because something else is worked on. @throws SystoleError `refused` */
+/** Prevents switching to another CIB while there are uncommitted edits. @throws SystoleError `refused` */
 function keepsEdits(context: Context): void {
   if (context.isShell && context.session?.session.isChanged === true)
     throw new SystoleError(
       'refused',
-      'there are edits that are not committed: configure commit, or configure refresh drops them',
+      'there are uncommitted edits; apply them with configure commit, or discard them with configure refresh',
     );
 }
 
@@ -64,7 +66,9 @@ export function use(context: Context, args: readonly string[]): void {
   keepsEdits(context);
   context.session = undefined;
   context.shadow = name === 'live' ? undefined : name;
-  const hint = context.terminal.isInteractive ? '' : `; in scripts and one-shot commands: SYSTOLE_SHADOW=${name ?? ''}`;
+  const hint = context.terminal.isInteractive
+    ? ''
+    : `; in scripts and one-shot commands, set SYSTOLE_SHADOW=${name ?? ''}`;
   context.remark(
     context.shadow === undefined
       ? 'working on the live configuration'
@@ -91,29 +95,36 @@ export function remove(context: Context, args: readonly string[]): void {
   if (context.shadow === name) use(context, []);
 }
 
-/** Sends what was changed in the copy; what others changed meanwhile stays, unless it is the same thing. */
+/**
+ * Applies the changes made in the shadow copy. Concurrent changes to the live configuration are kept unless they
+ * conflict.
+ */
 export async function commitShadow(context: Context, args: readonly string[]): Promise<void> {
   const name = args[0] ?? context.shadow;
-  if (name === undefined) throw new UsageError('cib commit lacks the name of a shadow copy');
+  if (name === undefined) throw new UsageError('cib commit: missing argument NAME');
   const cluster = context.withoutShadow();
   const [base, edited, live] = [readShadowBase(name), readShadow(name), await liveCib(cluster)];
   const change = diff(base, { ...base, configuration: edited.configuration });
   const merged = applyChange({ ...live, status: live.status }, change);
   if (!merged.ok) {
     const [first] = merged.error;
-    throw new SystoleError('conflict', `the live configuration has changed in the same place: ${first?.path ?? ''}`, {
-      details: { conflicts: merged.error },
-    });
+    throw new SystoleError(
+      'conflict',
+      `the shadow copy conflicts with a change to the live configuration at ${first?.path ?? ''}`,
+      {
+        details: { conflicts: merged.error },
+      },
+    );
   }
   await commit(cluster, `cib commit ${name}`, live, { ...merged.value, version: live.version });
   context.committed = cluster.committed;
 }
 
-/** A name, a file, or nothing: the shadow copy in use, or the live CIB. */
+/** Loads a CIB by shadow copy name or file name. `live` or undefined selects the live CIB. */
 async function anyCib(context: Context, name: string | undefined): Promise<Cib> {
   if (name === undefined || name === 'live') return await liveCib(context.withoutShadow());
   if (shadowNames().includes(name)) return readShadow(name);
-  if (!existsSync(name)) throw new SystoleError('notFound', `there is no shadow copy and no file "${name}"`);
+  if (!existsSync(name)) throw new SystoleError('notFound', `there is no shadow copy or file named "${name}"`);
   const text = readText(name);
   if (/^\s*</.test(text)) {
     const result = importCib(text);
@@ -130,6 +141,6 @@ export async function compare(context: Context, args: readonly string[]): Promis
   const [before, after] = [await anyCib(context, first), await anyCib(context, second)];
   const { edits } = diff(before, { ...before, configuration: after.configuration });
   const text = diffItems(fromConfiguration(before.configuration), fromConfiguration(after.configuration));
-  context.answer(edits, text === '' ? 'no difference' : text);
+  context.answer(edits, text === '' ? 'no differences' : text);
   return edits.length === 0 ? exitStatus.done : exitStatus.failed;
 }

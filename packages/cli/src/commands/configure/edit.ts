@@ -1,6 +1,6 @@
 /**
- * The level `configure`. A one-shot command edits and commits at once; in a script or the interactive shell edits are
- * collected until `commit`.
+ * The `configure` level. A one-shot command commits immediately; scripts and the interactive shell collect edits until
+ * `commit`.
  */
 import { SystoleError } from '@systole/kernel';
 import { commitSession } from '../../editing/commit.ts';
@@ -12,18 +12,21 @@ import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { toXml } from './files.ts';
 
-/** A statement of the language as a command. */
+/** Runs a configuration statement as a command. */
 export async function statement(context: Context, words: readonly string[]): Promise<void> {
   if (words.includes('--to-xml')) return toXml(context, words);
   await executeStatement(context, asStatement(words));
   if (!isCollecting(context)) await commitSession(context, `configure ${words.join(' ')}`);
 }
 
-/** `systole configure` alone: the interactive shell in that level, or a script from standard input or from `--file`. */
+/**
+ * `systole configure` without a subcommand: opens the interactive shell at that level, or runs a script from standard
+ * input or `--file`.
+ */
 export async function configure(context: Context, args: readonly string[], root: Level): Promise<number | void> {
   if (args.includes('--to-xml')) return toXml(context, args);
   if (args.length > 0)
-    throw new UsageError(`configure has no option "${args[0] ?? ''}"`, '  options: --base FILE --file FILE --to-xml');
+    throw new UsageError(`configure: unknown option "${args[0] ?? ''}"`, '  options: --base FILE --file FILE --to-xml');
   const { file } = context.options;
   if (file === undefined && context.terminal.isInteractive && context.interact !== undefined)
     return await context.interact('configure');
@@ -31,7 +34,7 @@ export async function configure(context: Context, args: readonly string[], root:
   return await runConfigureScript(context, root, file);
 }
 
-/** Timeouts of operations as the agents advise them; an operation of which an agent says nothing is left alone. */
+/** Sets operation timeouts to the agent's recommendations. Operations without a recommendation are unchanged. */
 export async function defaultTimeouts(context: Context, ids: readonly string[]): Promise<void> {
   const session = await openSession(context);
   const { describeAgent } = await import('../../shell/installed-agents.ts');

@@ -1,4 +1,4 @@
-/** `configure` on files, without a daemon: `--base`, `--file`, `--to-xml`, `--from-xml`. */
+/** Offline `configure`, which works on files without a daemon: `--base`, `--file`, `--to-xml` and `--from-xml`. */
 import { readFileSync } from 'node:fs';
 import { type Cib, emptyCib, exportCib } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
@@ -31,7 +31,7 @@ export function fileOptions(args: readonly string[]): {
     if (arg === '--base' || arg === '--from-xml') {
       at += 1;
       const value = args[at];
-      if (value === undefined) throw new UsageError(`${arg} needs a file`);
+      if (value === undefined) throw new UsageError(`${arg} requires a file name`);
       values[arg === '--base' ? 'base' : 'fromXml'] = value;
     } else if (arg !== '--to-xml') words.push(arg);
   }
@@ -49,7 +49,9 @@ export function readCibFile(path: string): Cib {
   return readCibXml(text, path).cib;
 }
 
-/** `configure --base BASE.xml --file INPUT.crm --to-xml`: applies text to a file and prints the resulting CIB. */
+/**
+ * `configure --base BASE.xml --file INPUT.crm --to-xml`: applies statements to a CIB file and prints the resulting CIB.
+ */
 export function toXml(context: Context, args: readonly string[]): void {
   const { values, words: own } = fileOptions(args);
   const base = values.base === undefined ? emptyCib : readCibFile(values.base);
@@ -64,7 +66,7 @@ export function toXml(context: Context, args: readonly string[]): void {
   context.out(exportCib({ ...base, configuration }));
 }
 
-/** What a script says to the shell, and not of the configuration. */
+/** Shell commands that may appear in a script. They do not affect the configuration and are skipped. */
 const shellWords = new Set(['configure', 'verify', 'up', 'end', 'back']);
 
 function runFile(session: Session, text: string, file: string): void {

@@ -1,4 +1,4 @@
-/** `configure graph`: resources and constraints as a picture. */
+/** `systole configure graph`: exports resources and constraints as a diagram. */
 import { writeFileSync } from 'node:fs';
 import { SystoleError } from '@systole/kernel';
 import { configurationGraph, type GraphLanguage, graphLanguages } from '../../render/configuration-graph.ts';
@@ -9,7 +9,9 @@ import { openSession } from '../../editing/editing-session.ts';
 const languageOf = (word: string | undefined): GraphLanguage | undefined =>
   graphLanguages.find((language) => language === word);
 
-/** The language may stand before the file, as in crmsh, or after it; else the ending of the file's name tells it. */
+/**
+ * The format may precede the file name, as in crmsh, or follow it. Otherwise it is inferred from the file extension.
+ */
 export function readGraphArguments(args: readonly string[]): {
   readonly language: GraphLanguage;
   readonly file: string | undefined;
@@ -19,7 +21,7 @@ export function readGraphArguments(args: readonly string[]): {
   if (before !== undefined) return { language: before, file: second };
   if (second !== undefined && languageOf(second) === undefined)
     throw new UsageError(
-      `graph writes ${graphLanguages.join(' and ')}, not "${second}"; dot -Tsvg FILE makes a picture`,
+      `graph: expected ${graphLanguages.join(' or ')}, found "${second}"; to render an image, use dot -Tsvg FILE`,
     );
   const isMermaid = first?.endsWith('.mmd') === true || first?.endsWith('.mermaid') === true;
   return { language: languageOf(second) ?? (isMermaid ? 'mermaid' : 'dot'), file: first };

@@ -1,6 +1,6 @@
 /**
- * Before a configuration with remote nodes is taken over: what ran there is neither seen nor stopped by this cluster, unless
- * its own executor runs there by now, and would be started a second time on a member.
+ * Safety check for importing a configuration with remote nodes. Unless systole-remote already runs on such a node, the
+ * cluster can neither see nor stop the resources there, and would start a second copy on a member.
  */
 import { type Configuration, type ConnectedNode, connectedNodes, resourcesPreferring } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
@@ -9,8 +9,8 @@ import { addedFindings, findingInWords } from '@systole/diagnostics/lint/finding
 import type { Context } from '../../shell/context.ts';
 
 /**
- * @returns false if a person says that something still runs there.
- * @throws SystoleError `refused` where no person can be asked.
+ * @returns false if the user does not confirm that the resources are stopped.
+ * @throws SystoleError `refused` if confirmation is needed and there is no terminal.
  */
 export async function agreeToConnections(
   context: Context,
@@ -34,12 +34,12 @@ async function isStoppedThere(
 ): Promise<boolean> {
   if (context.options.isForced || context.options.isDryRun) return true;
   const [names, it] = [resources.join(', '), resources.length === 1 ? 'it is' : 'they are'];
-  const sight = kind === 'remote' ? 'sees nothing without systole-remote' : 'cannot see it';
-  const text = `${names} may run on ${name} now, where this cluster ${sight}, and will be started on a member.`;
+  const sight = kind === 'remote' ? 'cannot probe that node without systole-remote' : 'cannot probe that node';
+  const text = `${names} may be running on ${name} and will also be started on a member, because the cluster ${sight}.`;
   if (!context.terminal.isInteractive) {
     throw new SystoleError(
       'refused',
-      `${text} Nothing was imported. When ${it} stopped there: systole --force cib import …`,
+      `${text} Nothing was imported. Once ${it} stopped there, run: systole --force cib import …`,
     );
   }
   const question = `${text} ${resources.length === 1 ? 'Is it' : 'Are they'} stopped there?`;

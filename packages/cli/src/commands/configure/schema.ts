@@ -1,4 +1,4 @@
-/** `configure schema` and `upgrade`: which schema the XML follows, and old names in the configuration. */
+/** `systole configure schema` and `upgrade`: shows the XML schema version, and lists or replaces deprecated names. */
 import { schemaWritten } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { upgradeItem } from '@systole/language/upgrade';
@@ -10,14 +10,14 @@ export async function schema(context: Context, [wanted]: readonly string[]): Pro
   if (wanted !== undefined && wanted !== schemaWritten) {
     throw new SystoleError(
       'refused',
-      `the cluster has one schema, and writes it as ${schemaWritten} for others (cib export); older documents are read and upgraded`,
+      `the schema cannot be changed: cib export always writes ${schemaWritten}, and older documents are upgraded on import`,
     );
   }
   const { draft } = await openSession(context);
   const changes = draft.items.flatMap((item) => upgradeItem(item).changes);
   context.answer({ schema: schemaWritten, former: changes }, schemaWritten);
   for (const change of changes) context.remark(change);
-  if (changes.length > 0) context.remark('configure upgrade writes the names of today');
+  if (changes.length > 0) context.remark('run configure upgrade to replace these deprecated names');
 }
 
 export async function upgrade(context: Context): Promise<void> {

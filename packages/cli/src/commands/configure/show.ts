@@ -1,4 +1,4 @@
-/** The configuration as text: shown, saved, changed in an editor; and what its options mean. */
+/** `systole configure show`, `save`, `edit`, `get-property` and `describe`. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -28,7 +28,9 @@ import { commitSession } from '../../editing/commit.ts';
 import { fileOptions, readCibFile } from './files.ts';
 import { host, isCollecting, openSession } from '../../editing/editing-session.ts';
 
-/** crmsh shows a whole CIB, and Puppet looks for the configuration inside of it. */
+/**
+ * When invoked as `crm`, prints a complete CIB like crmsh does, because Puppet looks for the configuration inside it.
+ */
 const shownXml = (configuration: Configuration): string =>
   basename(process.argv[1] ?? '') === 'crm'
     ? exportCib({ ...emptyCib, configuration })
@@ -63,7 +65,7 @@ async function shownItems(
   return { items: selectItems(session.draft, words, session.baseItems), all: session.draft.items, draft: true };
 }
 
-/** Containers need their members to be written whole. */
+/** Adds the members of groups, clones and bundles, which cannot be serialized without them. */
 function withMembers(items: readonly Item[], all: readonly Item[]): readonly Item[] {
   const wanted = new Set(items);
   const byId = new Map(all.map((item) => [item.id, item]));
@@ -83,7 +85,9 @@ function withMembers(items: readonly Item[], all: readonly Item[]): readonly Ite
   return all.filter((item) => wanted.has(item));
 }
 
-/** Values whose names look like secrets; only on a terminal, so that saved text can be loaded. */
+/**
+ * Masks values whose names look like secrets. Used only on a terminal, so that redirected output can be loaded again.
+ */
 function hideSecrets(text: string, selection: readonly string[]): string {
   const patterns = selection.filter((word) => word.startsWith('obscure:')).map((word) => word.slice('obscure:'.length));
   const names = [
@@ -97,7 +101,7 @@ export async function save(context: Context, args: readonly string[]): Promise<v
   const isXml = args[0] === 'xml';
   const words = isXml ? args.slice(1) : args;
   const path = words.at(-1);
-  if (path === undefined) throw new UsageError('save lacks the name of a file');
+  if (path === undefined) throw new UsageError('save: missing argument FILE');
   const session = await openSession(context);
   const items = selectItems(session.draft, words.slice(0, -1), session.baseItems);
   const all = session.draft.items;
@@ -120,7 +124,7 @@ export async function edit(context: Context, args: readonly string[]): Promise<v
       context.terminal.lend(() => runEditor(file));
       const text = readFileSync(file, 'utf8');
       if (text === before) {
-        context.remark('nothing was edited');
+        context.remark('no changes were made');
         return;
       }
       const snapshot = session.draft.snapshot();
@@ -163,7 +167,7 @@ export async function getProperty(context: Context, args: readonly string[]): Pr
   const values = names.map((name) => options.written(name) ?? findOption(clusterOptions, name)?.default);
   for (const [index, value] of values.entries()) {
     if (value === undefined && !isTrue)
-      throw new SystoleError('notFound', `the option ${names[index] ?? ''} is not set, and has no default`);
+      throw new SystoleError('notFound', `the property ${names[index] ?? ''} is not set and has no default`);
   }
   const shown = values.map((value) => (isTrue ? String(parseBoolean(value ?? '') === true) : (value ?? '')));
   context.answerExactly(Object.fromEntries(names.map((name, index) => [name, shown[index]])), shown.join('\n'));
@@ -178,7 +182,7 @@ export async function describeOptions(context: Context, args: readonly string[])
     const { didYouMean } = await import('@systole/language/suggest');
     throw new SystoleError(
       'notFound',
-      `nothing is known of the option "${args[0] ?? ''}"${didYouMean(args[0] ?? '', names)}`,
+      `unknown cluster property "${args[0] ?? ''}"${didYouMean(args[0] ?? '', names)}`,
     );
   }
   const rows = known.map(({ name, formerNames: [former] = [], default: fallback = '', help, unsupported }) => ({

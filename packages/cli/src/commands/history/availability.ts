@@ -1,4 +1,4 @@
-/** `systole availability`: how long resources were up, and their outages, from what the nodes remember. */
+/** `systole availability`: calculates resource uptime and outages from the nodes' event history. */
 import { monthOf } from '@systole/api/console';
 import { parseDuration, SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/language/suggest';
@@ -16,13 +16,13 @@ export async function availability(context: Context, args: readonly string[]): P
   const { values, positionals } = readCommandOptions(args, { options, allowPositionals: true });
   const target = values.target === undefined ? undefined : Number(values.target);
   if (target !== undefined && !(target > 0 && target <= 100))
-    throw new UsageError(`--target is a percentage such as 99.99, not "${values.target ?? ''}"`);
+    throw new UsageError(`--target must be a percentage such as 99.99, not "${values.target ?? ''}"`);
   const now = Date.now();
   const since = values.since === undefined ? undefined : now - span(values.since);
   const month = values.month === undefined ? undefined : monthOf(values.month);
   if (values.month !== undefined && (month === undefined || month.since > now))
-    throw new UsageError(`--month is one that has begun, written like 2026-11, not "${values.month}"`);
-  if (month !== undefined && since !== undefined) throw new UsageError('say --since or --month, not both');
+    throw new UsageError(`--month must be the current or a past month, such as 2026-11, not "${values.month}"`);
+  if (month !== undefined && since !== undefined) throw new UsageError('specify --since or --month, not both');
   const [status, events] = await Promise.all([context.client.status(), timeline(context)]);
   const measured = measure({
     events,
@@ -32,9 +32,9 @@ export async function availability(context: Context, args: readonly string[]): P
     ...month,
   });
   if (month !== undefined && measured.length === 0)
-    throw new SystoleError('notFound', `the nodes remember no resource that ran in ${values.month ?? ''}`);
+    throw new SystoleError('notFound', `the history has no resource that ran in ${values.month ?? ''}`);
   const [wanted] = positionals;
-  // Of a group or clone: what is in it.
+  // For a group or clone, report on its members.
   const inside = new Set(
     status.resources.filter(({ within }) => within === wanted).map(({ id }) => id.replace(/:\d+$/, '')),
   );
@@ -51,10 +51,10 @@ export async function availability(context: Context, args: readonly string[]): P
     table([
       [
         'resource',
-        'up',
+        'uptime',
         'outages',
-        'down',
-        'mean to repair',
+        'downtime',
+        'mean time to repair',
         'since',
         target === undefined ? '' : `target ${target} %`,
       ],

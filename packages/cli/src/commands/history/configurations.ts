@@ -1,4 +1,7 @@
-/** `systole history configurations`, `show`, `diff`, `restore`, and `configure undo`: earlier configurations, and the way back to them. */
+/**
+ * `systole history configurations`, `show`, `diff` and `restore`, and `configure undo`: inspects and restores previous
+ * configurations.
+ */
 import { existsSync } from 'node:fs';
 import type { ConfigurationRow } from '@systole/api';
 import { type Configuration, diff, emptyCib, withoutFacts } from '@systole/cib';
@@ -23,7 +26,7 @@ export async function configurations(context: Context): Promise<void> {
   );
 }
 
-/** The configuration of a number, of a transition's id or of a file; without any, the present. */
+/** Loads a configuration by number, transition ID or file name. Defaults to the live configuration. */
 async function configurationOf(context: Context, text: string | undefined): Promise<Configuration> {
   if (text === undefined || text === 'live') return (await context.withoutShadow().client.cib()).configuration;
   if (text.startsWith('tr_') || (/[./]/.test(text) && existsSync(text))) {
@@ -36,7 +39,7 @@ async function configurationOf(context: Context, text: string | undefined): Prom
 function epochOf(text: string): number {
   const epoch = Number(text);
   if (Number.isInteger(epoch) && epoch >= 0) return epoch;
-  throw new UsageError(`"${text}" is not the number of a configuration; systole history configurations lists them`);
+  throw new UsageError(`"${text}" is not a configuration number; list them with systole history configurations`);
 }
 
 export async function showConfiguration(context: Context, args: readonly string[]): Promise<void> {
@@ -44,16 +47,19 @@ export async function showConfiguration(context: Context, args: readonly string[
   context.answerExactly(configuration, () => printConfiguration(configuration));
 }
 
-/** What changed from one number to another, or to the present. */
+/** Shows the differences between two configurations, or between one and the live configuration. */
 export async function compare(context: Context, args: readonly string[]): Promise<void> {
   const [from, to] = args;
   const [before, after] = await Promise.all([configurationOf(context, from), configurationOf(context, to)]);
   const { edits } = diff({ ...emptyCib, configuration: before }, { ...emptyCib, configuration: after });
   const text = diffItems(fromConfiguration(before), fromConfiguration(after));
-  context.answer(edits, text === '' ? 'no difference' : text);
+  context.answer(edits, text === '' ? 'no differences' : text);
 }
 
-/** An earlier configuration may break a rule that it predates; `--force` restores it like an imported one. */
+/**
+ * An old configuration may violate a rule that was introduced later. `--force` restores it with the relaxed checks of
+ * an import.
+ */
 async function goBack(context: Context, epoch: number): ReturnType<Context['client']['undo']> {
   const answer = await context.client.undo(epoch, context.options.isForced ? 'import' : undefined);
   printWarnings(context, answer.warnings);
@@ -64,10 +70,10 @@ export async function restore(context: Context, args: readonly string[]): Promis
   const epoch = epochOf(args[0] ?? '');
   const { text } = await goBack(context, epoch);
   await waitIfAsked(context);
-  context.answer({ version: text, restored: epoch }, `configuration ${epoch} is in force again, as ${text}`);
+  context.answer({ version: text, restored: epoch }, `restored configuration ${epoch} as version ${text}`);
 }
 
-/** Back to the configuration before the last change that is in force; again: before the one before. */
+/** Reverts the last change that is still in effect. Repeating the command reverts the change before that. */
 export async function undo(context: Context): Promise<void> {
   const rows = await context.client.configurations();
   const last = inForce(rows, rows.length - 1);
@@ -76,13 +82,16 @@ export async function undo(context: Context): Promise<void> {
   if (before === undefined || row === undefined)
     throw new SystoleError('notFound', 'there is no earlier configuration');
   const what = `${row.command ?? 'a change'} (${formatTime(row.at * 1000)}, ${row.user})`;
-  if (context.terminal.isInteractive && !(await context.confirm(`Take back: ${what}?`))) return;
+  if (context.terminal.isInteractive && !(await context.confirm(`Undo ${what}?`))) return;
   const { text } = await goBack(context, before.version.epoch);
   await waitIfAsked(context);
-  context.answer({ version: text, undone: row }, `taken back: ${what}`);
+  context.answer({ version: text, undone: row }, `undone: ${what}`);
 }
 
-/** Which change made what is in force: an undo goes back to an earlier one. */
+/**
+ * Returns the index of the change that produced the configuration at `index`, following undo entries back to their
+ * targets.
+ */
 function inForce(rows: readonly ConfigurationRow[], index: number): number {
   const epoch = /^undo to (\d+)$/.exec(rows[index]?.command ?? '')?.[1];
   if (epoch === undefined) return index;

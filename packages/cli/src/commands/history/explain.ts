@@ -1,4 +1,7 @@
-/** `systole explain`: why a resource is where it is, and what a node has to do with it. Live, of a file, or of an earlier decision. */
+/**
+ * `systole explain`: explains a resource's placement or a node's role, for the live cluster, a file or a past
+ * transition.
+ */
 import type { InstanceAnswer } from '@systole/api';
 import { withClusterFacts } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
@@ -19,12 +22,12 @@ import { decidedFrom, inputFile } from './policy-inputs.ts';
 export async function explain(context: Context, args: readonly string[]): Promise<void> {
   const { values, positionals } = readArguments(args);
   const [name, second, extra] = positionals;
-  if (name === undefined) throw new UsageError('explain what? systole explain RESOURCE [--node NODE], or a node');
-  if (extra !== undefined) throw new UsageError(`explain has no use for "${extra}"`);
+  if (name === undefined) throw new UsageError('explain: missing argument RESOURCE or NODE');
+  if (extra !== undefined) throw new UsageError(`explain: unexpected argument "${extra}"`);
   const only = values.node ?? second;
   const at = values.at === undefined ? undefined : Date.parse(values.at);
   if (Number.isNaN(at))
-    throw new UsageError(`"${values.at ?? ''}" is not a time; write for example 2026-07-01T00:00:00Z`);
+    throw new UsageError(`invalid time "${values.at ?? ''}"; use ISO 8601, for example 2026-07-01T00:00:00Z`);
   const { cib, at: then, timeZone, mayBeMasked } = await readInput(context, values);
   const decision = schedule(cib, { now: at ?? then, timeZone, mayBeMasked, explains: true });
   const nodes = decision.clusterState.nodes.map((each) => each.name);
@@ -37,7 +40,7 @@ export async function explain(context: Context, args: readonly string[]): Promis
   }
   if (!nodes.includes(name)) {
     const names = [...decision.clusterState.instances.map((instance) => instance.configId), ...nodes];
-    throw new SystoleError('notFound', `there is no resource and no node "${name}"${didYouMean(name, names)}`);
+    throw new SystoleError('notFound', `there is no resource or node named "${name}"${didYouMean(name, names)}`);
   }
   const answer = explainNode(decision, name);
   context.answer(answer, () =>
@@ -49,7 +52,10 @@ export async function explain(context: Context, args: readonly string[]): Promis
   );
 }
 
-/** What takes locks that others hold may wait for them, whatever was decided. Only the running cluster knows. */
+/**
+ * Adds DLM lock waits as obstacles. They can block a resource regardless of the scheduler's decision, and only the live
+ * cluster reports them.
+ */
 async function withLockWaits(
   context: Context,
   { xml, transition, at }: Readonly<Record<string, string | undefined>>,
@@ -84,7 +90,7 @@ async function readInput(
   context: Context,
   { xml, transition }: { readonly xml?: string | undefined; readonly transition?: string | undefined },
 ): Promise<StoredDecision> {
-  if (xml !== undefined && transition !== undefined) throw new UsageError('give --xml or --transition, not both');
+  if (xml !== undefined && transition !== undefined) throw new UsageError('specify --xml or --transition, not both');
   if (xml !== undefined) return await inputFile(context, xml);
   if (transition !== undefined) return await decidedFrom(context, transition);
   const cib = withClusterFacts(await liveCib(context));

@@ -1,4 +1,4 @@
-/** `systole history limit`, `setnodes`, `exclude`: what later commands of the history look at. */
+/** `systole history limit`, `setnodes` and `exclude`: filters for subsequent history commands. */
 import { formatTime } from '@systole/diagnostics/text/time';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
@@ -6,10 +6,10 @@ import type { HistoryFilter } from '../../shell/history-filter.ts';
 import { isCollecting } from '../../editing/editing-session.ts';
 import { readSince } from './since.ts';
 
-/** A filter lasts as long as the shell or the script, so a one-shot command cannot set one. */
+/** A filter lasts until the interactive shell or script exits, so setting one in a one-shot command is an error. */
 function needLater(context: Context, word: string): void {
   if (!isCollecting(context))
-    throw new UsageError(`${word} is for later commands of a shell or a script, and none follows here`);
+    throw new UsageError(`${word} only affects subsequent commands; use it in the interactive shell or a script`);
 }
 
 export function limit(context: Context, args: readonly string[]): void {
@@ -17,11 +17,12 @@ export function limit(context: Context, args: readonly string[]): void {
   const now = Date.now();
   const [from, to] = args.map((text) => {
     const time = readSince(text, now);
-    if (time === undefined) throw new UsageError(`"${text}" is neither a duration (2h, 30min) nor a date (2026-05-31)`);
+    if (time === undefined)
+      throw new UsageError(`expected a duration (2h, 30min) or a date (2026-05-31), found "${text}"`);
     return time;
   });
   if (from !== undefined && to !== undefined && to < from)
-    throw new UsageError(`the period ends (${args[1]}) before it begins (${args[0]})`);
+    throw new UsageError(`the end of the range (${args[1]}) is before its start (${args[0]})`);
   const { from: _from, to: _to, ...rest } = context.filter;
   context.filter = {
     ...rest,
@@ -55,7 +56,7 @@ function readExpression(text: string): RegExp {
   try {
     return new RegExp(text, 'i');
   } catch (error) {
-    throw new UsageError(`"${text}" is not a regular expression: ${(error as Error).message}`);
+    throw new UsageError(`invalid regular expression "${text}": ${(error as Error).message}`);
   }
 }
 
@@ -65,10 +66,10 @@ function tell(context: Context): void {
   context.answer(facts, sentence(context.filter));
 }
 
-/** The filter in words. */
+/** Describes the filter for the user. */
 const sentence = ({ from, to, nodes, exclude: left }: HistoryFilter): string =>
   [
-    `looking at ${from === undefined ? 'the whole time' : `${formatTime(from)} to ${to === undefined ? 'now' : formatTime(to)}`}`,
+    `showing ${from === undefined ? 'the entire history' : `${formatTime(from)} to ${to === undefined ? 'now' : formatTime(to)}`}`,
     nodes === undefined ? 'all nodes' : nodes.join(' '),
-    ...(left === undefined ? [] : [`without lines that fit ${left.source}`]),
+    ...(left === undefined ? [] : [`excluding lines that match ${left.source}`]),
   ].join(', ');

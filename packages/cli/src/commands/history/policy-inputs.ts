@@ -1,4 +1,7 @@
-/** Inputs of decisions: which of them the nodes keep (`systole history peinputs`), and how one is found. */
+/**
+ * Lists the scheduler inputs that the nodes have stored (`systole history peinputs`), and loads one by transition or
+ * file.
+ */
 import { existsSync } from 'node:fs';
 import type { GatheredPart, InputRow } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
@@ -18,15 +21,16 @@ import { readPacked } from '../../shell/compressed-file.ts';
 import { readSince } from './since.ts';
 import { timeline } from './timeline.ts';
 
-/** One that a node keeps. */
+/** A scheduler input and the node that stores it. */
 export interface KeptInput extends InputRow {
   readonly node: string;
 }
 
-/** All that the members keep, oldest first. */
+/** Returns the inputs stored on all members, oldest first. */
 export async function keptInputs(context: Context, filter: HistoryFilter = {}): Promise<readonly KeptInput[]> {
   const { parts, missing } = await context.client.gather('inputs', filter.from ?? 0);
-  if (missing.length > 0) context.remark(`${missing.join(', ')} did not answer; what only they keep is not here`);
+  if (missing.length > 0)
+    context.remark(`no response from ${missing.join(', ')}; inputs stored only there are not listed`);
   return keptIn(parts, filter);
 }
 
@@ -55,7 +59,7 @@ export async function peinputs(context: Context, args: readonly string[]): Promi
   const facts = rows.map((row) => ({ ...row, ...whyOf(told, row) }));
   context.answer(facts, () =>
     rows.length === 0
-      ? 'no node keeps any such input'
+      ? 'no stored scheduler inputs match'
       : table(facts.map((row) => [...inputCells(row), ...(isVerbose ? [row.outcome ?? '', row.cause ?? ''] : [])])),
   );
 }
@@ -80,14 +84,16 @@ const inputCells = ({ number, at, node, transition, bytes }: KeptInput): readonl
 function readRange(text: string): readonly [number, number] {
   const [, from, to = from] = /^(\d+)(?::(\d+))?$/.exec(text) ?? [];
   if (from === undefined)
-    throw new UsageError(`"${text}" is neither a number nor a range such as 12:15; peinputs [SINCE] [RANGE …] [v]`);
+    throw new UsageError(
+      `expected a number or a range such as 12:15, found "${text}"; usage: peinputs [SINCE] [RANGE …] [v]`,
+    );
   return [Number(from), Number(to)];
 }
 
-/** `7`, `-1`, `last`, `tr_V1StGXR8`; anything else that is there is a file. */
+/** Whether the text refers to a transition (`7`, `-1`, `last`, `tr_V1StGXR8`). Anything else is a file name. */
 export const namesTransition = (text: string): boolean => /^(?:-?\d+|last|tr_[\w-]+)$/.test(text);
 
-/** The transition that is meant, as far as the nodes remember it. @throws SystoleError `notFound` */
+/** Finds a transition in the nodes' history. @throws SystoleError `notFound` */
 export async function findTransition(
   context: Context,
   wanted = 'last',
@@ -97,10 +103,10 @@ export async function findTransition(
   const events = given ?? (await timeline(context, 0, context.filter));
   const told = chooseTransition(transitionsIn(events), word);
   if (told !== undefined) return told;
-  // What happened may be forgotten, and what was decided from still be there.
+  // The transition's events may have been rotated out while its input is still stored.
   const kept = chooseTransition((await keptInputs(context, context.filter)).map(toldOf), word);
   if (kept !== undefined) return kept;
-  const text = word === '0' ? 'there was no transition yet' : `there is no transition ${wanted}`;
+  const text = word === '0' ? 'there have been no transitions yet' : `there is no transition ${wanted}`;
   throw new SystoleError('notFound', text);
 }
 
@@ -113,7 +119,7 @@ const toldOf = ({ transition, number, node, at }: KeptInput): TransitionTold => 
   cause: 'no longer known',
 });
 
-/** What it was decided from. Undefined, with a remark why, if no member keeps that. */
+/** Fetches a transition's scheduler input. If no member has it, prints the reason and returns undefined. */
 export async function inputOf(
   context: Context,
   { id, number, leader }: TransitionTold,
@@ -122,26 +128,26 @@ export async function inputOf(
   const found = parts.find(({ input }) => input !== undefined)?.input;
   if (found !== undefined) return await readStoredInput(found, `the input of ${id}`);
   const problems = parts.flatMap(({ node, problem }) => (problem === undefined ? [] : [`${node}: ${problem}`]));
-  const why = [...problems, ...missing.map((node) => `${node} did not answer`)];
-  const text = `no member keeps what transition ${number} was decided from (${leader} led it)`;
+  const why = [...problems, ...missing.map((node) => `no response from ${node}`)];
+  const text = `no member has the scheduler input of transition ${number} (DC: ${leader})`;
   context.remark(why.length === 0 ? text : `${text}: ${why.join('; ')}`);
   return undefined;
 }
 
-/** By transition or by file. @throws SystoleError `notFound` */
+/** Loads a scheduler input by transition or file name. @throws SystoleError `notFound` */
 export async function decidedFrom(context: Context, wanted: string | undefined): Promise<StoredDecision> {
   if (wanted !== undefined && !namesTransition(wanted)) return await inputFile(context, wanted);
   const told = await findTransition(context, wanted);
   const input = await inputOf(context, told);
   if (input === undefined)
-    throw new SystoleError('notFound', `what transition ${told.number} was decided from cannot be had`);
+    throw new SystoleError('notFound', `the scheduler input of transition ${told.number} is not available`);
   return input;
 }
 
-/** `-` is standard input. @throws SystoleError `notFound` */
+/** Reads a scheduler input from a file, or from standard input for `-`. @throws SystoleError `notFound` */
 export async function inputFile(context: Context, path: string): Promise<StoredDecision> {
   if (path !== '-' && !existsSync(path))
-    throw new SystoleError('notFound', `there is no transition and no file "${path}"`);
+    throw new SystoleError('notFound', `there is no transition or file named "${path}"`);
   const text = path === '-' ? context.terminal.readInput() : readPacked(path);
   return await readStoredDecision(text, path, Date.now());
 }

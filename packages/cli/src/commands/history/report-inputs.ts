@@ -1,4 +1,4 @@
-/** What the newest transitions were decided from, for a report: each can be shown and decided again from its file. */
+/** Collects the most recent scheduler inputs for `systole report`. Each file can be inspected and replayed. */
 import { basename, join } from 'node:path';
 import type { StoredInput } from '@systole/api';
 import { maskSecrets } from '@systole/cib';
@@ -7,13 +7,19 @@ import { describeFailure } from '../../shell/failure.ts';
 import { secretsIn, withoutSecrets } from '@systole/language/redaction';
 import { keptIn, type KeptInput } from './policy-inputs.ts';
 
-/** At most so many, and so many bytes as they are kept: enough to find a cause, and little in an archive. */
+/** Limits on the number and stored size of inputs: enough to find a cause, while keeping the archive small. */
 const inputsMax = 50;
 const bytesMax = 8 * 1024 * 1024;
-/** Each is asked for by itself: a member that does not answer costs eight seconds a time, a huge CIB one. The rest is left. */
+/**
+ * Time budget for all inputs; the rest are skipped. Each request takes 8 s if a member is not responding, and 1 s for a
+ * huge CIB.
+ */
 const patienceMs = 30_000;
 
-/** Writes them into the folders of those who keep them, the newest first. @returns what could not be had. */
+/**
+ * Writes each input into the directory of the node that stores it, newest first. @returns descriptions of what is
+ * missing.
+ */
 export async function collectInputs(
   context: Context,
   known: readonly string[],
@@ -24,7 +30,7 @@ export async function collectInputs(
   const lost: string[] = [];
   for (const [index, row] of wanted.entries()) {
     if (performance.now() - begin > patienceMs) {
-      lost.push(`inputs of ${wanted.length - index} transitions: it would have taken too long`);
+      lost.push(`inputs of ${wanted.length - index} transitions: timed out`);
       break;
     }
     context.terminal.progress(`input ${index + 1} of ${wanted.length}`);
@@ -52,7 +58,7 @@ async function collectInput(
     const { parts } = await context.client.gatherInput(transition);
     const input = parts.find((part) => part.input !== undefined)?.input;
     if (input === undefined)
-      return parts.find(({ problem }) => problem !== undefined)?.problem ?? `${node} did not tell it`;
+      return parts.find(({ problem }) => problem !== undefined)?.problem ?? `${node} did not send it`;
     const file = `transition-${number}-${basename(transition)}.json`;
     write(join(basename(node), 'policy-inputs', file), maskedInput(input, known));
     return undefined;
@@ -63,7 +69,7 @@ async function collectInput(
   }
 }
 
-/** Without secrets, those of its own time included. Where there were any, it says that it is not what was decided from. */
+/** Redacts secrets, including those in the input's own CIB. If anything was redacted, marks the input as masked. */
 function maskedInput(input: StoredInput, known: readonly string[]): string {
   const secrets = [...new Set([...known, ...secretsIn(input.cib)])];
   const text = JSON.stringify(input);

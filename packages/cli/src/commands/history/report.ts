@@ -1,6 +1,6 @@
 /**
- * `systole report`: one archive with all that is needed to understand what happened. Secrets are removed: values whose
- * names look like passwords, keys or tokens, in the configuration, in events and in what is quoted from logs.
+ * `systole report`: creates a support archive. Values whose names look like passwords, keys or tokens are redacted from
+ * the configuration, events and log excerpts.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -45,11 +45,14 @@ export async function report(context: Context, args: readonly string[]): Promise
   }
   context.answer(
     { file: archive },
-    `wrote ${archive}; values that look like secrets are replaced, but read it before you give it away`,
+    `wrote ${archive}; values that look like secrets were redacted, but review it before sharing it`,
   );
 }
 
-/** Texts are made safe to read on a terminal; files that programs load again stay as they are. */
+/**
+ * Escapes control characters in text and JSON files so that they are safe to display. Files meant to be loaded again
+ * are unchanged.
+ */
 export function readable(file: string, text: string): string {
   if (file.endsWith('.txt')) return printableLines(text);
   return file.endsWith('.json') ? printableJson(text) : text;
@@ -112,38 +115,41 @@ async function collect(
   for (const line of missing) context.remark(`not in the report: ${line}`);
 }
 
-/** Values that the configuration names as secrets: they are taken out wherever they stand, in whatever form. */
+/** Returns the secret values in the configuration, so that they can be redacted wherever they appear. */
 async function knownSecrets(context: Context): Promise<readonly string[]> {
   try {
     return secretsOfCluster(await context.client.cib());
   } catch (error) {
-    // Without a daemon the patterns alone must do.
+    // Without a daemon, only the name patterns can be used.
     if (describeFailure(error) === undefined) throw error;
     return [];
   }
 }
 
-/** Agents mark parameters as private in their metadata, and the history of their operations names those. */
+/** Includes parameters that agents mark as private in their metadata; the operation history lists their names. */
 function secretsOfCluster(cib: Cib): readonly string[] {
   const records = cib.status.nodes.flatMap(({ history }) => history.flatMap(({ operations }) => operations));
   const names = new Set(records.flatMap(({ secureParameters = '' }) => secureParameters.split(' ')));
-  names.delete('user'); // always listed, and its value is a word such as "root"
+  names.delete('user'); // always listed, but its value is a common word such as "root"
   const pairs = allPrimitives(cib.configuration.resources).flatMap(({ parameters }) =>
     parameters.flatMap((set) => set.pairs),
   );
   return [...secretsIn(cib), ...pairs.flatMap(({ name, value = '' }) => (name && names.has(name) ? [value] : []))];
 }
 
-/** A folder for each member, with its own log, events, figures and network. @returns what could not be had. */
+/**
+ * Writes a directory for each member with its log, events, metrics and network state. @returns descriptions of what is
+ * missing.
+ */
 async function collectNodes(context: Context, write: (file: string, text: string) => void): Promise<readonly string[]> {
-  context.terminal.progress('asking all nodes');
+  context.terminal.progress('collecting data from all nodes');
   const [{ parts, missing }, { nodes }] = await Promise.all([context.client.gather('files'), context.client.status()]);
   for (const { node, files = {} } of parts)
     for (const [name, text] of Object.entries(files)) write(join(basename(node), basename(name)), text);
   const told = new Set(parts.map(({ node }) => node));
   const away = nodes.filter(({ name, kind }) => kind === 'member' && !told.has(name) && !missing.includes(name));
   return [
-    ...missing.map((node) => `${node}: did not answer in time`),
-    ...away.map(({ name }) => `${name}: is not a member now; run systole report there`),
+    ...missing.map((node) => `${node}: timed out`),
+    ...away.map(({ name }) => `${name}: not currently a member; run systole report on that node`),
   ];
 }

@@ -1,7 +1,10 @@
-/** When a period begins, as it is written behind the commands of the history. */
+/** Parses the SINCE argument of the history commands. */
 import { parseDuration } from '@systole/kernel';
 
-/** `2h` ago, or a date. @returns milliseconds since 1970, or undefined if it is neither. */
+/**
+ * Accepts a duration before now (`2h`) or a date. @returns Unix time in milliseconds, or undefined if the text is
+ * neither.
+ */
 export function readSince(text: string, now: number): number | undefined {
   if (/^\d+\s*[a-z]+$/i.test(text) || text.startsWith('P')) {
     const duration = parseDuration(text);

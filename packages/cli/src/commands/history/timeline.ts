@@ -1,4 +1,4 @@
-/** `systole history events`, `transitions` and `info`: what happened, told by all nodes. */
+/** `systole history events`, `transitions` and `info`: the merged event history of all nodes. */
 import { table } from '../../render/table.ts';
 import { formatSpan, formatTime } from '@systole/diagnostics/text/time';
 import {
@@ -12,7 +12,7 @@ import type { Context } from '../../shell/context.ts';
 import { type HistoryFilter, applyFilter } from '../../shell/history-filter.ts';
 import { readSince } from './since.ts';
 
-/** What all members remember since a time; who did not answer is said. */
+/** Returns the events of all members since a given time, and warns about members that did not respond. */
 export async function timeline(
   context: Context,
   since = 0,
@@ -20,11 +20,11 @@ export async function timeline(
 ): Promise<readonly TimelineRow[]> {
   const { parts, missing } = await context.client.gather('events', since);
   if (missing.length > 0)
-    context.remark(`${missing.join(', ')} did not answer in time; what follows lacks what only they know`);
+    context.remark(`no response from ${missing.join(', ')}; events recorded only there are missing`);
   return mergeTimelines(applyFilter(filter, parts)).filter(({ level }) => level !== 'debug');
 }
 
-/** Words are looked for in the text and in the facts; all must be there. */
+/** Shows the events whose text or fields contain all of the given words. */
 export async function events(context: Context, args: readonly string[]): Promise<void> {
   const since = args[0] === undefined ? undefined : readSince(args[0], Date.now());
   const words = since === undefined ? args : args.slice(1);
@@ -32,16 +32,14 @@ export async function events(context: Context, args: readonly string[]): Promise
     words.every((word) => concerns(row, word)),
   );
   const all = await memberCount(context);
-  context.answer(rows, () =>
-    rows.length === 0 ? 'nothing that the nodes remember' : table(rows.map((row) => eventCells(row, all))),
-  );
+  context.answer(rows, () => (rows.length === 0 ? 'no events found' : table(rows.map((row) => eventCells(row, all)))));
 }
 
-/** How many could have told a line. */
+/** Returns the number of online members, which is how many nodes could have reported an event. */
 export const memberCount = async (context: Context): Promise<number> =>
   (await context.client.status()).nodes.filter(({ state, kind }) => state === 'online' && kind === 'member').length;
 
-/** `all` members: a line that all tell names none of them. */
+/** Formats an event as table cells. Node names are omitted if `all` members reported it. */
 export const eventCells = (row: TimelineRow, all: number): readonly string[] => [
   formatTime(row.at),
   row.level === 'info' ? '' : row.level === 'warn' ? 'warning' : 'ERROR',
@@ -54,7 +52,7 @@ export const eventCells = (row: TimelineRow, all: number): readonly string[] => 
 
 export async function transitions(context: Context): Promise<void> {
   const rows = transitionsIn(await timeline(context, 0, context.filter));
-  context.answer(rows, rows.length === 0 ? 'there was no transition yet' : table(rows.map(transitionCells)));
+  context.answer(rows, rows.length === 0 ? 'there have been no transitions yet' : table(rows.map(transitionCells)));
 }
 
 const transitionCells = (row: TransitionTold): readonly string[] => [
@@ -69,7 +67,7 @@ const transitionCells = (row: TransitionTold): readonly string[] => [
 
 // --- summary ---------------------------------------------------------------------------------------------------
 
-/** What the nodes remember: the period, the nodes, how much happened. */
+/** Summarizes the stored history: time range, nodes and event counts. */
 export async function info(context: Context): Promise<void> {
   const [events, configurations, status] = await Promise.all([
     timeline(context, 0, context.filter),
@@ -90,7 +88,7 @@ export async function info(context: Context): Promise<void> {
   };
   context.answer(facts, () => {
     const period =
-      first === undefined || last === undefined ? 'nothing yet' : `${formatTime(first.at)} to ${formatTime(last.at)}`;
+      first === undefined || last === undefined ? 'no events yet' : `${formatTime(first.at)} to ${formatTime(last.at)}`;
     const rows = [...counts].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([event, count]) => [event, String(count)]);
     return `${period}, nodes ${facts.nodes.join(', ')}\n${decided.length} transitions, configurations ${facts.configurations[0] ?? '-'} to ${facts.configurations.at(-1) ?? '-'}\n${table(rows, '  ')}`;
   });

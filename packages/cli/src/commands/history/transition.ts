@@ -1,6 +1,6 @@
 /**
- * `systole history transition`: one decision of the cluster. A node that keeps its input sends it, and the policy engine
- * decides again here. So the reasons shown are the engine's own, and complete, which those of a log are not.
+ * `systole history transition`: inspects one transition. The command fetches the stored scheduler input and runs the
+ * scheduler again locally, which yields complete reasons, unlike the log.
  */
 import { gzipSync } from 'node:zlib';
 import { type Cib, diff, exportCib, formatPath, formatVersion, withoutFacts } from '@systole/cib';
@@ -24,12 +24,12 @@ import { eventCells, memberCount, timeline } from './timeline.ts';
 
 const actions = ['show', 'log', 'graph', 'save', 'diff', 'tags'] as const;
 type Action = (typeof actions)[number];
-/** crmsh's word for it. */
+/** crmsh aliases. */
 const otherNames: Readonly<Record<string, Action>> = { showdot: 'graph' };
 
 const actionOf = (word: string): Action | undefined => actions.find((each) => each === word) ?? otherNames[word];
 
-/** The word may stand before the transition, as in crmsh, or behind it. */
+/** The action may precede the transition, as in crmsh, or follow it. */
 function readWords([first, second, ...rest]: readonly string[]): readonly [Action, readonly string[]] {
   const before = first === undefined ? undefined : actionOf(first);
   if (before !== undefined) return [before, second === undefined ? rest : [second, ...rest]];
@@ -38,7 +38,7 @@ function readWords([first, second, ...rest]: readonly string[]): readonly [Actio
   return ['show', [first, second, ...rest].filter((word) => word !== undefined)];
 }
 
-/** `[show|log|graph|save|diff|tags] [NUMBER|ID|-N|last|FILE] …`, the first two in any order. */
+/** `[show|log|graph|save|diff|tags] [NUMBER|ID|-N|last|FILE] …`; the first two arguments may be swapped. */
 export async function transition(context: Context, args: readonly string[]): Promise<number | void> {
   const [action, words] = readWords(args);
   switch (action) {
@@ -59,16 +59,16 @@ export async function transition(context: Context, args: readonly string[]): Pro
 
 export const latest = (context: Context): Promise<void> => show(context, []);
 
-/** At most `count` words. */
+/** Rejects more than `count` arguments. */
 function few(action: Action, words: readonly string[], count: number): void {
   const tooMuch = words[count];
-  if (tooMuch !== undefined) throw new UsageError(`transition ${action} has no use for "${tooMuch}"`);
+  if (tooMuch !== undefined) throw new UsageError(`transition ${action}: unexpected argument "${tooMuch}"`);
 }
 
-// --- what was decided ------------------------------------------------------------------------------------------
+// --- show ------------------------------------------------------------------------------------------------------
 
 const details = ['scores', 'utilization'];
-/** Options of crmsh that change nothing here: their parts are always shown, or do not exist. */
+/** crmsh options that are accepted and ignored, because that output is always shown or does not exist here. */
 const withoutEffect = /^(?:actions|nograph|v+)$/;
 
 async function show(context: Context, words: readonly string[]): Promise<void> {
@@ -107,18 +107,20 @@ async function show(context: Context, words: readonly string[]): Promise<void> {
   if (input && again) warn(context, input, again);
 }
 
-/** The policy engine failed on this input. It is tried again, since this program may be a release in which that is mended. */
+/**
+ * Shows an input on which the scheduler failed. Runs the scheduler again, because this release may have fixed the bug.
+ */
 function showFailure(context: Context, input: StoredDecision, failure: string): void {
   const [facts, text] = decidedNow(input);
   context.answer({ ...input.origin, ...facts }, () =>
-    [originOf(input), `nothing was planned: the policy engine failed: ${failure}`, text].join('\n'),
+    [originOf(input), `nothing was planned because the scheduler failed: ${failure}`, text].join('\n'),
   );
 }
 
 function decidedNow(input: StoredDecision): readonly [object, string] {
   try {
     const again = replayDecision(input);
-    const text = `this program (which may be another) decides:\n${renderDecision(again.decision)}`;
+    const text = `result of replaying the input with this release:\n${renderDecision(again.decision)}`;
     return [{ decided: factsOf(input, again) }, text];
   } catch (error) {
     if (!(error instanceof SystoleError)) throw error;
@@ -130,29 +132,29 @@ function heading(row: TransitionTold): string {
   const counts = [`${row.done ?? 0} done`, `${row.failed ?? 0} failed`, `${row.skipped ?? 0} skipped`].join(', ');
   const reason = row.reason === undefined ? '' : `: ${row.reason}`;
   return (
-    `transition ${row.number} (${row.id}) led by ${row.leader}, because of: ${row.cause}\n` +
+    `transition ${row.number} (${row.id}), DC ${row.leader}, cause: ${row.cause}\n` +
     `${formatTime(row.startedAt)}, ${row.outcome ?? 'running'}${reason}, ${counts}`
   );
 }
 
 const originOf = ({ cib, at, origin }: StoredDecision): string => {
-  const version = `decided from CIB ${formatVersion(cib.version)} at ${new Date(at).toISOString()}`;
+  const version = `calculated from CIB ${formatVersion(cib.version)} at ${new Date(at).toISOString()}`;
   return origin === undefined
     ? version
-    : `${version} by ${origin.node} (systole ${origin.release}), ${origin.number === 0 ? 'no transition' : `transition ${origin.number}`} (${origin.transition}), because of: ${origin.cause}`;
+    : `${version} by ${origin.node} (systole ${origin.release}), ${origin.number === 0 ? 'no transition' : `transition ${origin.number}`} (${origin.transition}), cause: ${origin.cause}`;
 };
 
-/** What went wrong on the way; the rest is in the log. */
+/** Lists the warnings and errors logged during the transition, and points to the full log. */
 function troubleIn(during: readonly TimelineRow[], all: number, { number }: TransitionTold): string {
   const trouble = during.filter(({ level }) => level !== 'info');
   const lines =
     trouble.length === 0
       ? ''
-      : `What went wrong:\n${table(
+      : `Warnings and errors:\n${table(
           trouble.map((row) => eventCells(row, all)),
           '  ',
         )}\n`;
-  return `${lines}${during.length} lines of all nodes: systole history transition log ${number}`;
+  return `${lines}To see all ${during.length} events: systole history transition log ${number}`;
 }
 
 const factsOf = ({ cib, at, origin }: StoredDecision, { decision, isSame }: ReplayedDecision) => ({
@@ -167,15 +169,17 @@ const factsOf = ({ cib, at, origin }: StoredDecision, { decision, isSame }: Repl
 function warn(context: Context, { origin, mayBeMasked }: StoredDecision, { isSame }: ReplayedDecision): void {
   if (isSame === false)
     context.remark(
-      `this program decides otherwise than the one that decided then (systole ${origin?.release ?? '?'}); shown is what this one would do`,
+      `this release calculates a different result than the original (systole ${origin?.release ?? '?'}); the output shows what this release would do`,
     );
   if (mayBeMasked && origin !== undefined)
-    context.remark('secrets were taken out of this input, so that changes of parameters are not seen');
+    context.remark('secrets were redacted from this input, so parameter changes cannot be detected');
 }
 
-// --- what happened meanwhile -----------------------------------------------------------------------------------
+// --- log and tags ----------------------------------------------------------------------------------------------
 
-/** Clocks of nodes differ by less; results arrive with the end of a transition, or a moment later. */
+/**
+ * Margin after the end of a transition. It covers clock skew between nodes and results that are logged slightly later.
+ */
 const clocksMs = 1000;
 
 async function toldOf(context: Context, wanted: string | undefined) {
@@ -190,7 +194,7 @@ async function log(context: Context, words: readonly string[]): Promise<void> {
   const { during } = await toldOf(context, transitionOnly('log', words[0]));
   const all = await memberCount(context);
   context.answer(during, () =>
-    during.length === 0 ? 'nothing that the nodes remember' : table(during.map((row) => eventCells(row, all))),
+    during.length === 0 ? 'no events found' : table(during.map((row) => eventCells(row, all))),
   );
 }
 
@@ -201,18 +205,18 @@ async function tags(context: Context, words: readonly string[]): Promise<void> {
   context.answer(found, found.join(' '));
 }
 
-/** A file knows what was decided, and not what happened. */
+/** Rejects a file name: a file contains the scheduler input but no events. */
 function transitionOnly(action: Action, wanted: string | undefined): string | undefined {
   if (wanted === undefined || namesTransition(wanted)) return wanted;
   throw new SystoleError(
     'notFound',
-    `transition ${action} tells what the nodes remember, and "${wanted}" is no transition`,
+    `transition ${action} requires a transition number or ID, not a file: "${wanted}"`,
   );
 }
 
-// --- to go on with ---------------------------------------------------------------------------------------------
+// --- graph, save and diff --------------------------------------------------------------------------------------
 
-/** A picture for Graphviz, to standard output or into a file. */
+/** Writes the transition graph in Graphviz format to standard output or a file. */
 export async function graph(context: Context, words: readonly string[]): Promise<void> {
   few('graph', words, 2);
   const [wanted, file] = words;
@@ -224,7 +228,7 @@ export async function graph(context: Context, words: readonly string[]): Promise
   else write(file, text);
 }
 
-/** Into a shadow copy, as in crmsh; into a file if the name is one. */
+/** Saves the input as a shadow copy, as crmsh does, or as a file if the name looks like a path. */
 async function save(context: Context, words: readonly string[]): Promise<void> {
   few('save', words, 2);
   const [wanted, given] = words;
@@ -232,20 +236,22 @@ async function save(context: Context, words: readonly string[]): Promise<void> {
   const name = given ?? `transition-${input.origin?.number ?? 'saved'}`;
   if (/\/|\.(?:xml|json|gz)$/.test(name)) {
     saveFile(name, input);
-    context.answer({ file: name }, `wrote ${name}; it holds the secrets of the configuration`);
+    context.answer({ file: name }, `wrote ${name}; it contains the configuration's secrets`);
     return;
   }
   await saveShadow(context, name, input.cib);
 }
 
-/** What it was decided from, to be decided again elsewhere: ours, or for Pacemaker's tools if it ends in `.xml`. */
+/** Saves the input for replay elsewhere: as Pacemaker XML if the name ends in `.xml`, otherwise as JSON. */
 function saveFile(file: string, { cib, at, origin, mayBeMasked }: StoredDecision): void {
   if (file.endsWith('.xml')) {
     write(file, exportCib({ ...cib, header: { ...cib.header, executionDate: Math.floor(at / 1000) } }));
     return;
   }
   if (origin === undefined)
-    throw new UsageError('what was no transition of this cluster is saved as XML: the name must end in .xml');
+    throw new UsageError(
+      'this input is not from a Systole transition and can only be saved as XML; use a name ending in .xml',
+    );
   const text = JSON.stringify({ ...origin, ...(mayBeMasked ? { isMasked: true } : {}), cib });
   write(file, file.endsWith('.gz') ? gzipSync(text) : text);
 }
@@ -258,17 +264,20 @@ function write(file: string, content: string | Uint8Array): void {
   }
 }
 
-/** The configuration of that time; committed, it comes into force again. */
+/** Saves a past configuration as a shadow copy. Committing the copy restores that configuration. */
 export async function saveShadow(context: Context, name: string, cib: Cib): Promise<void> {
   const configuration = withoutFacts(cib.configuration);
   createShadow(name, { ...cib, configuration }, await liveCib(context), context.options.isForced);
   context.answer(
     { shadow: name },
-    `saved as the shadow copy ${name}: cib diff ${name} compares it with the live configuration, cib use ${name} works on it`,
+    `saved as shadow copy ${name}; compare it with the live configuration using cib diff ${name}, or switch to it with cib use ${name}`,
   );
 }
 
-/** Two decisions' configurations, or one and the live one; by default it and the one before it. */
+/**
+ * Compares the inputs of two transitions, or one with the live CIB. By default, compares a transition with its
+ * predecessor.
+ */
 async function compare(context: Context, words: readonly string[]): Promise<number> {
   const showsStatus = words.at(-1) === 'status';
   const names = showsStatus ? words.slice(0, -1) : words;
@@ -287,11 +296,11 @@ async function compare(context: Context, words: readonly string[]): Promise<numb
     const text = diffItems(fromConfiguration(before.configuration), fromConfiguration(after.configuration));
     return [
       `CIB ${facts.from} → ${facts.to}`,
-      text === '' ? 'the configuration is the same' : text.trimEnd(),
+      text === '' ? 'the configuration is unchanged' : text.trimEnd(),
       ...(showsStatus
         ? table(status.map(editCells)).split('\n')
         : [
-            `the status differs in ${status.length} places${status.length === 0 ? '' : '; add the word status to see them'}`,
+            `the status differs in ${status.length} places${status.length === 0 ? '' : '; append "status" to see them'}`,
           ]),
     ].join('\n');
   });
@@ -308,7 +317,9 @@ async function pairOf(context: Context, [first, second]: readonly string[]): Pro
   const earlier = kept[at - 1];
   if (earlier === undefined) {
     const text =
-      at < 0 ? `no member keeps what transition ${number} was decided from` : `none is kept from before ${number}`;
+      at < 0
+        ? `no member has the scheduler input of transition ${number}`
+        : `no input before transition ${number} is stored`;
     throw new SystoleError('notFound', `there is nothing to compare: ${text}`);
   }
   return [await cibOf(context, earlier.transition), await cibOf(context, id)];

@@ -1,6 +1,6 @@
 /**
- * Moving resources by constraints, and leaving none behind. A move sets a preference, waits until the resource is
- * there, and takes the preference back if the resource would stay without it.
+ * `systole resource move`, `ban`, `clear` and `relocate`. A move adds a location constraint, waits until the resource
+ * has moved, and removes the constraint if the resource would stay without it.
  */
 import type { ResourceRow, Trouble } from '@systole/api';
 import { type Cib, type Configuration, diff, INFINITY } from '@systole/cib';
@@ -16,7 +16,7 @@ import { waitUntilIdle } from '../../shell/wait.ts';
 import type { WantedState } from '../../shell/wanted-state.ts';
 import { present } from '../../shell/time-zone.ts';
 
-/** A move that takes longer than this keeps its preference. */
+/** Default timeout for a move. After a timeout, the constraint is left in place. */
 const MOVE_WAIT_MS = 600_000;
 
 export async function move(context: Context, args: readonly string[]): Promise<void> {
@@ -26,17 +26,17 @@ export async function move(context: Context, args: readonly string[]): Promise<v
   const { node, duration, isKept } = readTarget(rest, names);
   const at = placesOf(resources, id);
   if (node !== undefined && at.length > 0 && at.every((each) => each === node) && duration === undefined) {
-    context.remark(`${id} is on ${node} already`);
+    context.remark(`${id} is already on ${node}`);
     return;
   }
   if (node === undefined && at.length === 0)
-    throw new SystoleError('refused', `${id} runs nowhere, or is promoted nowhere; name the node`);
+    throw new SystoleError('refused', `${id} is not running or not promoted on any node; specify the target node`);
   const command = `resource move ${args.join(' ')}`;
   const ids: string[] = [];
   let planned: Cib | undefined;
   const wanted = placedElsewhere(id, node, at);
   const { waitMs = MOVE_WAIT_MS, ...options } = context.options;
-  // What is taken back afterwards is waited for here.
+  // If the constraint will be removed afterwards, this function does the waiting instead of `changeConfiguration`.
   const isTakenBack = !isKept && duration === undefined && context.copy === undefined;
   const committed = await changeConfiguration(
     isTakenBack ? context.withOptions(options) : context,
@@ -57,22 +57,24 @@ export async function move(context: Context, args: readonly string[]): Promise<v
   try {
     await waitUntilIdle(context, waitMs, wanted);
   } catch (error) {
-    // `failed`: the cluster is idle and has not moved it, so it will not. Otherwise it may still do so.
+    // `failed` means that the cluster is idle and will not move the resource. After any other error it still might.
     if (error instanceof SystoleError && error.code === 'failed') {
       await takeBack(context, command, id, ids);
       throw notMoved(error, id);
     }
-    context.remark(`${ids.join(', ')} stays until: systole resource clear ${id}`);
+    context.remark(`${ids.join(', ')} remains in effect; remove it with: systole resource clear ${id}`);
     throw error;
   }
   await takeBack(context, command, id, ids);
 }
 
-/** Without the note on a preference that has been taken back since. */
+/** Builds the error for a failed move, dropping the finding about the constraint that has just been removed. */
 function notMoved({ code, message, details }: SystoleError, id: string): SystoleError {
   const all = (details['troubles'] ?? []) as readonly Trouble[];
   const troubles = all.filter((one) => one.code !== 'move.leftover' || one.about.resource !== id);
-  return new SystoleError(code, `${message}; why: systole explain ${id}`, { details: { ...details, troubles } });
+  return new SystoleError(code, `${message}; for details: systole explain ${id}`, {
+    details: { ...details, troubles },
+  });
 }
 
 const keptOff = (id: string, node: string): WantedState => ({
@@ -80,7 +82,7 @@ const keptOff = (id: string, node: string): WantedState => ({
   unmet: ({ resources }) => (placesOf(resources, id).includes(node) ? [`${id} is still on ${node}`] : []),
 });
 
-/** On `node`, or without one no longer where it was. */
+/** The resource runs on `node` or, if no node is given, on none of its previous nodes. */
 function placedElsewhere(id: string, node: string | undefined, before: readonly string[]): WantedState {
   const isAsked = (place: string): boolean => (node === undefined ? !before.includes(place) : place === node);
   return {
@@ -88,7 +90,7 @@ function placedElsewhere(id: string, node: string | undefined, before: readonly 
     unmet: ({ resources }) => {
       const places = placesOf(resources, id);
       if (places.length > 0 && places.every(isAsked)) return [];
-      return [`${id} ${places.length === 0 ? 'runs nowhere' : `is on ${places.join(', ')}`}`];
+      return [`${id} ${places.length === 0 ? 'is not running' : `is on ${places.join(', ')}`}`];
     },
   };
 }
@@ -96,13 +98,16 @@ function placedElsewhere(id: string, node: string | undefined, before: readonly 
 const rowsOf = (rows: readonly ResourceRow[], id: string): readonly ResourceRow[] =>
   rows.filter((row) => row.id.replace(/:\d+$/, '') === id || row.within === id);
 
-/** Where that is which a move or a ban is about: of a promotable clone the promoted instance, else all of the resource. */
+/**
+ * Returns the nodes that a move or ban applies to: those of the promoted instances for a promotable clone, otherwise
+ * all that run the resource.
+ */
 export function placesOf(rows: readonly ResourceRow[], id: string): readonly string[] {
   const own = rowsOf(rows, id);
   return [...new Set(own.filter(({ role }) => role !== 'Unpromoted').flatMap(({ nodes }) => nodes))];
 }
 
-/** Removes the preference if nothing would move without it; else says what keeps it. */
+/** Removes the move's constraints if no resource would move as a result. Otherwise explains why they are kept. */
 async function takeBack(context: Context, command: string, id: string, ids: readonly string[]): Promise<void> {
   const cib = await liveCib(context);
   const after: Cib = {
@@ -116,7 +121,7 @@ async function takeBack(context: Context, command: string, id: string, ids: read
   const moved = disturbances(cib, after, present());
   if (moved.length > 0) {
     context.remark(
-      `${ids.join(', ')} stays, because without it: ${moved.join('; ')}. End it with: systole resource clear ${id}`,
+      `${ids.join(', ')} remains in effect, because without it the cluster would: ${moved.join('; ')}. Remove it with: systole resource clear ${id}`,
     );
     return;
   }
@@ -125,7 +130,7 @@ async function takeBack(context: Context, command: string, id: string, ids: read
   );
 }
 
-/** Everything to where it prefers to be: for a while, nothing is sticky. */
+/** Moves all resources to their preferred nodes by temporarily disabling stickiness. */
 export async function relocate(context: Context, args: readonly string[]): Promise<void> {
   const [action = 'show'] = args;
   const cib = await liveCib(context);
@@ -133,7 +138,7 @@ export async function relocate(context: Context, args: readonly string[]): Promi
   const { disturbances } = await import('@systole/diagnostics/decision/plan');
   const moves = disturbances(cib, loose, present());
   if (action === 'show' || moves.length === 0) {
-    context.answer(moves, moves.length === 0 ? 'everything is where it prefers to be' : moves.join('\n'));
+    context.answer(moves, moves.length === 0 ? 'all resources are on their preferred nodes' : moves.join('\n'));
     return;
   }
   const { commit } = await import('../../shell/change.ts');
@@ -143,23 +148,23 @@ export async function relocate(context: Context, args: readonly string[]): Promi
   try {
     await waitUntilIdle(context, waitMs);
   } finally {
-    // The opposite change, so that what others changed meanwhile stays.
+    // Apply the inverse change instead of restoring the old CIB, so that concurrent changes are kept.
     await context.client.change(diff(loose, { ...loose, configuration: cib.configuration }), {
       command: 'resource relocate (done)',
     });
   }
   const now = await liveCib(context);
   const left = disturbances(now, { ...now, configuration: withoutStickiness(now.configuration) }, present());
-  const others = now.version.epoch > cib.version.epoch + 2 ? ' (others changed the configuration meanwhile)' : '';
+  const others = now.version.epoch > cib.version.epoch + 2 ? ' (the configuration was changed concurrently)' : '';
   if (left.length > 0)
     throw new SystoleError(
       'failed',
-      `not everything is where it prefers to be; still to do: ${left.join('; ')}${others}`,
+      `some resources are not on their preferred nodes; remaining actions: ${left.join('; ')}${others}`,
     );
   context.answer(moves, `moved: ${moves.join('; ')}${others}`);
 }
 
-/** No stickiness anywhere. The default is 1 for clones, so it is said, not only left out. */
+/** Sets all stickiness to 0. The default must be set explicitly too, because clones default to 1. */
 function withoutStickiness(configuration: Configuration): Configuration {
   const items = fromConfiguration(configuration).map((item) =>
     mapSets(item, (set) => ({
@@ -187,7 +192,7 @@ export async function ban(context: Context, args: readonly string[]): Promise<vo
   const at = placesOf(resources, id);
   const targets = node === undefined ? at : [node];
   if (targets.length !== 1)
-    throw new UsageError(`name the node: ${id} runs ${at.length === 0 ? 'nowhere' : `on ${at.join(', ')}`}`);
+    throw new UsageError(`specify a node: ${id} is ${at.length === 0 ? 'not running' : `running on ${at.join(', ')}`}`);
   const [target = ''] = targets;
   await changeConfiguration(
     context,
@@ -198,7 +203,8 @@ export async function ban(context: Context, args: readonly string[]): Promise<vo
     [],
     () => keptOff(id, target),
   );
-  if (duration === undefined) context.remark(`${id} stays off ${target} until: systole resource clear ${id}`);
+  if (duration === undefined)
+    context.remark(`${id} is banned from ${target} until you run: systole resource clear ${id}`);
 }
 
 export async function clear(context: Context, args: readonly string[]): Promise<void> {
@@ -208,7 +214,7 @@ export async function clear(context: Context, args: readonly string[]): Promise<
   });
 }
 
-/** Until when a constraint holds. */
+/** Converts a duration to the constraint's expiry time. */
 const lifetime = (duration: number | undefined): { readonly until?: number } =>
   duration === undefined ? {} : { until: Date.now() + duration };
 

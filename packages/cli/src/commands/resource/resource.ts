@@ -1,4 +1,4 @@
-/** `systole resource`, except moving (`move.ts`) and values (`values.ts`). */
+/** `systole resource`, except for moves (`move.ts`) and parameter values (`values.ts`). */
 import type { ResourceRow, StatusReport } from '@systole/api';
 import { namedResources, type OperationRecord } from '@systole/cib';
 import { executionStatusWord, exitCodeWord, SystoleError } from '@systole/kernel';
@@ -27,10 +27,10 @@ import {
 } from '../../shell/wanted-state.ts';
 import { present } from '../../shell/time-zone.ts';
 
-/** A restart waits so long for the stop, unless `--wait` says otherwise. */
+/** Default timeout for each half of a restart; `--wait` overrides it. */
 const RESTART_WAIT_MS = 600_000;
 
-// --- looking ---------------------------------------------------------------------------------------------------
+// --- queries ---------------------------------------------------------------------------------------------------
 
 export async function status(context: Context, args: readonly string[]): Promise<number> {
   const { resources } = await context.client.status();
@@ -50,7 +50,7 @@ export async function status(context: Context, args: readonly string[]): Promise
   return exitStatus.done;
 }
 
-/** The rows that are meant by a name, of which there must be some. */
+/** Returns the status rows that a name refers to. @throws SystoleError `notFound` if there are none. */
 function rowsOf(resources: StatusReport['resources'], id: string): readonly ResourceRow[] {
   const rows = rowsNamed(resources, id);
   if (rows.length > 0) return rows;
@@ -64,7 +64,7 @@ export async function locate(context: Context, args: readonly string[]): Promise
   const places = rows.flatMap((row) => row.nodes.map((node) => ({ resource: row.id, node, role: row.role })));
   const text =
     places.length === 0
-      ? `${id} runs nowhere`
+      ? `${id} is not running`
       : places.map((place) => `${place.resource} is ${place.role} on ${place.node}`).join('\n');
   context.answer(places, text);
   return places.length === 0 ? exitStatus.failed : exitStatus.done;
@@ -84,7 +84,7 @@ export async function constraints(context: Context, args: readonly string[]): Pr
   const found = items.filter((item) => item.kind === 'constraint' && namedResources(item.value).includes(id));
   context.answer(
     found.map((item) => item.value),
-    found.length === 0 ? `nothing constrains ${id}` : printItems(found, items),
+    found.length === 0 ? `no constraints refer to ${id}` : printItems(found, items),
   );
 }
 
@@ -101,8 +101,7 @@ export async function operations(context: Context, args: readonly string[]): Pro
         ),
     )
     .toSorted((a, b) => (a.record.lastChange ?? 0) - (b.record.lastChange ?? 0));
-  if (rows.length === 0 && id !== undefined)
-    throw new SystoleError('notFound', `nothing is known of operations of "${id}"`);
+  if (rows.length === 0 && id !== undefined) throw new SystoleError('notFound', `no operation history for "${id}"`);
   context.answer(
     rows.map(({ resource, node: where, record }) => ({ resource, node: where, ...record })),
     table(rows.map(({ resource, node: where, record }) => operationRow(resource, where, record))),
@@ -153,7 +152,7 @@ async function changeRole(context: Context, word: string, ids: readonly string[]
   );
 }
 
-/** Stops only if the cluster would do nothing else because of it. */
+/** Stops the resources only if no other resource would be affected. */
 export async function safeStop(context: Context, ids: readonly string[]): Promise<void> {
   const cib = await liveCib(context);
   const draft = new Draft(cib.configuration);
@@ -170,8 +169,8 @@ export async function safeStop(context: Context, ids: readonly string[]): Promis
 }
 
 /**
- * Stops, waits, takes the stop back, and waits until all runs again. What was wanted before is wanted again, whatever happens
- * meanwhile.
+ * Stops the resources, waits, restores their target roles and waits until they run again. The roles are restored even
+ * after an error or Ctrl-C.
  */
 export async function restart(context: Context, given: readonly string[]): Promise<void> {
   const cib = await context.client.cib();
@@ -182,11 +181,11 @@ export async function restart(context: Context, given: readonly string[]): Promi
   );
   for (const id of ids) {
     if (roles.get(id)?.toLowerCase() === 'stopped')
-      throw new SystoleError('refused', `${id} is stopped; start it with resource start ${id}`);
+      throw new SystoleError('refused', `${id} is stopped; start it with: systole resource start ${id}`);
   }
   const before = await context.client.status();
   const subjects = subjectsOf(draft, ids);
-  // Both halves wait by themselves.
+  // This function does the waiting for both halves, so `changeConfiguration` must not wait.
   const { waitMs = RESTART_WAIT_MS, ...options } = context.options;
   const immediate = context.withOptions(options);
   const halfway = await changeConfiguration(
@@ -200,7 +199,7 @@ export async function restart(context: Context, given: readonly string[]): Promi
     // The service is down now, so its start must not wait for an unrelated long operation.
     await waitUntilReached(context, waitMs, stopped(subjects));
   } catch (error) {
-    context.remark(`${ids.join(', ')} was not restarted; the stop is taken back`);
+    context.remark(`${ids.join(', ')} was not restarted; restoring the previous target role`);
     throw error;
   } finally {
     const done = await changeConfiguration(immediate, `resource restart ${ids.join(' ')} (start)`, (edit) => {
@@ -221,7 +220,8 @@ export const unmanage = (context: Context, ids: readonly string[]): Promise<void
 export const maintenance = (context: Context, args: readonly string[]): Promise<void> => {
   const [id = '', state = 'on'] = args;
   const isOn = /^(?:on|true|yes)$/i.test(state);
-  if (!isOn && !/^(?:off|false|no)$/i.test(state)) throw new UsageError(`maintenance is on or off, not "${state}"`);
+  if (!isOn && !/^(?:off|false|no)$/i.test(state))
+    throw new UsageError(`maintenance: expected on or off, found "${state}"`);
   return setMeta(context, `maintenance ${isOn ? 'on' : 'off'}`, [id], 'maintenance', String(isOn));
 };
 
@@ -245,12 +245,12 @@ export const refresh = (context: Context, args: readonly string[]): Promise<void
 async function forget(context: Context, args: readonly string[], isWhole: boolean): Promise<void> {
   const [given, node] = args;
   const { nodes, resources, failures } = await context.client.status();
-  // The connection to a guest node is called as that, and is in no list of resources.
+  // A guest node's connection has the node's name and is not listed among the resources.
   const isGuest =
     given !== undefined &&
     rowsNamed(resources, given).length === 0 &&
     failures.some((failure) => failure.resource === given);
-  // One argument may be a node as well.
+  // A single argument may also name a node.
   const isNode =
     node === undefined &&
     given !== undefined &&
@@ -273,7 +273,9 @@ async function forget(context: Context, args: readonly string[], isWhole: boolea
   for (const { name } of nodes.filter(({ state }) => state === 'offline')) {
     const kept = rows.filter((row) => row.nodes.includes(name) && (where ?? name) === name).map((row) => row.id);
     if (kept.length === 0) continue;
-    context.remark(`${name} is not here to be asked: ${kept.join(', ')} may run there, and that is not forgotten`);
+    context.remark(
+      `${name} is offline and cannot be probed: ${kept.join(', ')} may still be running there, so that history is kept`,
+    );
   }
   const subjects = [...new Set(rows.map((row) => row.id))].map((id): Subject => ({
     id: id.replace(/:\d+$/, ''),
@@ -284,7 +286,7 @@ async function forget(context: Context, args: readonly string[], isWhole: boolea
   context.answer({ resources: ids, node: where ?? null }, '');
 }
 
-/** What else belongs to replicas of a bundle, on the host or in the replica that is named. */
+/** Returns the implicit resources of bundle replicas, restricted to the given host or replica. */
 const partsOfReplicas = (
   rows: readonly ResourceRow[],
   node: string | undefined,
@@ -298,7 +300,7 @@ export async function failCount(context: Context, args: readonly string[]): Prom
   const [id = '', action = '', node, value] = args;
   if (action === 'show') {
     const report = await context.client.status();
-    // Of a group or a clone, those of all that is in it.
+    // For a group or clone, show the fail counts of all members.
     const names = new Set([
       id,
       ...rowsOf(report.resources, id)
@@ -317,9 +319,9 @@ export async function failCount(context: Context, args: readonly string[]): Prom
     return;
   }
   if (action === 'delete') return await forget(context, node === undefined ? [id] : [id, node], false);
-  if (node === undefined || value === undefined) throw new UsageError('failcount set needs a node and a number');
+  if (node === undefined || value === undefined) throw new UsageError('failcount set requires a node and a count');
   const count = /^(?:INFINITY|\d+)$/i.test(value) ? value.toUpperCase() : undefined;
-  if (count === undefined) throw new UsageError(`"${value}" is not a number of failures`);
+  if (count === undefined) throw new UsageError(`invalid fail count "${value}"; expected a number or INFINITY`);
   await context.client.setAttributes({ node, values: { [`fail-count-${id}#monitor_0`]: count } });
   await waitIfAsked(context);
 }

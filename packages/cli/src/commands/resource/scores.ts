@@ -1,4 +1,4 @@
-/** `systole resource scores`: the numbers by which the policy engine chose nodes. */
+/** `systole resource scores`: shows the scheduler's placement scores. */
 import { formatScore, withClusterFacts } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { schedule } from '@systole/pe';
@@ -18,7 +18,7 @@ export async function scores(context: Context, args: readonly string[]): Promise
   if (rows.length === 0 && wanted !== undefined)
     throw new SystoleError(
       'notFound',
-      `there are no scores of "${wanted}"${didYouMean(
+      `there are no scores for "${wanted}"${didYouMean(
         wanted,
         placement.scores.map(({ rsc }) => rsc),
       )}`,

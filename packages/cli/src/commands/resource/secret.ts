@@ -1,6 +1,6 @@
 /**
- * `resource secret`: values outside the configuration. A file is written on the node where the command runs; no shell of
- * ours copies it to others, so it says which nodes still need it before the configuration relies on it.
+ * `systole resource secret`: stores parameter values outside the configuration. The file is written only on the local
+ * node and is not replicated, so the command lists the other nodes that need it before the configuration refers to it.
  */
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft';
@@ -20,11 +20,12 @@ export async function secret(
   files = new SecretFiles(secretsFolder),
 ): Promise<number> {
   const [resource = '', action = '', parameter, given] = args;
-  if (parameter === undefined) throw new UsageError(`resource secret ${resource} ${action} lacks a parameter`);
+  if (parameter === undefined)
+    throw new UsageError(`resource secret ${resource} ${action}: missing argument PARAMETER`);
   const cib = await context.client.cib();
   const configured = readValue(ownerOf(new Draft(cib.configuration), resource), 'parameters', parameter);
   const write = (value: string | undefined): Promise<unknown> =>
-    // Never the value: the history of changes is no place for it.
+    // The command line is recorded in the history, so it must not include the value.
     changeConfiguration(context, `resource secret ${resource} ${action} ${parameter}`, (draft) =>
       draft.update(withValue(ownerOf(draft, resource), 'parameters', parameter, value)),
     );
@@ -42,7 +43,7 @@ export async function secret(
     case 'stash': {
       const value = action === 'stash' ? configured : (given ?? context.terminal.readInput().replace(/\n$/, ''));
       if (value === undefined) throw new SystoleError('notFound', `${resource} has no parameter ${parameter} to stash`);
-      if (value === secretMark) throw new SystoleError('refused', `${parameter} of ${resource} is a secret already`);
+      if (value === secretMark) throw new SystoleError('refused', `${parameter} of ${resource} is already a secret`);
       if (context.options.isDryRun) {
         if (configured !== secretMark) await write(secretMark);
         return exitStatus.done;
@@ -56,29 +57,29 @@ export async function secret(
       const value = files.read(resource, parameter);
       if (value === undefined) throw lacking(resource, parameter);
       if (configured !== secretMark)
-        throw new SystoleError('refused', `the configuration does not rely on the secret ${parameter} of ${resource}`);
+        throw new SystoleError('refused', `the configuration does not use the secret ${parameter} of ${resource}`);
       await write(value);
       if (!context.options.isDryRun) files.remove(resource, parameter);
       return exitStatus.done;
     }
     case 'delete':
-      // The configuration first: a resource must not rely on what is gone.
+      // Update the configuration first, so that the resource never refers to a missing file.
       if (configured === secretMark) await write(undefined);
       if (!context.options.isDryRun) files.remove(resource, parameter);
       return exitStatus.done;
     default:
-      throw new UsageError(`a secret is set, stashed, unstashed, deleted, checked or shown, not "${action}"`);
+      throw new UsageError(`expected set, stash, unstash, delete, check or show, found "${action}"`);
   }
 }
 
-/** Alerts have secrets as well: the password of a server, the address of a webhook. */
+/** Finds a resource or an alert. Alerts have secrets too, such as an SMTP password or a webhook URL. */
 function ownerOf(draft: Draft, id: string): Item {
   const item = draft.need(id);
   return item.kind === 'alert' ? item : findResource(draft, id);
 }
 
 const lacking = (resource: string, parameter: string): SystoleError =>
-  new SystoleError('notFound', `this node has no secret ${parameter} of ${resource}`);
+  new SystoleError('notFound', `the secret ${parameter} of ${resource} is not stored on this node`);
 
 function check(
   context: Context,
@@ -88,26 +89,29 @@ function check(
   configured: string | undefined,
 ): number {
   const troubles = [
-    ...(files.read(resource, parameter) === undefined ? ['this node has no file of it'] : []),
+    ...(files.read(resource, parameter) === undefined ? ['the file is missing on this node'] : []),
     ...(files.read(resource, parameter) !== undefined && !files.isIntact(resource, parameter)
-      ? ['its file was changed by other means, or damaged']
+      ? ['the file is corrupt or was modified by another program']
       : []),
-    ...(configured === secretMark ? [] : [`the configuration does not say ${secretMark}, so it is not used`]),
+    ...(configured === secretMark ? [] : [`not in use, because the parameter is not set to ${secretMark}`]),
   ];
-  const text = troubles.length === 0 ? 'is as it should be, on this node' : troubles.join('; ');
+  const text = troubles.length === 0 ? 'OK on this node' : troubles.join('; ');
   context.answer({ resource, parameter, troubles }, `${parameter} of ${resource}: ${text}`);
   return troubles.length === 0 ? exitStatus.done : exitStatus.failed;
 }
 
-/** The configuration may name the secret only when every member has its file: true if there is no other, or if the user says so. */
+/**
+ * Whether the configuration may refer to the secret now. Every member needs the file, so this requires confirmation
+ * unless there are no other members.
+ */
 async function isMeantNow(context: Context, resource: string, parameter: string): Promise<boolean> {
   const { nodes, node: self } = await context.client.status();
   const others = nodes.filter(({ name, kind }) => name !== self && kind === 'member').map(({ name }) => name);
   if (others.length === 0 || context.options.isForced) return true;
-  const todo = `${others.join(', ')} must have this secret too, else ${resource} does not work there`;
-  if (context.terminal.isInteractive) return await context.confirm(`${todo}. Do they have it?`);
+  const todo = `${others.join(', ')} must also have this secret, or ${resource} will fail there`;
+  if (context.terminal.isInteractive) return await context.confirm(`${todo}. Have you set it there?`);
   context.remark(
-    `written on ${self}; the configuration is as it was. ${todo}: do the same there, and then once with --force`,
+    `stored on ${self}; the configuration was not changed. ${todo}: run this command there too, then run it once more with --force`,
   );
   context.answer({ written: true, configured: false, parameter, others }, '');
   return false;

@@ -1,4 +1,4 @@
-/** `systole resource trace`: lets the agent of a resource write down what it does. */
+/** `systole resource trace` and `untrace`: turns an agent's shell tracing on and off. */
 import type { Operation } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import type { Item, ItemOf } from '@systole/language/items';
@@ -11,7 +11,7 @@ import { findResource } from '@systole/language/edits/find';
 export const trace = (context: Context, args: readonly string[]): Promise<void> => setTrace(context, args, '1');
 export const untrace = (context: Context, args: readonly string[]): Promise<void> => setTrace(context, args, undefined);
 
-/** With an operation named, only that one is traced, and a resource that runs need not be restarted for its monitor. */
+/** If an operation is given, only that operation is traced. Tracing just the monitor does not restart the resource. */
 async function setTrace(context: Context, args: readonly string[], value: string | undefined): Promise<void> {
   const [id = '', operation, interval] = args;
   const word = value === undefined ? 'untrace' : 'trace';
@@ -29,13 +29,13 @@ async function setTrace(context: Context, args: readonly string[], value: string
   if (value === undefined) return;
   context.remark(
     touchesStart
-      ? `${id} is restarted for this, as for every change of its parameters, unless its agent can reload`
-      : `traces are written below ${TRACE_FOLDER} on the node that runs ${id}`,
+      ? `${id} will be restarted because its parameters changed, unless its agent supports reload`
+      : `traces are written to ${TRACE_FOLDER} on the node that runs ${id}`,
   );
 }
 
 const TRACE = 'trace_ra';
-/** Where OCF agents write their traces. */
+/** The directory in which OCF agents write traces. */
 const TRACE_FOLDER = '/var/lib/heartbeat/trace_ra';
 
 function withTracedOperation(
@@ -51,7 +51,7 @@ function withTracedOperation(
   if (!has && value !== undefined && operation === 'monitor')
     throw new SystoleError(
       'notFound',
-      `${item.id} has no operation monitor${interval === undefined ? '' : ` every ${interval}`}`,
+      `${item.id} has no monitor operation${interval === undefined ? '' : ` with interval ${interval}`}`,
     );
   const list =
     has || value === undefined || operation === undefined

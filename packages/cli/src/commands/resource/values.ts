@@ -1,4 +1,4 @@
-/** Values of nodes and resources, one at a time: set, show, delete. */
+/** Sets, shows and deletes individual attributes, parameters and utilization values of nodes and resources. */
 import type { Cib } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft';
@@ -30,8 +30,8 @@ async function valueOf(
 ): Promise<void> {
   const [subject = '', action = '', name, value] = args;
   if (action === 'show') return await showValues(context, field, subject, name, find);
-  if (name === undefined) throw new UsageError(`${command} ${action} lacks a name`);
-  if (action === 'set' && value === undefined) throw new UsageError(`${command} set lacks a value for ${name}`);
+  if (name === undefined) throw new UsageError(`${command} ${action}: missing argument NAME`);
+  if (action === 'set' && value === undefined) throw new UsageError(`${command} set: missing value for ${name}`);
   await changeConfiguration(context, [command, ...args].join(' '), (draft) => {
     const item = find(draft, subject);
     if (!hasField(item, field)) throw new SystoleError('refused', `${subject} is a ${item.kind}; it has no ${field}`);
@@ -65,7 +65,7 @@ async function showValues(
   context.answerExactly({ [name]: value }, value);
 }
 
-/** Attributes that last until the node leaves. */
+/** `systole node status-attr`: transient attributes, which are cleared when the node leaves the cluster. */
 export async function transientAttribute(context: Context, args: readonly string[]): Promise<void> {
   const [node = '', action = '', name, value] = args;
   await needNode(context, node);
@@ -83,8 +83,8 @@ export async function transientAttribute(context: Context, args: readonly string
     );
     return;
   }
-  if (name === undefined) throw new UsageError(`status-attr ${action} lacks a name`);
-  if (action === 'set' && value === undefined) throw new UsageError(`status-attr set lacks a value for ${name}`);
+  if (name === undefined) throw new UsageError(`status-attr ${action}: missing argument NAME`);
+  if (action === 'set' && value === undefined) throw new UsageError(`status-attr set: missing value for ${name}`);
   await context.client.setAttributes({ node, values: { [name]: action === 'set' ? (value ?? '') : null } });
   await waitIfAsked(context);
 }

@@ -1,4 +1,4 @@
-/** Why a move would stop a resource and start it elsewhere, although it can migrate or is configured to. */
+/** Explains why a move would stop and start a resource instead of live-migrating it. */
 import { type Cib, withClusterFacts } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { type PrimitiveInstance, schedule, summarize } from '@systole/pe';
@@ -6,7 +6,10 @@ import { type AgentDescription, formatAgentName } from '@systole/ra';
 
 type Describe = (agent: PrimitiveInstance['agent']) => AgentDescription | undefined;
 
-/** A sentence for each resource that `after` would move, and that can migrate or is told to. */
+/**
+ * Returns one explanation for each resource that `after` would move and that supports or is configured for live
+ * migration.
+ */
 export function whyNoMigration(after: Cib, describe: Describe): readonly string[] {
   const decision = schedule(withClusterFacts(after), { now: Date.now() });
   return summarize(decision).flatMap(({ change, rsc = '' }) => {
@@ -20,17 +23,20 @@ export function whyNoMigration(after: Cib, describe: Describe): readonly string[
     );
     const why =
       hasAction === false
-        ? `its agent, ${formatAgentName(instance.agent)}, has no migrate_to`
+        ? `its agent, ${formatAgentName(instance.agent)}, does not support migrate_to`
         : !instance.allowsMigration
           ? `allow-migrate is not set: systole resource meta ${base} set allow-migrate true`
           : failedOn.length > 0
             ? `a migration failed on ${failedOn.map(({ name }) => name).join(', ')}: systole resource cleanup ${base}`
-            : 'what it needs is stopped or moved as well';
-    return [`${rsc} would be stopped and started, not migrated: ${why}`];
+            : 'a resource that it depends on is also being stopped or moved';
+    return [`${rsc} would be stopped and started instead of live-migrated: ${why}`];
   });
 }
 
-/** What the agent says of itself, if it is on this machine. */
+/**
+ * Returns a function that looks up an agent's metadata, or returns undefined if the agent is not installed on this
+ * machine.
+ */
 export async function describeInstalled(): Promise<Describe> {
   const { describeAgent } = await import('../../shell/installed-agents.ts');
   return (agent) => {

@@ -1,6 +1,6 @@
 /**
- * `systole takeover begin`: the new cluster is formed beside the old one, with its names, addresses and votes, on another port.
- * Its daemon may run beside Pacemaker as long as it has no resources that are not in maintenance.
+ * `systole takeover begin`: forms the Systole cluster alongside Pacemaker, with the same names, addresses and votes but
+ * on a different port. The daemon can run next to Pacemaker as long as it has no resources outside maintenance mode.
  */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { lookup } from 'node:dns/promises';
@@ -24,7 +24,7 @@ import { FOLDER, newKey, readToken, writeKey, writeToken } from '../cluster/setu
 import { networkPreflight } from '../cluster/preflight.ts';
 import { says, textOf } from './machine.ts';
 
-/** Corosync has 5405. */
+/** Corosync is still using the default port, 5405. */
 const PORT = 5415;
 const stateFolder = '/var/lib/systole';
 
@@ -33,14 +33,14 @@ export async function begin(context: Context, [text]: readonly string[]): Promis
   const folder = join(stateFolder, 'takeover');
   const isDone = existsSync(file) && existsSync(folder);
   if (existsSync(file) && !isDone)
-    throw new SystoleError('refused', `${file} exists: this machine is a node of a cluster of Systole already`);
+    throw new SystoleError('refused', `${file} already exists: this machine is already a Systole cluster node`);
   const { settings, notes } = await translated();
   const joined = text === undefined ? undefined : readToken(text);
   const environment = siteEnvironment(textOf);
   const hasEnvironment = Object.keys(environment.variables).length > 0;
   const environmentFile = join(FOLDER, 'environment');
   const paths = { key: join(FOLDER, 'key'), ...(hasEnvironment ? { environment_file: environmentFile } : {}) };
-  const content = `# One node of a Systole cluster, made from ${corosyncConf}. docs/reference/configuration.md explains every field.\n${stringify({ ...settings, ...paths })}`;
+  const content = `# Systole node configuration, generated from ${corosyncConf}. docs/reference/configuration.md explains every field.\n${stringify({ ...settings, ...paths })}`;
   for (const note of notes) context.remark(`note: ${note}`);
   for (const line of environment.skipped)
     context.remark(
@@ -62,18 +62,18 @@ export async function begin(context: Context, [text]: readonly string[]): Promis
     writeFileSync(join(folder, 'beside'), '');
     writeKey(join(FOLDER, 'key'), key);
     if (hasEnvironment) writeFileSync(environmentFile, formatEnvironment(environment.variables), { mode: 0o600 });
-    rmSync(`${file}.member`, { force: true }); // what a daemon noted of a previous file here: this node is a new one
+    rmSync(`${file}.member`, { force: true }); // remove the membership marker of any previous node: this node is new
     writeFileSync(file, content, { mode: 0o644, flag: 'wx' });
   }
   if (says('systemctl', 'start', 'systoled') === undefined)
-    context.remark(`systemctl cannot start systoled here; run it yourself: systoled --config ${file}`);
+    context.remark(`cannot start systoled with systemctl; start it manually: systoled --config ${file}`);
   const token = writeToken({ cluster: settings.cluster, key, port: PORT, nodes: settings.nodes });
   const others = settings.nodes.filter((name) => name !== settings.node);
   context.answer(
     { cluster: settings.cluster, configuration: file, nodes: settings.nodes, token },
     text === undefined
-      ? `This machine is a node of the new cluster ${settings.cluster}; Pacemaker goes on as before.\nOn ${others.join(', ')} (the token is a secret):\n  systole takeover begin ${token}\nThen, on any of them: systole takeover watch, or systole takeover switch`
-      : `This machine is a node of the new cluster ${settings.cluster}; Pacemaker goes on as before.`,
+      ? `This machine is now a node of the new cluster ${settings.cluster}. Pacemaker is still managing the services.\nOn ${others.join(', ')}, run (keep the token secret):\n  systole takeover begin ${token}\nThen, on any node, run systole takeover watch or systole takeover switch`
+      : `This machine is now a node of the new cluster ${settings.cluster}. Pacemaker is still managing the services.`,
   );
 }
 
@@ -82,7 +82,7 @@ async function translated(): Promise<Translated> {
   try {
     text = readFileSync(corosyncConf, 'utf8');
   } catch (error) {
-    throw new SystoleError('notFound', `there is no cluster of Corosync here: ${(error as Error).message}`, {
+    throw new SystoleError('notFound', `no Corosync cluster found on this machine: ${(error as Error).message}`, {
       cause: error,
     });
   }
@@ -99,7 +99,7 @@ async function translated(): Promise<Translated> {
   return { ...result.value, notes: [...result.value.notes, corosyncGrace(conf.value).text] };
 }
 
-/** Host names that stand in place of addresses. */
+/** Resolves the host names that `corosync.conf` uses as ring addresses. */
 async function resolved(conf: Section): Promise<ReadonlyMap<string, string>> {
   const nodes = conf.sections.filter(({ name }) => name === 'nodelist').flatMap(({ sections }) => sections);
   const hosts = nodes
@@ -111,7 +111,7 @@ async function resolved(conf: Section): Promise<ReadonlyMap<string, string>> {
     try {
       found.set(host, (await lookup(host)).address);
     } catch (error) {
-      throw new SystoleError('notFound', `${corosyncConf}: ${host} is no address, and does not resolve here`, {
+      throw new SystoleError('notFound', `${corosyncConf}: cannot resolve host name ${host}`, {
         cause: error,
       });
     }

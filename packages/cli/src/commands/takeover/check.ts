@@ -1,4 +1,7 @@
-/** `systole takeover check`: what a cluster of Pacemaker would lose, have otherwise, and should know of. Changes nothing. */
+/**
+ * `systole takeover check`: reports what a Pacemaker cluster would lose and what would change in a migration.
+ * Read-only.
+ */
 import type { Cib, Imported } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { readCibXml } from '../../shell/cib-xml.ts';
@@ -14,9 +17,9 @@ import { PacemakersEngine } from './crm-simulate.ts';
 import { checkMachine, pacemakersCib } from './machine.ts';
 
 const heads: Readonly<Record<Head, string>> = {
-  lost: 'Lost, or in the way, until it is settled:',
-  different: 'Different afterwards:',
-  known: 'Good to know:',
+  lost: 'Blockers (resolve these before the switch):',
+  different: 'Differences after the switch:',
+  known: 'Notes:',
 };
 
 export async function check(context: Context, [file]: readonly string[]): Promise<number> {
@@ -27,16 +30,16 @@ export async function check(context: Context, [file]: readonly string[]): Promis
   return isLost ? exitStatus.failed : exitStatus.done;
 }
 
-/** Of this machine's cluster, and of the machine. */
+/** Checks the local Pacemaker cluster and this machine. */
 export async function findingsHere(context: Context): Promise<readonly TakeoverFinding[]> {
   const { xml, isLive } = pacemakersOwn();
   const findings = await findingsOf(context, xml);
   return [...(isLive ? [] : [stopped]), ...findings, ...checkMachine(readCibXml(xml, ownName).cib)];
 }
 
-const ownName = 'the CIB of this machine';
+const ownName = 'the local Pacemaker CIB';
 
-/** Of a CIB in Pacemaker's XML. */
+/** Checks a CIB in Pacemaker XML. */
 export async function findingsOf(context: Context, xml: string, name = ownName): Promise<readonly TakeoverFinding[]> {
   const { cib, notes } = readCibXml(xml, name);
   return [...notes.map(noteFinding), ...checkCib(cib, Date.now()), ...(await engineFindings(context, xml, cib))];
@@ -44,17 +47,17 @@ export async function findingsOf(context: Context, xml: string, name = ownName):
 
 const stopped: TakeoverFinding = {
   head: 'lost',
-  text: 'Pacemaker does not run here: its last file has no promotion scores, fail counts and tickets',
-  cure: 'start it, or ask on a node where it runs',
+  text: 'Pacemaker is not running on this node, and its saved CIB has no promotion scores, fail counts or tickets',
+  cure: 'start Pacemaker, or run the check on a node where it is running',
 };
 
-/** @throws SystoleError `notFound` where there is none. */
+/** Reads the local Pacemaker CIB. @throws SystoleError `notFound` if there is none. */
 export function pacemakersOwn(): { readonly xml: string; readonly isLive: boolean } {
   const found = pacemakersCib();
   if (found !== undefined) return found;
   throw new SystoleError(
     'notFound',
-    'there is no cluster of Pacemaker on this machine, or you may not read its CIB (root, or the group haclient). Elsewhere: systole takeover check FILE, with what cibadmin --query printed',
+    'no Pacemaker cluster found on this machine, or permission denied (requires root or the haclient group). To check from another machine, save the output of cibadmin --query and run: systole takeover check FILE',
   );
 }
 
@@ -64,10 +67,10 @@ const readText = (context: Context, file: string): string =>
 const noteFinding = ({ kind, line, element, message }: Imported['notes'][number]): TakeoverFinding => ({
   head: kind === 'ignored' ? 'different' : 'known',
   text: `line ${line}, ${element}: ${message}`,
-  cure: kind === 'ignored' ? 'see whether anybody relies on it' : 'nothing is to be done',
+  cure: kind === 'ignored' ? 'check whether anything relies on it' : 'no action required',
 });
 
-/** Both policy engines, asked about the same cluster. */
+/** Runs both schedulers on the same scenarios and reports the differences. */
 async function engineFindings(context: Context, xml: string, cib: Cib): Promise<readonly TakeoverFinding[]> {
   const now = Date.now();
   const engine = await PacemakersEngine.open(xml);
@@ -82,7 +85,7 @@ async function engineFindings(context: Context, xml: string, cib: Cib): Promise<
     await engine.close();
   }
   const count = answers.length;
-  if (!context.isJson) context.remark(`both policy engines were asked ${count} question${count === 1 ? '' : 's'}`);
+  if (!context.isJson) context.remark(`compared both schedulers on ${count} scenario${count === 1 ? '' : 's'}`);
   return told(answers);
 }
 
@@ -93,8 +96,8 @@ function told(answers: readonly Answers[]): readonly TakeoverFinding[] {
 
 const unasked = (problem: string): TakeoverFinding => ({
   head: 'known',
-  text: `Pacemaker's policy engine could not be asked what it would do otherwise: ${problem}`,
-  cure: 'ask on a node of the cluster, where crm_simulate is installed (pacemaker-cli-utils)',
+  text: `cannot compare with Pacemaker's scheduler: ${problem}`,
+  cure: 'run the check on a cluster node that has crm_simulate (pacemaker-cli-utils)',
 });
 
 function render(findings: readonly TakeoverFinding[]): string {

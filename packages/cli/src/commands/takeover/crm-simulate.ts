@@ -1,6 +1,6 @@
 /**
- * Asks the policy engine of the Pacemaker that is installed here. Its own tools change a copy of its own CIB, so that nothing
- * of what it reads has been through our hands.
+ * Runs the locally installed Pacemaker scheduler. Scenarios are applied with Pacemaker's own tools to a copy of its own
+ * CIB, so that Systole's import and export cannot influence the result.
  */
 import { execFile } from 'node:child_process';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -11,7 +11,7 @@ import { type PlannedAction, actionsOfGraph } from '@systole/takeover/planned-ac
 import type { Question } from '@systole/takeover/questions';
 import { environment } from './machine.ts';
 
-/** A CIB of 32 nodes and thousands of resources takes seconds. */
+/** Timeout for each tool. A CIB with 32 nodes and thousands of resources takes seconds. */
 const ANSWER_MS = 120_000;
 
 export class PacemakersEngine {
@@ -21,9 +21,9 @@ export class PacemakersEngine {
     this.#folder = folder;
   }
 
-  /** `xml`: the CIB as Pacemaker wrote it. */
+  /** @param xml The CIB exactly as Pacemaker wrote it. */
   static async open(xml: string): Promise<PacemakersEngine> {
-    const folder = await mkdtemp(join(tmpdir(), 'systole-takeover-')); // for this user alone: a CIB has secrets
+    const folder = await mkdtemp(join(tmpdir(), 'systole-takeover-')); // mode 0700, because a CIB contains secrets
     const engine = new PacemakersEngine(folder);
     await writeFile(join(folder, 'cib.xml'), xml, { mode: 0o600 });
     return engine;
@@ -33,7 +33,12 @@ export class PacemakersEngine {
     await rm(this.#folder, { recursive: true, force: true });
   }
 
-  /** Fails with its last line where it cannot answer: then no difference may be claimed. `now`: milliseconds since 1970. */
+  /**
+   * Returns the actions that Pacemaker plans for a scenario, or the tool's last output line if it fails. After a
+   * failure, no difference may be reported.
+   *
+   * @param now Unix time in milliseconds.
+   */
   async ask(question: Question, now: number): Promise<Result<readonly PlannedAction[], string>> {
     const [cib, graph] = ['asked.xml', 'graph.xml'].map((name) => join(this.#folder, name)) as [string, string];
     await writeFile(cib, await readFile(join(this.#folder, 'cib.xml')), { mode: 0o600 });
@@ -55,21 +60,24 @@ export class PacemakersEngine {
     try {
       return actionsOfGraph(await readFile(graph, 'utf8'));
     } catch (error) {
-      return fail(`it wrote no graph: ${(error as Error).message}`);
+      return fail(`crm_simulate wrote no graph: ${(error as Error).message}`);
     }
   }
 }
 
-/** A program that works on the file `cib`. Undefined if it has done its work, else its last line. */
+/**
+ * Runs a Pacemaker tool on the file `cib`. Returns undefined on success, or else an error that includes its last output
+ * line.
+ */
 function run(command: readonly string[], cib: string): Promise<string | undefined> {
   return new Promise((resolve) => {
-    // It must not be in the way of the cluster that runs here.
+    // Use the lowest priority, so as not to disturb the cluster running on this machine.
     const words = ['-n', '19', ...command];
     const env = { ...environment, CIB_file: cib };
     execFile('nice', words, { env, timeout: ANSWER_MS, maxBuffer: 64 * 1024 * 1024 }, (error, stdout, stderr) => {
       if (error === null) return resolve(undefined);
       const last = `${stdout}\n${stderr}`.trim().split('\n').at(-1) ?? '';
-      const how = error.killed === true ? `no answer after ${ANSWER_MS / 1000} s` : `exit status ${String(error.code)}`;
+      const how = error.killed === true ? `timed out after ${ANSWER_MS / 1000} s` : `exit status ${String(error.code)}`;
       resolve(`${command[0] ?? ''}: ${how}${last === '' ? '' : `: ${last}`}`);
     });
   });

@@ -1,4 +1,7 @@
-/** What a switch of managers acts through: the daemons of all machines, this cluster's CIB, and Pacemaker's tools here. */
+/**
+ * The real implementation of the takeover's `Port`. It acts through the daemons of all nodes, the Systole CIB and the
+ * local Pacemaker tools.
+ */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -17,10 +20,10 @@ import { configurationAfter, readXml } from '../configure/cib-import.ts';
 import { withCorosyncGrace } from './grace.ts';
 import { freezeOld, hasController, lookAtOld, restoreOld } from './old-cluster.ts';
 
-/** So long may the cluster take to forget what ran. */
+/** Timeout for the cluster to become idle while it releases the resources. */
 const RELEASE_MS = 30_000;
 
-/** What was known of running services when this cluster gave them back; beside the CIB that was kept. */
+/** File with the runtime state at the time of a rollback, stored next to the saved CIB. */
 const givenBack = 'given-back.json';
 
 interface GivenBack {
@@ -35,14 +38,14 @@ export class LivePort implements Port {
   #hasAdopted = false;
   #isRestored = false;
   #hasToldCorosync = false;
-  /** What was found after the adoption. */
+  /** The result of probing the resources after adoption. */
   report: AdoptionReport | undefined;
 
   constructor(context: Context) {
     this.#context = context;
   }
 
-  /** Until `run` has ended, Ctrl-C counts as a failure of the next act: what has begun is taken back. */
+  /** While `run` is in progress, Ctrl-C makes the next step fail, which rolls back the steps already taken. */
   async guard<Value>(run: () => Promise<Value>): Promise<Value> {
     const stop = onInterrupt(() => (this.#isInterrupted = true));
     try {
@@ -63,7 +66,7 @@ export class LivePort implements Port {
     for (const { node, takeover } of gathered.parts) machines.set(node, takeover);
     const running = [...machines].filter(([, facts]) => facts?.units.pacemaker === 'running').map(([name]) => name);
     const old = running.includes(status.node) ? await lookAtOld(running) : undefined;
-    // Once it was told to start or stop, Corosync may not answer though its unit runs.
+    // After a start or stop command, Corosync may be unresponsive even though its unit is active.
     this.#hasToldCorosync ||= orders.some(({ act }) => act.type === 'unit' && act.unit === 'corosync');
     const isStopped = [...machines.values()].every((facts) => (facts?.units.pacemaker ?? 'stopped') === 'stopped');
     const mayAsk = isStopped && !this.#hasToldCorosync && machines.get(status.node)?.units.corosync === 'running';
@@ -85,12 +88,14 @@ export class LivePort implements Port {
       ...saved,
       configuration: withCorosyncGrace(saved.configuration),
     });
-    if (after === undefined) throw new SystoleError('refused', 'what runs on remote nodes is not stopped');
+    if (after === undefined) throw new SystoleError('refused', 'resources on remote nodes have not been stopped');
     this.report = await adoptServices(this.#context, 'takeover switch', saved, after);
     this.#hasAdopted = true;
   }
 
-  /** Keeps what this cluster knows now, which is newer than what Pacemaker knew; then forgets it. */
+  /**
+   * Saves the current runtime state, which is newer than Pacemaker's, and then removes all resources from this cluster.
+   */
   async release(): Promise<void> {
     const context = this.#context;
     const { run, file } = await this.saved();
@@ -107,7 +112,8 @@ export class LivePort implements Port {
       configuration: withMaintenance({ ...emptyConfiguration, nodes: live.configuration.nodes }, true),
       status: { ...live.status, tickets: [] },
     }));
-    // In maintenance nothing is stopped that is not configured any more; and what is not known any more never will be.
+    // Maintenance mode keeps the removed resources from being stopped as orphans. Clearing their history keeps it that
+    // way afterwards.
     await context.client.cleanUp({ isWhole: true, isGivenAway: true });
     for (const [node, values] of attributes) {
       const nothing = Object.fromEntries(Object.keys(values).map((name) => [name, null]));
@@ -121,7 +127,8 @@ export class LivePort implements Port {
     const { run, file, wasInMaintenance } = await this.saved();
     const path = join(dirname(file), givenBack);
     const given = existsSync(path) ? (JSON.parse(readFileSync(path, 'utf8')) as GivenBack) : undefined;
-    // Without it, or with an older one, this cluster has never had the services: Pacemaker's own word counts.
+    // If the file is missing or from an earlier attempt, Systole never managed the services, so use Pacemaker's saved
+    // state.
     await restoreOld(
       given?.run === run
         ? { attributes: new Map(Object.entries(given.attributes)), tickets: given.tickets }
@@ -131,17 +138,20 @@ export class LivePort implements Port {
     this.#isRestored = true;
   }
 
-  /** What this machine has kept of the old cluster. @throws SystoleError `notFound` */
+  /** Returns this node's saved copy of the Pacemaker cluster. @throws SystoleError `notFound` */
   async saved(): Promise<SavedCluster> {
     const { client } = this.#context;
     const [{ parts }, { node }] = [await client.takeover({ orders: [] }), await client.status()];
     const saved = parts.find((part) => part.node === node)?.takeover?.saved;
     if (saved === undefined)
-      throw new SystoleError('notFound', `${node} has kept nothing of a cluster of Pacemaker: ask on another node`);
+      throw new SystoleError('notFound', `${node} has no saved Pacemaker state; run this command on another node`);
     return saved;
   }
 
-  /** Attributes end with a machine's boot: by its old promotion score a database that has lost its data would be promoted. */
+  /**
+   * Returns the saved CIB without the attributes of nodes that have rebooted since. A stale promotion score could
+   * promote a database that has lost its data.
+   */
   async #savedCib(): Promise<Cib> {
     const [{ file }, { parts }] = [await this.saved(), await this.#context.client.takeover({ orders: [] })];
     const rebooted = parts.filter(({ takeover }) => takeover?.hasRebooted === true).map(({ node }) => node);

@@ -1,4 +1,4 @@
-/** What this machine has of the cluster software that is to be replaced. Only reads. */
+/** Read-only checks of the Pacemaker installation on this machine. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,10 +11,10 @@ import { graceFindings } from './grace.ts';
 import { scsiNodelist } from '@systole/takeover/scsi-keys';
 import { scsiEvidence } from '../configure/scsi-evidence.ts';
 
-/** Administrators' programs are found whoever asks. */
+/** Adds the sbin directories, so that administrative programs are found for any user. */
 export const environment = { ...process.env, PATH: `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin` };
 
-/** What a program prints; undefined where it is missing or fails. */
+/** Returns a program's standard output, or undefined if it is missing or fails. */
 export function says(program: string, ...args: readonly string[]): string | undefined {
   const { status, stdout } = spawnSync(program, args, {
     env: environment,
@@ -27,7 +27,7 @@ export function says(program: string, ...args: readonly string[]): string | unde
 
 const lastCib = '/var/lib/pacemaker/cib/cib.xml';
 
-/** Pacemaker's CIB on this machine; undefined where there is none. */
+/** Returns the local Pacemaker CIB, live if possible and otherwise from disk. Undefined if there is none. */
 export function pacemakersCib(): { readonly xml: string; readonly isLive: boolean } | undefined {
   const live = says('cibadmin', '--query');
   if (live !== undefined) return { xml: live, isLive: true };
@@ -45,22 +45,22 @@ export const checkMachine = (cib: Cib): readonly TakeoverFinding[] => [
 ];
 
 function agents({ configuration }: Cib): readonly TakeoverFinding[] {
-  // What runs inside a bundle has its agent in the image.
+  // The agents of bundled resources are in the container image.
   const names = new Map(
     allPrimitives(configuration.resources.filter(({ kind }) => kind !== 'bundle')).flatMap(({ id, agent }) =>
       agent === undefined ? [] : [[formatAgentName(agent), { id, agent }]],
     ),
   );
   return [...names].flatMap(([name, { id, agent }]): readonly TakeoverFinding[] =>
-    // Disks for fencing have an agent of ours, which the finding about them names.
+    // Systole has its own SBD agent; a separate finding covers it.
     absenceOf(agent) === undefined || name.endsWith('sbd')
       ? []
       : [
           {
             head: 'lost',
             about: id,
-            text: `this machine has no agent ${name}, which ${id} needs`,
-            cure: 'install its package here, or say in agents: of the node\u2019s file where it is',
+            text: `the agent ${name}, required by ${id}, is not installed on this machine`,
+            cure: 'install its package, or add its directory to agents: in /etc/systole/systole.yaml',
           },
         ],
   );
@@ -70,11 +70,11 @@ const filesIn = (folder: string): readonly string[] => {
   try {
     return readdirSync(folder);
   } catch {
-    return []; // not on this machine, or not for this user
+    return []; // missing, or not readable by this user
   }
 };
 
-/** Their locks hang on Corosync's membership. */
+/** Finds cluster file systems and DLM lockspaces, whose locks depend on Corosync's membership. */
 function sharedFileSystems(): readonly TakeoverFinding[] {
   const mounts = readFileSync('/proc/mounts', 'utf8')
     .split('\n')
@@ -83,14 +83,14 @@ function sharedFileSystems(): readonly TakeoverFinding[] {
   const mounted = mounts.map(([, path = '', type = '']): TakeoverFinding => ({
     head: 'lost',
     about: path,
-    text: `${path} is a mounted ${type}: it stands still when Corosync ends, and so does the machine's way down`,
-    cure: 'stop the resource that mounts it, and what is ordered after it, before the takeover',
+    text: `${path} is a mounted ${type} file system: it will freeze when Corosync stops, and so will a shutdown of this machine`,
+    cure: 'before the takeover, stop the resource that mounts it and the resources that depend on it',
   }));
   const spaces = filesIn('/sys/kernel/dlm').map((name): TakeoverFinding => ({
     head: 'lost',
     about: name,
-    text: `the kernel's lock manager has a lockspace ${name}, which needs dlm_controld and Corosync`,
-    cure: 'stop what uses it (GFS2, OCFS2, lvmlockd) before the takeover',
+    text: `the DLM lockspace ${name} is in use and requires dlm_controld and Corosync`,
+    cure: 'before the takeover, stop its users (GFS2, OCFS2, lvmlockd)',
   }));
   return [...mounted, ...(mounted.length > 0 ? [] : spaces)];
 }
@@ -115,7 +115,7 @@ function units({ configuration }: Cib): readonly TakeoverFinding[] {
     .map(({ id, agent }): TakeoverFinding => ({
       head: 'known',
       about: id,
-      text: `systemd starts ${agent?.type ?? ''} at each boot here, and so does the cluster`,
+      text: `${agent?.type ?? ''} is managed by the cluster but is also enabled to start at boot`,
       cure: `systemctl disable ${agent?.type ?? ''}`,
     }));
   const device: readonly TakeoverFinding[] = isEnabled('corosync-qdevice')
@@ -123,8 +123,8 @@ function units({ configuration }: Cib): readonly TakeoverFinding[] {
         {
           head: 'known',
           about: 'corosync-qdevice',
-          text: "a third site has a vote through corosync-qdevice, which does not speak Systole's language",
-          cure: 'run systole-arbiter beside corosync-qnetd on that site, and name it in quorum.device: docs/reference/configuration.md',
+          text: 'corosync-qdevice provides a quorum vote, but Systole cannot use its protocol',
+          cure: 'run systole-arbiter alongside corosync-qnetd and set quorum.device; see docs/reference/configuration.md',
         },
       ]
     : [];
@@ -160,6 +160,6 @@ export const textOf = (path: string): string => {
   try {
     return readFileSync(path, 'utf8');
   } catch {
-    return ''; // a folder, or not for this user
+    return ''; // a directory, or not readable by this user
   }
 };

@@ -1,4 +1,4 @@
-/** Pacemaker on this machine, while it runs: asked and told by its own tools. */
+/** Queries and controls the running Pacemaker on this machine through its own tools. */
 import { execFile } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Cib, clusterOption } from '@systole/cib';
@@ -8,10 +8,10 @@ import { type Adoption, adoptionOf, stateName } from '@systole/takeover/adoption
 import type { OldCluster } from '@systole/takeover/steps';
 import { environment } from './machine.ts';
 
-/** Pacemaker writes attributes as they come. */
+/** Timeout for Pacemaker to write restored attributes to its CIB, which it does asynchronously. */
 const writtenMs = 20_000;
 
-/** One of its tools; what it prints. @throws SystoleError with its last line. */
+/** Runs a Pacemaker tool and returns its output. @throws SystoleError with the last line of its standard error. */
 function pacemakers(program: string, ...args: readonly string[]): Promise<string> {
   const options = { env: environment, timeout: 30_000, maxBuffer: 256 * 1024 * 1024 };
   return new Promise((resolve, reject) => {
@@ -32,13 +32,17 @@ export const freezeOld = async (isOn: boolean): Promise<void> => {
   await pacemakers('crm_attribute', ...words);
 };
 
-/** `members`: machines where it runs. Undefined where it does not answer, as at its start. */
+/**
+ * Returns Pacemaker's state, or undefined if it does not respond, for example during startup.
+ *
+ * @param members The nodes on which Pacemaker is running.
+ */
 export async function lookAtOld(members: readonly string[]): Promise<OldCluster | undefined> {
   try {
     const [cib, dc] = await Promise.all([oldCib(), pacemakers('crmadmin', '--quiet', '--dc_lookup')]);
-    // Asked last: idle after all have joined, it has looked what runs on them.
+    // Query this last: a DC that is idle after all nodes have joined has finished probing them.
     const state = await pacemakers('crmadmin', '--quiet', '--status', dc.trim().split(/\s+/).at(-1) ?? '');
-    const waitsFor = openWork(cib, members) ?? (state.includes('S_IDLE') ? undefined : 'its controller is at work');
+    const waitsFor = openWork(cib, members) ?? (state.includes('S_IDLE') ? undefined : 'its controller is busy');
     return { isInMaintenance: isInMaintenance(cib), ...(waitsFor === undefined ? {} : { waitsFor }) };
   } catch (error) {
     if (error instanceof SystoleError) return undefined;
@@ -46,7 +50,7 @@ export async function lookAtOld(members: readonly string[]): Promise<OldCluster 
   }
 }
 
-/** Whether Pacemaker's controller runs on any machine that this one's Corosync reaches. */
+/** Whether a Pacemaker controller is running on any node that the local Corosync can reach. */
 export async function hasController(): Promise<boolean> {
   return /^crmd\b/m.test(await pacemakers('corosync-cpgtool', '-n'));
 }
@@ -56,26 +60,29 @@ const isInMaintenance = ({ configuration }: Cib): boolean => clusterOption(confi
 function openWork(cib: Cib, members: readonly string[]): string | undefined {
   const joined = joinedStates(cib);
   const missing = members.filter((name) => !joined.some((state) => stateName(state) === name));
-  if (missing.length > 0) return `${missing.join(', ')} has not joined Pacemaker's cluster yet`;
+  if (missing.length > 0) return `waiting for ${missing.join(', ')} to join the Pacemaker cluster`;
   for (const state of joined) {
     const pending = state.history.find(({ operations }) => operations.some((one) => one.status === -1));
     if (pending !== undefined) {
       const operation = pending.operations.find((one) => one.status === -1)?.operation ?? 'an operation';
-      return `${operation} of ${pending.id} on ${stateName(state)} has not ended`;
+      return `${operation} of ${pending.id} on ${stateName(state)} is still in progress`;
     }
   }
   return undefined;
 }
 
-/** `crmd` is `online` or, in later releases, the time since when. */
+/** The `crmd` attribute of a joined node is `online` or, in later Pacemaker releases, a timestamp. */
 const joinedStates = ({ status }: Cib): Cib['status']['nodes'] =>
   status.nodes.filter(({ controller = '0', join }) => !/^(?:false|0|offline)$/.test(controller) && join === 'member');
 
-/** What agents have said since its start is newer, and stays. */
+/**
+ * Restores node attributes and tickets in Pacemaker. Attributes that agents have set since Pacemaker started are newer
+ * and are kept.
+ */
 export async function restoreOld({ attributes, tickets }: Adoption): Promise<void> {
   const cib = await oldCib();
   const now = adoptionOf(cib);
-  // What is known of a node lasts until it leaves.
+  // Transient attributes can only be set for current members.
   const members = new Set(joinedStates(cib).map(stateName));
   const missing = [...attributes].flatMap(([node, values]) =>
     Object.entries(values)
@@ -91,13 +98,13 @@ export async function restoreOld({ attributes, tickets }: Adoption): Promise<voi
       await pacemakers('crm_ticket', '--ticket', id, '--grant', '--force');
     if (isStandby === true) await pacemakers('crm_ticket', '--ticket', id, '--standby');
   }
-  // They reach the CIB a moment later. A decision without them would demote what runs.
+  // Wait until the attributes reach the CIB. Scheduling without them would demote running instances.
   for (let left = writtenMs; ; left -= 200) {
     const written = adoptionOf(await oldCib()).attributes;
     const open = missing.find(({ node, name }) => written.get(node)?.[name] === undefined);
     if (open === undefined) return;
     if (left <= 0)
-      throw new SystoleError('timedOut', `Pacemaker did not take the attribute ${open.name} of ${open.node}`);
+      throw new SystoleError('timedOut', `Pacemaker did not store the attribute ${open.name} of ${open.node}`);
     await sleep(200);
   }
 }

@@ -1,4 +1,7 @@
-/** `systole takeover switch`, `finish`, `back` and `forget`: services get another manager, and are not touched meanwhile. */
+/**
+ * `systole takeover switch`, `finish`, `back` and `forget`: moves running services between cluster managers without
+ * interrupting them.
+ */
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { type Configuration, diff } from '@systole/cib';
@@ -34,7 +37,7 @@ async function switchAlone(context: Context): Promise<number> {
   if (context.options.isDryRun) return await rehearse(context, world, (rehearsal) => switchOver(rehearsal, attempt));
   if (world.old !== undefined) await refuseLosses(context);
   const question =
-    'Until systole takeover finish nothing is monitored, recovered or fenced; all services run on. Go on?';
+    'All services will keep running, but nothing will be monitored, recovered or fenced until you run systole takeover finish. Continue?';
   if (!(await context.confirm(question))) return exitStatus.failed;
   const begun = performance.now();
   const outcome = await port.guard(() => switchOver(port, attempt));
@@ -43,16 +46,18 @@ async function switchAlone(context: Context): Promise<number> {
   const { report } = port;
   const isSame = report === undefined || report.missing.length + report.unexpected.length === 0;
   const found =
-    report === undefined ? 'this cluster has the services already' : reportText(report, 'systole takeover finish');
-  const way = isSame ? '' : ' Maintenance stays on: see what is not as it was.';
+    report === undefined
+      ? 'this cluster has already adopted the services'
+      : reportText(report, 'systole takeover finish');
+  const way = isSame ? '' : ' Maintenance mode stays on: check the differences above.';
   context.answer(
     { seconds: Number(seconds), ...report },
-    `${found}\nIt took ${seconds} s.${way} To give the services back to Pacemaker: systole takeover back`,
+    `${found}\nThe switch took ${seconds} s.${way} To roll back to Pacemaker: systole takeover back`,
   );
   return isSame ? exitStatus.done : exitStatus.failed;
 }
 
-/** Where an earlier one was interrupted after Pacemaker's end, it goes on. */
+/** Resumes the previous attempt if it was interrupted after Pacemaker had stopped; otherwise starts a new one. */
 function attemptFor({ machines, old }: World): Attempt {
   const saved = [...machines.values()].flatMap((facts) => (facts?.saved === undefined ? [] : [facts.saved]));
   const isInterrupted = [...machines.values()].some(
@@ -69,20 +74,22 @@ async function refuseLosses(context: Context): Promise<void> {
   const lost = (await findingsHere(context)).filter(({ head }) => head === 'lost');
   if (lost.length === 0) return;
   const texts = lost.map(({ text, cure }) => `  ${text}\n    → ${cure}`).join('\n');
-  throw new SystoleError('refused', `nothing was changed, since this would be lost:\n${texts}`, { details: { lost } });
+  throw new SystoleError('refused', `nothing was changed, because the following would be lost:\n${texts}`, {
+    details: { lost },
+  });
 }
 
 const ends: Readonly<Record<Extract<SwitchOutcome, { type: 'failed' }>['end'], string>> = {
-  unchanged: 'Nothing has happened: Pacemaker goes on as before',
-  back: 'Pacemaker runs the services again, as before',
+  unchanged: 'Nothing was changed: Pacemaker is still managing the services',
+  back: 'The switch was rolled back: Pacemaker is managing the services again',
   maintenance:
-    'All services run on, and nobody looks after them. Mend the cause, then: systole takeover switch, or systole takeover back',
+    'All services are still running but are unmanaged. Fix the cause, then run systole takeover switch or systole takeover back',
 };
 
 const failure = ({ phase, reason, end, backReason }: Extract<SwitchOutcome, { type: 'failed' }>): SystoleError =>
   new SystoleError(
     'failed',
-    `${phase}: ${reason}. ${ends[end]}${backReason === undefined ? '' : ` (the way back has failed: ${backReason})`}`,
+    `${phase}: ${reason}. ${ends[end]}${backReason === undefined ? '' : ` (the rollback failed: ${backReason})`}`,
     { details: { phase, reason, end } },
   );
 
@@ -94,7 +101,7 @@ async function rehearse(
   const rehearsal = new Rehearsal(world, (await context.client.status()).node);
   const outcome = await run(rehearsal);
   const { acts } = rehearsal;
-  const end = outcome.reason === undefined ? [] : [`It would end there: ${outcome.reason}`];
+  const end = outcome.reason === undefined ? [] : [`The command would stop here: ${outcome.reason}`];
   context.answer({ acts, ...(outcome.reason === undefined ? {} : { problem: outcome.reason }) }, () =>
     [...acts.map(({ node, command }) => `${node}: ${command}`), ...end].join('\n'),
   );
@@ -108,10 +115,17 @@ export const finish = (context: Context): Promise<number> => alone(context, fini
 async function finishAlone(context: Context): Promise<number> {
   const port = new LivePort(context);
   const [world, live] = [await port.look([]), await liveCib(context)];
-  if (!world.isAdopted) throw new SystoleError('refused', 'this cluster has no services yet: systole takeover switch');
+  if (!world.isAdopted)
+    throw new SystoleError(
+      'refused',
+      'this cluster has not adopted any services yet; first run: systole takeover switch',
+    );
   const running = [...world.machines].filter(([, facts]) => facts !== undefined && facts.units.pacemaker !== 'stopped');
   if (running.length > 0)
-    throw new SystoleError('refused', `Pacemaker runs on ${running.map(([name]) => name).join(', ')}: two managers`);
+    throw new SystoleError(
+      'refused',
+      `Pacemaker is still running on ${running.map(([name]) => name).join(', ')}; two cluster managers must not be active at the same time`,
+    );
   const { at, wasInMaintenance } = await port.saved();
   const changes = changesAfterMaintenance(live);
   if (context.options.isDryRun) {
@@ -120,11 +134,14 @@ async function finishAlone(context: Context): Promise<number> {
     return exitStatus.done;
   }
   const unread = unreadDisksProblem(world, live.configuration);
-  if (unread !== undefined) throw new SystoleError('refused', `maintenance stays on: ${unread}`);
+  if (unread !== undefined) throw new SystoleError('refused', `maintenance mode stays on: ${unread}`);
   await refuseBrokenDevices(context, live.configuration);
   const unsure = silent(world).filter((name) => !changes.some((text) => text.startsWith(`fence ${name} `)));
-  const off = unsure.length === 0 ? '' : `${unsure.join(', ')} is missing and will not be fenced: is it off? `;
-  const question = `When maintenance ends, the cluster will:\n${changes.map((text) => `  ${text}\n`).join('')}${off}Go on?`;
+  const off =
+    unsure.length === 0
+      ? ''
+      : `${unsure.join(', ')} is missing and will not be fenced; make sure that it is powered off. `;
+  const question = `When maintenance ends, the cluster will:\n${changes.map((text) => `  ${text}\n`).join('')}${off}Continue?`;
   if (changes.length > 0 && !(await context.confirm(question))) return exitStatus.failed;
   if (!wasInMaintenance) {
     const after = { ...live, configuration: withMaintenance(live.configuration, false) };
@@ -134,9 +151,9 @@ async function finishAlone(context: Context): Promise<number> {
   }
   const seconds = Math.round((Date.now() - at) / 1000);
   const now = wasInMaintenance
-    ? 'The cluster was in maintenance before the takeover, and stays so: systole maintenance off'
-    : `This cluster looks after its services; nobody did for ${seconds} s.`;
-  context.answer({ seconds, changes }, `${now}\nWhen you do not want to go back any more: systole takeover forget`);
+    ? 'The cluster was in maintenance mode before the takeover and remains so. To end it: systole maintenance off'
+    : `Systole is now managing the services. They were unmanaged for ${seconds} s.`;
+  context.answer({ seconds, changes }, `${now}\nWhen you no longer need to roll back, run: systole takeover forget`);
   return exitStatus.done;
 }
 
@@ -153,7 +170,7 @@ async function refuseBrokenDevices(context: Context, configuration: Configuratio
   if (broken.length > 0)
     throw new SystoleError(
       'refused',
-      `maintenance stays on, since nodes could not be fenced:\n  ${broken.join('\n  ')}\nMend the devices, or say --force if that was so before`,
+      `maintenance mode stays on, because fencing would not work:\n  ${broken.join('\n  ')}\nFix the devices, or use --force if they were already failing under Pacemaker`,
       { details: { broken } },
     );
 }
@@ -168,7 +185,7 @@ async function backAlone(context: Context): Promise<number> {
   if (context.options.isDryRun) return await rehearse(context, world, (rehearsal) => drive(nextOfBack, rehearsal));
   if (!world.isAdopted && world.old?.isRestored === true) {
     await drive(nextOfBack, port);
-    context.answer({ done: true }, 'Pacemaker has the services already');
+    context.answer({ done: true }, 'Pacemaker is already managing the services');
     return exitStatus.done;
   }
   const taken = takenWatchdogProblem(world);
@@ -180,18 +197,20 @@ async function backAlone(context: Context): Promise<number> {
   if (outcome.type === 'failed')
     throw new SystoleError(
       'failed',
-      `${outcome.phase}: ${outcome.reason}. All services run on, and nobody looks after them; when the cause is mended, say it again: systole takeover back`,
+      `${outcome.phase}: ${outcome.reason}. All services are still running but are unmanaged. Fix the cause, then run systole takeover back again`,
       { details: outcome },
     );
   const seconds = ((performance.now() - begun) / 1000).toFixed(1);
   context.answer(
     { seconds: Number(seconds) },
-    `Pacemaker looks after the services again, after ${seconds} s. The new cluster is still there, and empty: systole takeover switch tries again`,
+    `Pacemaker is managing the services again; the rollback took ${seconds} s. The Systole cluster still exists but is empty. To try again: systole takeover switch`,
   );
   return exitStatus.done;
 }
 
-/** Pacemaker gets the configuration that it had: what was changed since is lost there. */
+/**
+ * Asks for confirmation if the configuration has changed since the switch, because Pacemaker resumes with its old one.
+ */
 async function agreeToOldConfiguration(context: Context, file: string): Promise<boolean> {
   const saved = readXml(context.withOptions({ ...context.options, format: 'json' }), file, readFileSync(file, 'utf8'));
   const [before, now] = [saved, await context.client.cib()].map(({ configuration }) =>
@@ -201,7 +220,7 @@ async function agreeToOldConfiguration(context: Context, file: string): Promise<
   return (
     text === '' ||
     (await context.confirm(
-      `Pacemaker does not know what was changed here since (systole cib export keeps it):\n${text}\nGo on?`,
+      `These changes were made after the switch and will be lost (save them with systole cib export):\n${text}\nContinue?`,
     ))
   );
 }
@@ -215,7 +234,7 @@ export async function forget(context: Context): Promise<number> {
   if (!isOurs)
     throw new SystoleError(
       'refused',
-      'Pacemaker still has the services: systole takeover switch, or systole cluster stop',
+      'Pacemaker still manages the services; run systole takeover switch to migrate, or systole cluster stop to abandon the takeover',
     );
   if (context.options.isDryRun) {
     const acts = open.map((node) => ({ node, command: 'rm -r /var/lib/systole/takeover' }));
@@ -223,7 +242,9 @@ export async function forget(context: Context): Promise<number> {
     return exitStatus.done;
   }
   if (
-    !(await context.confirm('What was kept of Pacemaker\u2019s cluster is deleted; there is no way back then. Go on?'))
+    !(await context.confirm(
+      'This deletes the saved Pacemaker state, and you will no longer be able to roll back. Continue?',
+    ))
   )
     return exitStatus.failed;
   await port.look(orders);
@@ -231,7 +252,7 @@ export async function forget(context: Context): Promise<number> {
   const packages = ['pacemaker', 'corosync', 'corosync-qdevice', 'sbd', 'crmsh', 'pcs'];
   context.answer(
     { forgotten: open, silent: missing, packages },
-    `Nothing is kept any more on ${open.join(', ')}${missing.length === 0 ? '' : `; ${missing.join(', ')} did not answer`}.\nRemove these packages from all nodes now: ${packages.join(', ')}. Keep resource-agents and fence-agents.\ncrm_mon and related commands do not work until Pacemaker is removed and systole-pacemaker-names is installed`,
+    `Deleted the rollback data on ${open.join(', ')}${missing.length === 0 ? '' : `; no response from ${missing.join(', ')}`}.\nRemove these packages from all nodes now: ${packages.join(', ')}. Keep resource-agents and fence-agents.\ncrm_mon and related commands do not work until Pacemaker is removed and systole-pacemaker-names is installed`,
   );
   return exitStatus.done;
 }

@@ -1,4 +1,4 @@
-/** `systole takeover watch`: asks both policy engines again whenever Pacemaker's CIB has changed, and tells what is new. */
+/** `systole takeover watch`: compares both schedulers whenever Pacemaker's CIB changes, and reports new differences. */
 import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseDuration } from '@systole/kernel';
@@ -8,7 +8,10 @@ import { interruptible } from '../../shell/interrupt.ts';
 import type { TakeoverFinding } from '@systole/takeover/finding';
 import { findingsOf, pacemakersOwn } from './check.ts';
 
-/** A change is looked at soon; without one, dates and failures that expire count too. */
+/**
+ * The CIB is polled frequently. An unchanged CIB is still compared periodically, because date rules and failure
+ * timeouts change decisions.
+ */
 const LOOK_MS = 2000;
 const AGAIN_MS = 60_000;
 
@@ -33,6 +36,6 @@ export async function watch(context: Context, [text]: readonly string[]): Promis
     await interruptible(sleep(Math.min(LOOK_MS, Math.max(0, end - performance.now()))), 'nothing was changed');
   }
   const findings = [...known.values()];
-  context.answer({ questions, findings }, `looked ${questions} times; ${findings.length} differences`);
+  context.answer({ questions, findings }, `ran ${questions} comparisons and found ${findings.length} differences`);
   return findings.some(({ head }) => head === 'lost') ? exitStatus.failed : exitStatus.done;
 }

@@ -35,7 +35,7 @@ test(
     expect(systole('sbd', 'status').text).toContain(`disk ${disk}: watchdog 3 s, msgwait 6 s`);
     expect(systole('sbd', 'message', 'n1', 'test')).toMatchObject({ code: 1 });
     expect(systole('sbd', 'configure', 'watchdog-device=/dev/watchdog', 'start=clean')).toMatchObject({ code: 0 });
-    expect(systole('sbd', 'configure', 'colour=blue').text).toContain('there is no setting "colour"');
+    expect(systole('sbd', 'configure', 'colour=blue').text).toContain('unknown setting "colour"');
     expect(systole('sbd').text).toContain('watchdog: /dev/watchdog, not armed');
     const text = readFileSync(file, 'utf8');
     expect(text).toContain('# by hand');

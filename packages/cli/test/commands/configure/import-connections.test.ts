@@ -59,7 +59,7 @@ test('an import asks whether what ran on a remote node is stopped there, before 
   const yes = terminal({ answer: 'yes' });
   await importCopy(yes.context, [file]);
   expect(yes.asked).toEqual([
-    'web may run on r1 now, where this cluster sees nothing without systole-remote, and will be started on a member. Is it stopped there?',
+    'web may be running on r1 and will also be started on a member, because the cluster cannot see them without systole-remote. Is it stopped there?',
   ]);
   expect(yes.changes).toHaveLength(1);
 

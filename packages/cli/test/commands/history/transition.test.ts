@@ -44,9 +44,9 @@ describe('history peinputs', () => {
     expect((await listed('2:3')).split('\n')).toHaveLength(3);
     expect((await listed('1', '3')).match(/tr_\d/g)).toEqual(['tr_1', 'tr_3']);
     expect(await listed('2', 'v')).toMatch(/complete +the weather/);
-    expect(await listed('9')).toBe('no node keeps any such input\n');
+    expect(await listed('9')).toBe('no stored scheduler inputs match\n');
     expect(await listed('2020-01-01', '2')).toContain('tr_2');
-    expect(await listed('1h')).toBe('no node keeps any such input\n');
+    expect(await listed('1h')).toBe('no stored scheduler inputs match\n');
     await expect(listed('soon')).rejects.toThrow('neither a number nor a range');
   });
 
@@ -62,7 +62,7 @@ describe('history transition', () => {
   test('show tells what was decided, from what, and what went wrong; log tells all that happened', async () => {
     const shown = await answerTo('2');
     expect(shown).toMatch(/^transition 2 \(tr_2\) led by n1, because of: the weather\n.*complete, 1 done/);
-    expect(shown).toContain('decided from CIB 0.5.3 at 2026-01-01T00:02:00.000Z by n1 (systole 0.1.0)');
+    expect(shown).toContain('calculated from CIB 0.5.3 at 2026-01-01T00:02:00.000Z by n1 (systole 0.1.0)');
     expect(shown).toMatch(/Changes:\n +start +web +n2/);
     expect(shown).toMatch(/Steps:\n +1\. +start +web +on n2/);
     expect(shown).toMatch(/What went wrong:\n.*start of web on n2 failed with 2/);
@@ -100,7 +100,7 @@ describe('history transition', () => {
     await transition(context, ['3']);
     expect(said.join('')).toContain('transition 3 (tr_3) led by n1');
     expect(said.join('')).not.toContain('Changes:');
-    expect(remarks.join('')).toContain('no member keeps what transition 3 was decided from');
+    expect(remarks.join('')).toContain('no member has the scheduler input of transition 3');
     await expect(transition(context, ['graph', '3'])).rejects.toMatchObject({ code: 'notFound' });
   });
 
@@ -219,10 +219,10 @@ describe('history transition', () => {
     expect(since).toContain('the status differs in 0 places');
     expect(await answerTo('3', 'diff', 'live')).toMatch(/\+ location l web 7: n2/);
     expect(await answerTo('diff', '1', '3')).toMatch(/\+ location l web -inf: n2/);
-    expect(await answerTo('diff', '2', '2')).toContain('the configuration is the same');
+    expect(await answerTo('diff', '2', '2')).toContain('the configuration is unchanged');
     expect(await answerTo('diff', '3')).toMatch(/the status differs in [1-9]\d* places; add the word status/);
     expect(await answerTo('diff', '3', 'status')).toMatch(/^~ +status\.\S*web\S*exitCode +7 → 0$/m);
-    await expect(answerTo('diff', '1')).rejects.toThrow('none is kept from before 1');
+    await expect(answerTo('diff', '1')).rejects.toThrow('no input before transition 1 is stored');
     const { context } = played();
     expect(await transition(context, ['diff', '2'])).toBe(1);
     expect(await transition(context, ['diff', '2', '2'])).toBe(0);

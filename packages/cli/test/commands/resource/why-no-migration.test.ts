@@ -30,10 +30,10 @@ const failed = '<nvpair id="f" name="fail-count-vm#migrate_to_0" value="1"/>';
 test('a move that would be no migration says why', () => {
   expect(whyNoMigration(moving(true), able)).toEqual([]);
   expect(whyNoMigration(moving(false), able)).toEqual([
-    'vm would be stopped and started, not migrated: allow-migrate is not set: systole resource meta vm set allow-migrate true',
+    'vm would be stopped and started instead of live-migrated: allow-migrate is not set: systole resource meta vm set allow-migrate true',
   ]);
   expect(whyNoMigration(moving(true, failed), able)).toEqual([
-    'vm would be stopped and started, not migrated: a migration failed on n1: systole resource cleanup vm',
+    'vm would be stopped and started instead of live-migrated: a migration failed on n1: systole resource cleanup vm',
   ]);
   expect(whyNoMigration(moving(false), () => agent('start'))).toEqual([]);
 });
