@@ -34,7 +34,7 @@ describe.skipIf(notHere !== undefined)('a service that runs nowhere', () => {
 
     await machine.run('rm', '/run/writer.web', '/run/writer.db'); // web is recovered, which is no outage
     expect(await alerts(1)).toEqual(['db 7']);
-    expect(await status()).toContain('db has failed on n1, and is not recovered because of on-fail=ignore');
+    expect(await status()).toContain('db has failed on n1 and is not being recovered because of on-fail=ignore');
 
     await machine.run('touch', '/run/writer.db');
     expect(await alerts(2)).toEqual(['db 7', 'db 0']);

@@ -92,8 +92,8 @@ export const failover = (from: number, more: Partial<Failover> = {}): Failover =
   to: from + 9800,
   cause: 'n1 is lost (heartbeat timeout)',
   phases: [
-    { name: 'detect', ms: 350, text: 'silence until the others agreed that n1 is lost' },
-    { name: 'decide', ms: 20, text: 'until the first action began' },
+    { name: 'detect', ms: 350, text: 'from the last heartbeat until n1 was declared lost' },
+    { name: 'decide', ms: 20, text: 'until the first action started' },
     { name: 'fence', ms: 7930, text: 'n1 was fenced (off) by power1 from n2' },
     { name: 'start', ms: 1500, text: 'address 0.1s, www 1.4s' },
   ],

@@ -31,7 +31,7 @@ describe('the status', () => {
   test('a resource that is active twice is an error, instances of an anonymous clone and fence devices are not', () => {
     const twice = { nodes: ['n1', 'n2'] };
     expect(troubles(report({ resources: [resource('web', twice)] }))[0]?.text).toBe(
-      'web is active on several nodes: n1, n2',
+      'web is active on multiple nodes: n1, n2',
     );
     expect(troubles(report({ resources: [resource('dlm', { ...twice, within: 'cl-dlm' })] }))).toEqual([]);
     expect(troubles(report({ resources: [resource('power', { ...twice, agent: 'stonith:fence_ipmilan' })] }))).toEqual(
@@ -68,7 +68,7 @@ describe('the status', () => {
       text: 'node n1 is in standby, but web runs there',
     });
     const busy = { state: 'busy', controller: 'dc.executing' } as const;
-    expect(troubles(report({ nodes, transition: busy }))[0]?.text).toBe('node n1 is in standby: web to be moved away');
+    expect(troubles(report({ nodes, transition: busy }))[0]?.text).toBe('node n1 is in standby: moving web away');
   });
 
   test('a failure of an anonymous clone is told once, not for each of its instances', () => {

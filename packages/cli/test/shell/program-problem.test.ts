@@ -20,10 +20,10 @@ test('an alert whose program cannot be run is told of', () => {
     alert name tell-me`);
   const found = lintAlerts(configuration, programProblem);
   expect(found.map(({ level, text }) => `${level}: ${text.replaceAll(folder, '')}`)).toEqual([
-    'warning: alert private: /private is not executable by the cluster user on this machine, so that this node tells nobody',
-    'warning: alert gone: /gone is not there on this machine, so that this node tells nobody',
-    'warning: alert folder:  is no program on this machine, so that this node tells nobody',
-    'error: alert part: bin/alert is not a whole path, so that nobody is told of anything',
+    'warning: alert private: /private is not executable by the cluster user on this machine, so this node cannot send the alert',
+    'warning: alert gone: /gone is not there on this machine, so this node cannot send the alert',
+    'warning: alert folder:  is no program on this machine, so this node cannot send the alert',
+    'error: alert part: bin/alert is not an absolute path, so no notifications are sent',
   ]);
 });
 
@@ -36,9 +36,9 @@ test('an alert that is built in needs recipients that it can tell', () => {
     alert typo systole:webhok to https://chat.example.com/hook`);
   const found = lintAlerts(configuration, programProblem);
   expect(found.map(({ text }) => text.replace(', so that nobody is told of anything', ''))).toEqual([
-    'alert post: "ops" is no address for systole:mail',
-    'alert none: it names no recipient',
-    'alert chat: "chat.example.com" is no address for systole:webhook',
-    'alert typo: systole:webhok is not built in; did you mean "systole:webhook"?',
+    'alert post: "ops" is not a valid recipient for systole:mail',
+    'alert none: no recipient is configured',
+    'alert chat: "chat.example.com" is not a valid recipient for systole:webhook',
+    'alert typo: systole:webhok is not a built-in sender; did you mean "systole:webhook"?',
   ]);
 });

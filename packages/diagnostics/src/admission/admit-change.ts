@@ -15,9 +15,9 @@ import { addedViolations } from '../lint/rules.ts';
 import type { Violation } from '../lint/violation.ts';
 import { bytesOf, growthOf, growthViolations, messageViolations } from './size.ts';
 
-/** What the decision needs to know besides the two CIBs. */
+/** What the decision depends on besides the two CIBs. */
 export interface AdmissionFacts {
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly now: number;
   /** The limit for one message and for the CIB (`message_max`). Absent: sizes are not checked. */
   readonly messageBytesMax?: number;
@@ -134,9 +134,9 @@ function secondManager({ configuration }: Cib): readonly Violation[] {
   return [
     {
       level: 'error',
-      text: 'Pacemaker has the services of this machine, and two managers would each start and stop them',
+      text: 'Pacemaker still manages the services on this machine, and two cluster managers would both start and stop them',
       advice:
-        'take them over first (systole takeover switch), or add resources in maintenance (systole maintenance on)',
+        'migrate them first (systole takeover switch), or add resources in maintenance mode (systole maintenance on)',
     },
   ];
 }

@@ -2,14 +2,17 @@
 import type { Violation } from '../lint/violation.ts';
 import type { Admission } from './admit-change.ts';
 
-/** Maximum number of violations in one answer; a loaded file can have thousands. */
+/** Maximum number of violations in one response; a loaded file can have thousands. */
 const reportedMax = 20;
 
 /** The first violations, and a count of the rest. */
 export function limited(violations: readonly Violation[]): readonly Violation[] {
   if (violations.length <= reportedMax) return violations;
   const text = `and ${violations.length - reportedMax} more`;
-  return [...violations.slice(0, reportedMax), { level: 'warning', text, advice: 'systole verify lists them all' }];
+  return [
+    ...violations.slice(0, reportedMax),
+    { level: 'warning', text, advice: 'run systole verify to list them all' },
+  ];
 }
 
 export interface Refusal {

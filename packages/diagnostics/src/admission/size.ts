@@ -37,7 +37,10 @@ const statusBytes = ({ status }: Cib): number =>
   bytesOf(status.tickets) +
   sum(status.nodes, ({ history, transientAttributes }) => sum(history, bytesOf) + bytesOf(transientAttributes));
 
-/** Every member records a probe of every instance that it can tell apart, and the node that runs one records a monitor as well. */
+/**
+ * Estimates the future size of the status section: every member records a probe of every distinguishable instance, and
+ * the node that runs an instance also records a monitor.
+ */
 function reservedStatusBytes({ nodes, resources }: Configuration): number {
   const members = nodes.filter(({ type = 'member' }) => type === 'member').length;
   const count = (text: string | undefined): number => Math.min(cloneInstancesMax, Number.parseInt(text ?? '', 10) || 1);
@@ -69,7 +72,10 @@ export const cibSize = (cib: Cib): CibSize => ({
   status: Math.max(statusBytes(cib), reservedStatusBytes(cib.configuration)),
 });
 
-/** By how much a change makes the CIB grow, now and when its resources have been probed. Reads the status only if it differs. */
+/**
+ * Returns how much a change grows the CIB, including the status that probing its resources will add. Reads the status
+ * only if it differs.
+ */
 export function growthOf(before: Cib, after: Cib): CibSize {
   const [from, to] = [before.configuration, after.configuration];
   const reserved =

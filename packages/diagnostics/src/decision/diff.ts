@@ -1,11 +1,11 @@
-/** The difference of two configurations, by statement. */
+/** Compares two configurations statement by statement. */
 import { hidden, maskSecrets } from '@systole/cib';
 import { type Item, keyOf } from '@systole/language/items';
 import { printItems } from '@systole/language/print';
 
 /**
- * Lines with `-` for what goes and `+` for what comes; statements that stay are left out. Empty if nothing differs.
- * Secrets are masked; a line in which only a secret changes is still marked.
+ * Returns a diff with `-` for removed and `+` for added lines, omitting unchanged statements; empty if there are no
+ * differences. Secrets are masked, but a line in which only a secret changed is still marked.
  */
 export function diffItems(before: readonly Item[], after: readonly Item[]): string {
   const old = new Map(before.map((item) => [keyOf(item.kind, item.id), item]));
@@ -33,7 +33,7 @@ const prefixed = (sign: string, text: string): readonly string[] =>
     .split('\n')
     .map((line) => `${sign} ${line}`);
 
-/** Lines that both have stay unmarked. */
+/** Diffs one statement line by line. Common lines are included as context. */
 function changed(before: string, after: string): readonly string[] {
   const clean = (text: string): string[] =>
     text
@@ -55,7 +55,7 @@ function changed(before: string, after: string): readonly string[] {
   return lines;
 }
 
-/** Statements are short, so the plain way is quick enough. */
+/** Longest common subsequence. Statements are short, so the quadratic algorithm is fast enough. */
 function longestCommon(a: readonly string[], b: readonly string[]): readonly string[] {
   const lengths = Array.from({ length: a.length + 1 }, () => Array.from(b, () => 0));
   for (let i = a.length - 1; i >= 0; i -= 1) {

@@ -1,10 +1,10 @@
-/** What a node has to do with the cluster's decision. */
+/** Explains the scheduler's decision from the point of view of one node. */
 import type { NodeAnswer } from '@systole/api';
 import { formatScore } from '@systole/cib';
 import type { Decision } from '@systole/pe';
 import { explainPlace } from './explain.ts';
 
-/** What is done to a node and why, what is on it, what would be, and what keeps things off it. */
+/** Returns the node's state, the actions planned for it, and for each resource whether it runs there or why not. */
 export function explainNode(decision: Decision, name: string): NodeAnswer {
   const state = stateOf(decision, name);
   const actions = actionsOn(decision, name);
@@ -15,11 +15,11 @@ export function explainNode(decision: Decision, name: string): NodeAnswer {
     const isHere = instance.activeNodes.some((each) => each.name === name);
     const isWanted = place?.node?.name === name;
     if (isHere || isWanted)
-      return [[instance.id, isHere ? 'runs here' : 'would start here', isHere && !isWanted ? 'would leave' : '']];
+      return [[instance.id, isHere ? 'runs here' : 'would start here', isHere && !isWanted ? 'would move away' : '']];
     const places = instance.activeNodes.map((each) => each.name);
     const here = node && explainPlace(decision, instance, node);
     const score = here?.score === undefined ? 'not allowed here' : `score ${formatScore(here.score)} here`;
-    const elsewhere = places.length === 0 ? 'runs nowhere' : `runs on ${places.join(', ')}`;
+    const elsewhere = places.length === 0 ? 'not running' : `runs on ${places.join(', ')}`;
     const reasons = (here?.reasons ?? []).map((reason) => reason.trim().replace(/\s+/g, ' '));
     return [[instance.id, elsewhere, [score, ...reasons].join('; ')]];
   });
@@ -31,17 +31,19 @@ function stateOf({ clusterState }: Decision, name: string): readonly string[] {
   if (node === undefined) return [];
   return [
     node.isOnline ? 'online' : 'offline',
-    ...(node.isPending ? ['still joining'] : []),
-    ...(node.isUnclean ? ['unclean: what it still runs is not known, so it must be fenced'] : []),
-    ...(node.isStandbyByFailure ? ['in standby because an operation failed there: systole resource cleanup'] : []),
-    ...(node.isStandby && !node.isStandbyByFailure ? ['in standby: systole node online'] : []),
-    ...(node.isMaintenance ? ['in maintenance: systole node ready'] : []),
-    ...(node.isShutdown ? ['leaving'] : []),
-    ...(node.health === undefined ? [] : [`of ${node.health} health`]),
+    ...(node.isPending ? ['joining'] : []),
+    ...(node.isUnclean ? ['unclean (its resources may still be running, so it must be fenced)'] : []),
+    ...(node.isStandbyByFailure
+      ? ['in standby because an operation failed there (to clear it: systole resource cleanup)']
+      : []),
+    ...(node.isStandby && !node.isStandbyByFailure ? ['in standby (to end it: systole node online)'] : []),
+    ...(node.isMaintenance ? ['in maintenance mode (to end it: systole node ready)'] : []),
+    ...(node.isShutdown ? ['shutting down'] : []),
+    ...(node.health === undefined ? [] : [`reporting ${node.health} health`]),
   ];
 }
 
-/** Fencing, unfencing and shutdowns of it, with their reasons. */
+/** Lists the planned fencing, unfencing and shutdown of a node, with their reasons. */
 function actionsOn({ transition }: Decision, name: string): readonly string[] {
   return transition.actions.flatMap((action) => {
     if (action.node !== name || (action.kind !== 'fence' && action.operation !== 'do_shutdown')) return [];

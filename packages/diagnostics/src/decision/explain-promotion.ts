@@ -1,21 +1,24 @@
-/** Why an instance of a promotable clone is promoted, or is not. The choice is made in the policy engine's `placement/promotion.ts`. */
+/**
+ * Explains why an instance of a promotable clone is or is not promoted. The scheduler makes that choice in
+ * `placement/promotion.ts`.
+ */
 import { formatScore } from '@systole/cib';
 import { type Decision, type Instance, type Node, type PrimitiveInstance, topOf } from '@systole/pe';
 
-/** Undefined: it cannot be promoted, or will not run. */
+/** Returns undefined if the instance is not promotable or will not run. */
 export function explainPromotion(decision: Decision, instance: PrimitiveInstance): string | undefined {
   const clone = topOf(instance, false);
   const place = decision.placement.places[instance.index];
   if (clone.kind !== 'clone' || !clone.isPromotable || place?.node === undefined) return undefined;
   const { node, nextRole } = place;
   const score = scoreOf(decision, instance.parent === clone ? instance : (instance.parent ?? instance));
-  if (nextRole === 'Promoted') return `it is chosen for promotion, with the score ${formatScore(score)}`;
+  if (nextRole === 'Promoted') return `it is chosen for promotion with score ${formatScore(score)}`;
   const against = [...forbidden(decision, instance, node), ...(score < 0 ? unscored(instance, node) : [])];
   if (against.length > 0) return `it is not promoted: ${against.join('; ')}`;
-  if (score < 0) return 'it is not promoted: a colocation of the promoted role forbids it there';
+  if (score < 0) return 'it is not promoted: a colocation constraint forbids the promoted role on that node';
   const chosen = clone.children.flatMap((other) => promotedOn(decision, other));
-  if (chosen.length === 0) return `it is not promoted, though its score for that is ${formatScore(score)}`;
-  return `it is not promoted: its score for that is ${formatScore(score)}, and ${chosen.join(', ')} came first`;
+  if (chosen.length === 0) return `it is not promoted, although its promotion score is ${formatScore(score)}`;
+  return `it is not promoted: its promotion score is ${formatScore(score)}, and ${chosen.join(', ')} ranked higher`;
 }
 
 const scoreOf = ({ placement }: Decision, { id }: Instance): number =>
@@ -28,28 +31,29 @@ function promotedOn(decision: Decision, child: Instance): readonly string[] {
   return [`${place.node.name} with ${formatScore(scoreOf(decision, child))}`];
 }
 
-/** What the configuration says against it. */
+/** Lists the settings and constraints that prevent promotion. */
 function forbidden({ constraints }: Decision, instance: PrimitiveInstance, node: Node): readonly string[] {
-  const found = instance.isDisabled ? ['no promotion is wanted (target-role)'] : [];
+  const found = instance.isDisabled ? ['target-role does not allow promotion'] : [];
   for (let holder: Instance | undefined = instance; holder !== undefined; holder = holder.parent) {
     for (const { role, constraintId, scores } of constraints.locationsOf.get(holder) ?? []) {
       const score = scores.find((one) => one.node === node)?.score ?? 0;
-      if (role === 'Promoted' && score < 0) found.push(`location ${constraintId} gives ${formatScore(score)} there`);
+      if (role === 'Promoted' && score < 0)
+        found.push(`location constraint ${constraintId} scores ${formatScore(score)} on that node`);
     }
     for (const { role, ticket, isGranted, isStandby } of constraints.ticketsOf.get(holder) ?? []) {
-      if (role === 'Promoted' && (!isGranted || isStandby)) found.push(`ticket ${ticket} is not held`);
+      if (role === 'Promoted' && (!isGranted || isStandby)) found.push(`ticket ${ticket} is not granted`);
     }
   }
   return [...new Set(found)];
 }
 
-/** What its agent says against it. In a group one member with a score is enough. */
+/** Reports a missing or negative promotion score. In a group, one member with a score is sufficient. */
 function unscored(instance: PrimitiveInstance, node: Node): readonly string[] {
   const members = instance.parent?.kind === 'group' ? instance.parent.children : [instance];
   const given = members.flatMap(
     ({ id, configId }) => node.attributes.get(`master-${id}`) ?? node.attributes.get(`master-${configId}`) ?? [],
   );
-  if (given.length === 0) return [`its agent has given it no promotion score on ${node.name}`];
+  if (given.length === 0) return [`its agent has not set a promotion score on ${node.name}`];
   const negative = given.filter((score) => score.startsWith('-'));
-  return negative.map((score) => `its agent has given it the promotion score ${score} on ${node.name}`);
+  return negative.map((score) => `its agent set the promotion score to ${score} on ${node.name}`);
 }

@@ -1,4 +1,4 @@
-/** Why a resource is where it is, and why it is not elsewhere: the scheduler's own numbers, in words. */
+/** Explains why a resource runs where it does and not elsewhere, using the scheduler's own scores. */
 import { formatScore, INFINITY, type OperationRecord } from '@systole/cib';
 import { outcomeInWords } from '@systole/kernel';
 import type { InstanceAnswer, PlaceAnswer } from '@systole/api';
@@ -18,7 +18,10 @@ import { explainPromotion } from './explain-promotion.ts';
 type Instance = Decision['clusterState']['instances'][number];
 type Contribution = Decision['placement']['contributions'][number];
 
-/** All primitives that a name means: itself, instances of a clone, members of a group. */
+/**
+ * Explains every primitive that an ID refers to: the primitive itself, the instances of a clone or the members of a
+ * group.
+ */
 export function explainResource(decision: Decision, id: string): readonly InstanceAnswer[] {
   const { clusterState } = decision;
   const found = clusterState.instances.filter((instance) => instance.id === id || instance.configId === id);
@@ -45,11 +48,11 @@ function explainInstance(decision: Decision, instance: PrimitiveInstance): Insta
   };
 }
 
-/** What one node scores for it, and why. */
+/** Returns a resource's score on one node, and what contributes to it. */
 export function explainPlace(decision: Decision, instance: PrimitiveInstance, node: ClusterNode): PlaceAnswer {
   const { placement } = decision;
   const placed = placement.nodes[node.index];
-  // Bans that placement adds last (no room, enough instances) are only in `allowed`, not in the contributions.
+  // Bans that placement adds last (no capacity, enough instances) appear only in `allowed`, not in the contributions.
   const isBanned = (placement.places[instance.index]?.allowed[node.index]?.score ?? 0) <= -INFINITY;
   const score = isBanned ? -INFINITY : lastScore(decision, instance.id, node.name);
   const state = nodeReasons(node, placed);
@@ -65,14 +68,17 @@ export function explainPlace(decision: Decision, instance: PrimitiveInstance, no
   };
 }
 
-/** Its own, and those of what it is in. */
+/** Returns the score contributions of an instance and of its containers. */
 function contributionsOf({ placement }: Decision, instance: PrimitiveInstance): readonly Contribution[] {
   const chain = new Set<Instance>();
   for (let each: Instance | undefined = instance; each !== undefined; each = each.parent) chain.add(each);
   return placement.contributions.filter((contribution) => chain.has(contribution.instance));
 }
 
-/** By node and resource: there is a row for each pair, and a node is explained by all resources. */
+/**
+ * Caches the final scores by node and resource. There is one row per pair, and explaining a node looks up every
+ * resource.
+ */
 const lastScores = new WeakMap<Decision['placement'], ReadonlyMap<string, number>>();
 
 function lastScore({ placement }: Decision, id: string, node: string): number | undefined {
@@ -90,22 +96,24 @@ type PlacedNode = Decision['placement']['nodes'][number];
 
 function nodeReasons(node: ClusterNode, placed: PlacedNode | undefined): readonly string[] {
   if (node.isUnclean) return ['the node is unclean'];
-  if (placed?.isUnclean === true) return ['the node is to be fenced'];
+  if (placed?.isUnclean === true) return ['the node is about to be fenced'];
   if (!node.isOnline) return [node.isPending ? 'the node is still joining' : 'the node is offline'];
   if (node.isStandby)
     return [
       node.isStandbyByFailure ? 'the node is in standby because an operation failed there' : 'the node is in standby',
     ];
-  if (node.isMaintenance) return ['the node is in maintenance'];
-  if (node.isShutdown) return ['the node is leaving'];
-  return placed?.isAvailable === false ? ['the node takes no resources now'] : [];
+  if (node.isMaintenance) return ['the node is in maintenance mode'];
+  if (node.isShutdown) return ['the node is shutting down'];
+  return placed?.isAvailable === false ? ['the node cannot accept resources at the moment'] : [];
 }
 
-/** What should be done and cannot: the first thing to know at night. */
+/**
+ * Describes a required action that is blocked. It is listed first, because it is the most useful fact in an incident.
+ */
 function blockedChange(change: Change | undefined): readonly string[] {
   if (change?.blocked !== true) return [];
   const because = change.reason === undefined ? '' : `: ${describeNote(change.reason)}`;
-  return [`it should ${change.change}, and cannot${because}`];
+  return [`it needs to ${change.change} but is blocked${because}`];
 }
 
 function obstacles({ clusterState }: Decision, instance: PrimitiveInstance): readonly string[] {
@@ -113,26 +121,29 @@ function obstacles({ clusterState }: Decision, instance: PrimitiveInstance): rea
   if (!clusterState.hasQuorum && clusterState.options.noQuorumPolicy !== 'ignore')
     found.push(`this partition has no quorum (no-quorum-policy is ${clusterState.options.noQuorumPolicy})`);
   if (clusterState.options.isFencingEnabled && !clusterState.options.hasFencing)
-    found.push('fencing is enabled, but there is no fence device: nothing is started');
-  if (clusterState.options.isMaintenance) found.push('the whole cluster is in maintenance: systole maintenance off');
+    found.push('fencing is enabled but no fence device is configured, so no resource will be started');
+  if (clusterState.options.isMaintenance)
+    found.push('the cluster is in maintenance mode; to end it: systole maintenance off');
   else if (instance.isMaintenance)
-    found.push(`it is in maintenance: systole resource maintenance ${instance.configId} off`);
+    found.push(`it is in maintenance mode; to end it: systole resource maintenance ${instance.configId} off`);
   if (instance.isDisabled) {
     found.push(
       isToBeStopped(instance)
-        ? `it is stopped on purpose (target-role): systole resource start ${instance.configId}`
-        : `it is unpromoted on purpose (target-role): systole resource promote ${topOf(instance, false).configId}`,
+        ? `it is disabled (target-role=Stopped); to start it: systole resource start ${instance.configId}`
+        : `it is kept unpromoted by target-role; to allow promotion: systole resource promote ${topOf(instance, false).configId}`,
     );
   }
-  // What is blocked is not managed either; that it is blocked says more.
+  // A blocked resource is also unmanaged; report only the more specific state.
   if (!instance.isManaged && !instance.isMaintenance && !instance.isBlocked)
-    found.push(`it is not managed: systole resource manage ${instance.configId}`);
+    found.push(`it is unmanaged; to manage it again: systole resource manage ${instance.configId}`);
   if (instance.isBlocked)
-    found.push(`it is blocked after a failure: mend it, then systole resource cleanup ${instance.configId}`);
+    found.push(`it is blocked after a failure; fix the cause, then run: systole resource cleanup ${instance.configId}`);
   if (instance.hasIgnoredFailure)
-    found.push('on-fail=ignore: the cluster plans as if its failed operation had succeeded, whether it runs or not');
+    found.push(
+      'on-fail=ignore: the cluster treats its failed operation as successful, whether or not the resource is running',
+    );
   if (instance.pending !== undefined)
-    found.push(`${instance.pending.operation} on ${instance.pending.node.name} has not finished`);
+    found.push(`${instance.pending.operation} on ${instance.pending.node.name} is still in progress`);
   for (const [node, entry] of instance.lastFailures) {
     const { record } = entry as { readonly record?: OperationRecord };
     const what = record?.operation ?? 'an operation';
@@ -153,27 +164,27 @@ function sourceText(source: Contribution['source'], { places }: Decision['placem
     case 'location':
       return `location ${source.constraint}${source.rule === undefined ? '' : `, rule ${source.rule}`}`;
     case 'stickiness':
-      return 'stickiness: it is there';
+      return 'stickiness: it is already running there';
     case 'failures':
       return source.count >= INFINITY
-        ? 'it failed there in a way that counts as too often: systole resource cleanup, when the cause is gone'
+        ? 'its fail count there is INFINITY; fix the cause, then run systole resource cleanup'
         : `${source.count} failures there, migration-threshold is ${source.threshold}`;
     case 'health':
-      return "the node's health";
+      return 'node health';
     case 'ticket':
-      return `ticket ${source.ticket} (${source.constraint}) is not held`;
+      return `ticket ${source.ticket} (${source.constraint}) is not granted`;
     case 'lock':
-      return 'shutdown-lock: it waits for its node';
+      return 'shutdown-lock: it is locked to a node that was shut down';
     case 'exclusiveDiscovery':
-      return 'only where a location with resource-discovery=exclusive says';
+      return 'restricted to nodes with a resource-discovery=exclusive location constraint';
     case 'remote':
       return 'it cannot run on a remote node';
     case 'utilization':
-      return `too little capacity is left there: ${formatLacking(source.lacking)}`;
+      return `insufficient capacity: ${formatLacking(source.lacking)}`;
     case 'targetRole':
-      return 'it is to be stopped (target-role, or on-fail after a failure)';
+      return 'it must be stopped (target-role, or on-fail after a failure)';
     case 'limit':
-      return 'no more instances are wanted there';
+      return 'the instance limit has been reached';
     case 'promotion':
       return 'promotion score';
     case 'colocation': {
@@ -183,9 +194,9 @@ function sourceText(source: Contribution['source'], { places }: Decision['placem
           ? ', which depends on it'
           : place === undefined
             ? ''
-            : `, which goes to ${place}`;
-      // Colocations that follow from a group or clone have generated names, which tell a reader nothing.
-      const name = source.constraint.startsWith('#') ? 'belongs together' : `colocation ${source.constraint}`;
+            : `, which is placed on ${place}`;
+      // Colocations implied by a group or clone have generated names that would mean nothing to the reader.
+      const name = source.constraint.startsWith('#') ? 'implicit colocation' : `colocation ${source.constraint}`;
       return `${name} with ${source.other.id}${side}`;
     }
   }
@@ -195,12 +206,12 @@ export function renderExplanation(answers: readonly InstanceAnswer[], onlyNode: 
   return answers.map((answer) => oneExplanation(answer, onlyNode)).join('\n\n');
 }
 
-/** Each node with its score and where that comes from; nodes of which the same is to be said share a line. */
+/** Lists each node with its score and the contributions to it. Nodes with identical results share a line. */
 function nodeLines(answer: InstanceAnswer, onlyNode: string | undefined): readonly string[] {
   const byText = new Map<string, string[]>();
   for (const { node, score, reasons, isHere } of answer.where) {
     if (onlyNode !== undefined && node !== onlyNode) continue;
-    const mark = isHere ? ', here' : node === answer.wanted ? ', chosen' : '';
+    const mark = isHere ? ', current node' : node === answer.wanted ? ', chosen' : '';
     const text = [`${scoreText(score)}${mark}`, ...reasons.map((reason) => `      ${reason}`)].join('\n');
     const names = byText.get(text);
     if (names === undefined) byText.set(text, [node]);
@@ -211,17 +222,19 @@ function nodeLines(answer: InstanceAnswer, onlyNode: string | undefined): readon
 
 function scoreText(score: number | undefined): string {
   if (score === undefined) return 'not allowed';
-  return score <= -INFINITY ? 'must not (-INFINITY)' : `score ${formatScore(score)}`;
+  return score <= -INFINITY ? 'banned (-INFINITY)' : `score ${formatScore(score)}`;
 }
 
-/** Said once for all nodes, unless it waits for something. */
+/** Initial probes are summarized in one line for all nodes, unless they wait for another action. */
 const isFirstProbe = ({ key, waitsFor }: ActionExplanation): boolean =>
   key.endsWith('_monitor_0') && waitsFor.length === 0;
 
 function oneExplanation(answer: InstanceAnswer, onlyNode: string | undefined): string {
-  const at = answer.nodes.length === 0 ? 'runs nowhere' : `is ${answer.role} on ${answer.nodes.join(', ')}`;
+  const at = answer.nodes.length === 0 ? 'is not running' : `is ${answer.role} on ${answer.nodes.join(', ')}`;
   const moves =
-    answer.wanted !== undefined && !answer.nodes.includes(answer.wanted) ? `; it would go to ${answer.wanted}` : '';
+    answer.wanted !== undefined && !answer.nodes.includes(answer.wanted)
+      ? `; it would be placed on ${answer.wanted}`
+      : '';
   const obstacles = answer.obstacles.map((text) => `  ! ${text}`);
   const nodes = nodeLines(answer, onlyNode);
   const probed = answer.actions.filter(isFirstProbe);
@@ -229,7 +242,7 @@ function oneExplanation(answer: InstanceAnswer, onlyNode: string | undefined): s
     probed.length === 0
       ? []
       : [
-          `  > probe: it is not known whether it runs on ${probed.map(({ node }) => node).join(', ')}: look before it starts`,
+          `  > probe: its state on ${probed.map(({ node }) => node).join(', ')} is unknown and must be checked before it starts`,
         ];
   const others = answer.actions.filter((action) => !isFirstProbe(action));
   const actions = others.map(({ operation, sentence, waitsFor }) => {

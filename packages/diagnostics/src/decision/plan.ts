@@ -1,30 +1,30 @@
-/** What a change of the configuration would do: its statements, and what the cluster would do about it. */
+/** Previews a configuration change: the statements that differ, and the actions that the cluster would take. */
 import { type Cib, withClusterFacts } from '@systole/cib';
 import { type Change, schedule, summarize } from '@systole/pe';
 import { fromConfiguration } from '@systole/language/items';
 import { readValue } from '@systole/language/values';
 import { diffItems } from './diff.ts';
 
-/** The instant that is decided for. */
+/** The time for which the scheduler plans. */
 export interface Present {
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly now: number;
-  /** In which dates of rules without an offset are read. */
+  /** The time zone for dates in rules that have no offset. */
   readonly timeZone: string;
 }
 
-/** The configuration's difference, then what the cluster would do. */
+/** Renders the configuration diff, followed by the resulting actions. */
 export function renderPlan(before: Cib, after: Cib, present: Present): string {
   const text = diffItems(fromConfiguration(before.configuration), fromConfiguration(after.configuration));
   const changes = plannedChanges(after, present).map((change) => changeText(change, after));
   const plan = changes.length === 0 ? 'the cluster would do nothing' : changes.map((line) => `  ${line}`).join('\n');
-  return `${text === '' ? 'the configuration stays as it is\n' : text}\n${changes.length === 0 ? plan : `the cluster would:\n${plan}`}\n`;
+  return `${text === '' ? 'the configuration would not change\n' : text}\n${changes.length === 0 ? plan : `the cluster would:\n${plan}`}\n`;
 }
 
 export const plannedChanges = (cib: Cib, { now, timeZone }: Present): readonly Change[] =>
   summarize(schedule(withClusterFacts(cib), { now, timeZone }));
 
-/** Kinds of changes that a user of the service would notice. */
+/** The kinds of change that a service's clients would notice. */
 const disturbing = new Set<Change['change']>([
   'stop',
   'restart',
@@ -38,7 +38,9 @@ const disturbing = new Set<Change['change']>([
 
 export const isDisturbing = ({ change }: Change): boolean => disturbing.has(change);
 
-/** What runs now and would be stopped or moved by the change, in words; what would happen anyway does not count. */
+/**
+ * Describes the running resources that the change would stop or move. Actions that would happen anyway are excluded.
+ */
 export function disturbances(before: Cib, after: Cib, present: Present): readonly string[] {
   const anyway = new Set(plannedChanges(before, present).map((change) => changeText(change, before)));
   return plannedChanges(after, present)
@@ -47,7 +49,7 @@ export function disturbances(before: Cib, after: Cib, present: Present): readonl
     .filter((text) => !anyway.has(text));
 }
 
-/** With the CIB it was planned from, a stop is explained by what is configured there. */
+/** Describes a planned change. If `cib` is given, a stop is explained in terms of its configuration. */
 export function changeText(change: Change, cib?: Cib): string {
   const why = (cib && whyStopped(change, cib)) ?? change.reason;
   const reason = why === undefined ? '' : `, because ${why}`;
@@ -60,7 +62,7 @@ export function changeText(change: Change, cib?: Cib): string {
   return `${change.change} ${change.rsc ?? ''}${where}${blocked}${reason}`;
 }
 
-/** The scheduler says only that no node is left for it; a person wants to know what took them away. */
+/** The scheduler only reports that no node is available. This finds the more useful underlying reason. */
 function whyStopped({ change, rsc }: Change, cib: Cib): string | undefined {
   if (change !== 'stop' || rsc === undefined) return undefined;
   const id = rsc.replace(/:\d+$/, '');

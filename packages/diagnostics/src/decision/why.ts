@@ -1,4 +1,4 @@
-/** Why something is where it is, with what would take an obstacle away. */
+/** Answers the console's "why" question: a placement explanation with remedies for its obstacles. */
 import type { Cure, InstanceAnswer, Why } from '@systole/api';
 import { type Cib, withClusterFacts } from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
@@ -10,13 +10,13 @@ import { explainResource } from './explain.ts';
 import type { Present } from './plan.ts';
 
 export interface WhyQuestion {
-  /** A resource or a node. */
+  /** The name of a resource or node. */
   readonly about: string;
-  /** Only this one is told of. */
+  /** Restricts the explanation to this node. */
   readonly node?: string;
 }
 
-/** Fails where there is nothing of that name. */
+/** Fails if no resource or node has that name. */
 export function why(cib: Cib, { about, node }: WhyQuestion, { now, timeZone }: Present): Result<Why, string> {
   const decision = schedule(withClusterFacts(cib), { now, timeZone, explains: true });
   const nodes = decision.clusterState.nodes.map(({ name }) => name);
@@ -28,7 +28,7 @@ export function why(cib: Cib, { about, node }: WhyQuestion, { now, timeZone }: P
   if (answers.length > 0) return ok({ at: now, answers });
   if (nodes.includes(about)) return ok({ at: now, answers: [], node: explainNode(decision, about) });
   const names = [...decision.clusterState.instances.map(({ configId }) => configId), ...nodes];
-  return fail(`there is no resource and no node "${about}"${didYouMean(about, names)}`);
+  return fail(`there is no resource or node named "${about}"${didYouMean(about, names)}`);
 }
 
 function curesOf(

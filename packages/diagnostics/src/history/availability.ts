@@ -1,7 +1,7 @@
 /**
- * How long resources were up, from the events of the cluster. A resource is up while some instance of it runs; it goes
- * down when the last stops, fails, or is on a node that is lost. What was stopped on purpose counts as down as well:
- * users do not ask why. Nothing is known of the time before the oldest event.
+ * Calculates resource availability from the cluster's events. A resource is up while any instance of it runs, and goes
+ * down when the last instance stops, fails or is on a lost node. Planned stops count as downtime too, because clients
+ * see no difference. The time before the oldest event is not counted.
  */
 import type { Availability, EventRow, Outage, ResourceRow } from '@systole/api';
 import { withoutOneSidedLosses } from './one-sided-losses.ts';
@@ -9,10 +9,10 @@ import { withoutOneSidedLosses } from './one-sided-losses.ts';
 export interface MeasureInput {
   readonly events: readonly EventRow[];
   readonly resources: readonly Pick<ResourceRow, 'id'>[];
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly now: number;
   readonly since?: number;
-  /** The end of the period, if that is before now. */
+  /** The end of the period; defaults to now. */
   readonly until?: number;
 }
 
@@ -23,7 +23,7 @@ const base = (id: string): string => id.replace(/:\d+$/, '');
 export function measure({ events, resources, now, since, until = Infinity }: MeasureInput): readonly Availability[] {
   const names = [...new Set(resources.map(({ id }) => base(id)))];
   const all = withUnreportedLosses(withoutOneSidedLosses(events)).filter(({ at }) => at < until);
-  // With many resources there are many events, and few concern one of them.
+  // Index the events by resource: a large cluster has many events, and few concern any one resource.
   const places = Map.groupBy(all.keys(), (place) => {
     const row = all[place] as EventRow;
     return isOfNode(row) ? nodes : base(word(row.fields['resource']));
@@ -32,12 +32,12 @@ export function measure({ events, resources, now, since, until = Infinity }: Mea
     const own = [...(places.get(nodes) ?? []), ...(places.get(name) ?? [])].toSorted((a, b) => a - b);
     const concerned = own.map((place) => all[place] as EventRow);
     const measured = measureOne(name, concerned, Math.min(now, until), since);
-    // Of a period before its first start nothing is known.
+    // Omit resources that first started after the period ended.
     return measured.since < until ? [measured] : [];
   });
 }
 
-/** Stands for all resources: nothing is called so. */
+/** The index key for node events, which affect all resources. As a symbol, it cannot collide with a resource name. */
 const nodes = Symbol('nodes');
 
 const isOfNode = ({ event }: EventRow): boolean =>
@@ -80,20 +80,23 @@ function measureOne(name: string, events: readonly EventRow[], now: number, sinc
   };
 }
 
-/** A node is lost when it was last heard, not when the others agreed on that. */
+/**
+ * How long a lost node had been silent. An outage starts at the last heartbeat, not when the other nodes agreed on the
+ * loss.
+ */
 export const silenceOf = ({ event, fields }: EventRow): number =>
   event === 'node.lost' && typeof fields['silentMs'] === 'number' ? fields['silentMs'] : 0;
 
 /**
- * A machine that boots has been down since its last event, even if no other node reported the loss: then the whole cluster
- * was down.
+ * Adds a loss event for each reboot that no other node reported, as happens when the whole cluster was down. The outage
+ * starts when the node was last known to be alive.
  */
 function withUnreportedLosses(events: readonly EventRow[]): readonly EventRow[] {
   const reported = events.filter(({ event }) => event === 'node.lost');
   const losses = events.flatMap((row): readonly EventRow[] => {
     const { lastAlive, hasRebooted } = row.fields;
     if (row.event !== 'daemon.started' || hasRebooted !== true || typeof lastAlive !== 'number') return [];
-    // Who saw it go knows the time better: a node notes only now and then that it lives.
+    // Prefer a peer's report, which is more precise: a node records its own liveness only periodically.
     if (reported.some(({ at, fields }) => fields['node'] === row.fields['node'] && at >= lastAlive && at <= row.at))
       return [];
     const text = `${word(row.fields['node'])} was lost without shutting down`;
@@ -102,7 +105,7 @@ function withUnreportedLosses(events: readonly EventRow[]): readonly EventRow[] 
   return losses.length === 0 ? events : [...events, ...losses].toSorted((a, b) => a.at - b.at);
 }
 
-/** `up` holds the nodes on which some instance runs. */
+/** Applies an event to `up`, the set of nodes on which an instance is running. */
 function change(up: Set<string>, row: EventRow): void {
   const { event, fields } = row;
   const node = word(fields['node']);

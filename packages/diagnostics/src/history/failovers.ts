@@ -1,6 +1,6 @@
 /**
- * Failovers and what their time went into. One begins when a node was last heard, or a resource failed, and ends when the last
- * service is back, or the cluster has nothing left to do.
+ * Extracts failovers and their phases from the timeline. A failover starts at a lost node's last heartbeat or at a
+ * resource failure, and ends when the last resource has started or the cluster is idle.
  */
 import type { Failover, FailoverPhase, ResourceRow, TimelineRow } from '@systole/api';
 import { formatSpan } from '../text/time.ts';
@@ -11,7 +11,7 @@ const word = (value: unknown): string => (typeof value === 'string' ? value : ''
 
 const triggers: ReadonlySet<string> = new Set(['node.lost', 'resource.failed']);
 
-/** Newest first. `now` is milliseconds since 1970. */
+/** Returns the failovers, newest first. `now` is Unix time in milliseconds. */
 export function failoversIn(
   rows: readonly TimelineRow[],
   resources: readonly Pick<ResourceRow, 'id'>[],
@@ -32,7 +32,7 @@ export function failoversIn(
         id: id === '' ? `${from}` : id,
         from,
         to,
-        // What had to be done about a loss is over by now.
+        // Drop the part of the text that says what must happen next, since that has already happened.
         cause: first.event === 'node.lost' ? first.text.replace(/\): .*/, ')') : first.text,
         phases: phasesOf(group, from, to),
         outages: outages
@@ -43,7 +43,7 @@ export function failoversIn(
     .toReversed();
 }
 
-/** Events from each first sign until the cluster came to rest. */
+/** Groups the events from each triggering failure until the cluster is idle. */
 function groups(rows: readonly TimelineRow[]): readonly (readonly TimelineRow[])[] {
   const found: TimelineRow[][] = [];
   let open: TimelineRow[] | undefined;
@@ -65,7 +65,7 @@ const wasInFlight = ({ event, at, fields }: TimelineRow, from: number): boolean 
 const isStart = ({ event, fields }: TimelineRow): boolean =>
   event === 'operation.done' && ['start', 'promote', 'migrate_from'].includes(word(fields['operation']));
 
-/** One after the other, without gaps: a phase whose end nobody told is part of the next one. */
+/** Splits a failover into consecutive phases. A phase with no end event is merged into the next one. */
 function phasesOf(group: readonly TimelineRow[], from: number, to: number): readonly FailoverPhase[] {
   const [first] = group;
   const lost = first?.event === 'node.lost' ? first : undefined;
@@ -74,16 +74,16 @@ function phasesOf(group: readonly TimelineRow[], from: number, to: number): read
   const begun = group.find(({ event }) => event === 'transition.started' || event === 'fencing.requested');
   const fenced = group.findLast(({ event, at }) => event === 'node.fenced' && at <= to);
   const ends: readonly (readonly [FailoverPhase['name'], number | undefined, string])[] = [
-    ['detect', lost?.at, `silence until the others agreed that ${word(lost?.fields['node'])} is lost`],
-    ['decide', begun?.at, 'until the first action began'],
+    ['detect', lost?.at, `from the last heartbeat until ${word(lost?.fields['node'])} was declared lost`],
+    ['decide', begun?.at, 'until the first action started'],
     ['fence', fenced?.at, fenced?.text ?? ''],
     [
       'stop',
       last(({ event, fields }) => event === 'operation.done' && fields['operation'] === 'stop'),
-      'what ran was stopped',
+      'stopping resources',
     ],
     ['start', last(isStart), startsText(group.filter(isStart))],
-    ['settle', to, 'until nothing was left to do'],
+    ['settle', to, 'until the cluster was idle'],
   ];
   const phases: FailoverPhase[] = [];
   let before = from;
@@ -97,9 +97,9 @@ function phasesOf(group: readonly TimelineRow[], from: number, to: number): read
 
 const startsNamedMax = 5;
 
-/** `address 0.1s, www 1.4s` */
+/** Lists the starts with their durations: `address 0.1s, www 1.4s`. */
 const startsText = (starts: readonly TimelineRow[]): string =>
-  (starts.length > startsNamedMax ? `${starts.length} starts, the last: ` : '') +
+  (starts.length > startsNamedMax ? `${starts.length} starts, ending with: ` : '') +
   starts
     .slice(-startsNamedMax)
     .map(({ fields }) => {

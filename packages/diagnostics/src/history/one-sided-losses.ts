@@ -1,12 +1,18 @@
-/** A node that is cut off reports all others as lost. Their services ran on, so those reports are no outages. */
+/**
+ * An isolated node reports all other nodes as lost. Their resources kept running, so those reports must not count as
+ * outages.
+ */
 import type { EventRow, TimelineRow } from '@systole/api';
 
 type Row = EventRow & Partial<Pick<TimelineRow, 'tellers'>>;
 
-/** So near to its report the losing side of a split has lost quorum, or has been fenced. */
+/** The losing side of a partition loses quorum or is fenced within this time of reporting a loss. */
 const withinMs = 30_000;
 
-/** Without losses that only the losing side of a split reported, of a node whose daemon went on. `rows`: oldest first. */
+/**
+ * Removes losses that only the losing side of a partition reported, if the supposedly lost daemon kept running. `rows`
+ * is sorted oldest first.
+ */
 export function withoutOneSidedLosses<Told extends Row>(rows: readonly Told[]): readonly Told[] {
   const defeats = rows.filter(({ event }) => event === 'quorum.lost' || event === 'node.fenced');
   const hasLost = (node: string, around: number): boolean =>

@@ -1,12 +1,13 @@
 /**
- * One timeline of all nodes. What several tell in the same words at the same time is one event; the earliest clock
- * counts. What only some tell keeps their names: a line that one node alone knows is often the one that is looked for.
+ * Merges the events of all nodes into one timeline. Events with the same text at about the same time become one row
+ * with the earliest timestamp. Each row lists the nodes that reported it, because an event that only one node saw is
+ * often the key to a problem.
  */
 import type { EventRow, GatheredPart, TimelineRow } from '@systole/api';
 
 export type { TimelineRow };
 
-/** The same event reaches all members within milliseconds; clocks may differ by more. */
+/** Window for merging identical events. They reach all members within milliseconds, but clocks may differ by more. */
 const SAME_MS = 2000;
 
 export function mergeTimelines(parts: readonly GatheredPart[]): readonly TimelineRow[] {
@@ -31,7 +32,7 @@ export function mergeTimelines(parts: readonly GatheredPart[]): readonly Timelin
   return rows.map((row) => ({ ...row, tellers: row.tellers.toSorted() }));
 }
 
-/** The word is in its text or its facts; instances count as their resource. */
+/** Whether an event mentions the word in its name, text or fields. A clone instance matches its resource name. */
 export function concerns(row: EventRow, word: string): boolean {
   const values = Object.values(row.fields).flatMap((value) =>
     Array.isArray(value) ? value.map(String) : [String(value)],
@@ -44,7 +45,7 @@ export interface TransitionTold {
   readonly id: string;
   readonly number: string;
   readonly leader: string;
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly startedAt: number;
   readonly endedAt?: number;
   readonly actions: number;
@@ -59,13 +60,16 @@ export interface TransitionTold {
 const word = (value: unknown): string => (typeof value === 'string' ? value : '');
 const count = (value: unknown): number => (typeof value === 'number' ? value : 0);
 
-/** By number, which begins anew with each leader (the newest is meant), by id, or from the last: 0 is the last, -1 the one before. */
+/**
+ * Selects a transition by ID, by number, or relative to the latest (0 is the latest, -1 the one before). Numbers
+ * restart with each DC, so the most recent match wins.
+ */
 export function chooseTransition(rows: readonly TransitionTold[], wanted = '0'): TransitionTold | undefined {
   if (/^(0|-\d+)$/.test(wanted)) return rows[rows.length - 1 + Number(wanted)];
   return rows.findLast(({ number, id }) => number === wanted || id === wanted);
 }
 
-/** What a transition had to do with: resources, nodes and operations of its events, and `error` if something failed. */
+/** Returns the resources, nodes and operations that the events mention, plus `error` if anything failed. */
 export function tagsOf(events: readonly EventRow[]): readonly string[] {
   const tags = events.flatMap(({ level, fields }) => [
     ...['resource', 'node', 'target', 'operation'].map((name) => word(fields[name])),
@@ -74,7 +78,7 @@ export function tagsOf(events: readonly EventRow[]): readonly string[] {
   return [...new Set(tags)].filter((tag) => tag !== '').toSorted();
 }
 
-/** Transitions, from what their leaders told of them; so they outlive their leaders. */
+/** Reconstructs the transitions from the DCs' events, so that they remain available after a DC change. */
 export function transitionsIn(rows: readonly TimelineRow[]): readonly TransitionTold[] {
   const found = new Map<string, TransitionTold>();
   for (const { event, text, fields, at, tellers } of rows) {

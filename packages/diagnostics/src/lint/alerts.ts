@@ -1,10 +1,13 @@
-/** Alerts that would tell nobody: their program cannot be run, or what is built in does not know whom to tell. */
+/**
+ * Finds alerts that cannot be delivered: the alert agent is not executable, or a built-in sender has no valid
+ * recipient.
+ */
 import { isWebhookFormat, webhookFormats } from '@systole/api/webhook-formats';
 import type { Alert, Configuration } from '@systole/cib';
 import { didYouMean } from '@systole/language/suggest';
 import { type Finding, values } from './finding.ts';
 
-/** `problemOf`: why a program cannot be run on this machine; undefined if it can. */
+/** @param problemOf Returns why a program cannot be run on this machine, or undefined if it can. */
 export const lintAlerts = (
   { alerts }: Configuration,
   problemOf: (path: string) => string | undefined,
@@ -12,9 +15,11 @@ export const lintAlerts = (
   alerts.flatMap((alert): readonly Finding[] => {
     const { id, path } = alert;
     if (path.startsWith('systole:')) return [...builtIn(alert), ...formatFindings(alert)];
-    if (!path.includes('/')) return []; // found by the daemon's PATH
+    if (!path.includes('/')) return []; // resolved through the daemon's PATH
     if (!path.startsWith('/'))
-      return [error(id, `${path} is not a whole path`, 'begin it with /; the program is needed on every node')];
+      return [
+        error(id, `${path} is not an absolute path`, 'use an absolute path, and install the program on every node'),
+      ];
     const problem = problemOf(path);
     return problem === undefined
       ? []
@@ -22,8 +27,8 @@ export const lintAlerts = (
           {
             level: 'warning',
             id,
-            text: `alert ${id}: ${path} ${problem} on this machine, so that this node tells nobody`,
-            advice: 'install it on every node, executable for all (chmod 755)',
+            text: `alert ${id}: ${path} ${problem} on this machine, so this node cannot send the alert`,
+            advice: 'install it on every node with mode 755',
           },
         ];
   });
@@ -31,13 +36,13 @@ export const lintAlerts = (
 const error = (id: string, text: string, advice: string): Finding => ({
   level: 'error',
   id,
-  text: `alert ${id}: ${text}, so that nobody is told of anything`,
+  text: `alert ${id}: ${text}, so no notifications are sent`,
   advice,
 });
 
 const secret = 'lrm://';
 
-/** What is wrong with a recipient, and how it is written. */
+/** The recipient check and an example recipient for each built-in sender. */
 const recipients: Readonly<Record<string, { readonly isOne: (to: string) => boolean; readonly example: string }>> = {
   'systole:webhook': {
     isOne: (to) => /^https?:\/\/./i.test(to) && URL.canParse(to),
@@ -50,14 +55,14 @@ function builtIn({ id, path, recipients: named, parameters }: Alert): readonly F
   const kind = recipients[path];
   if (kind === undefined) {
     const known = Object.keys(recipients);
-    return [error(id, `${path} is not built in${didYouMean(path, known)}`, `there are ${known.join(' and ')}`)];
+    return [error(id, `${path} is not a built-in sender${didYouMean(path, known)}`, `use ${known.join(' or ')}`)];
   }
   const url = path === 'systole:webhook' ? values(parameters, 'url') : undefined;
   const all = [...named.map(({ value }) => value), ...(url === undefined ? [] : [url])];
-  if (all.length === 0) return [error(id, 'it names no recipient', `add for example: to ${kind.example}`)];
+  if (all.length === 0) return [error(id, 'no recipient is configured', `add one, for example: to ${kind.example}`)];
   return all
     .filter((to) => to !== secret && !kind.isOne(to))
-    .map((to) => error(id, `"${to}" is no address for ${path}`, `write it like ${kind.example}`));
+    .map((to) => error(id, `"${to}" is not a valid recipient for ${path}`, `use the form ${kind.example}`));
 }
 
 /** A recipient's attributes override those of its alert. */

@@ -1,4 +1,4 @@
-/** Bundles with a primitive inside that cannot run as they are meant to. */
+/** Finds problems with bundles that contain a primitive. */
 import { allPrimitives, type Configuration, connectedNodes, replicaNames, resourcesPreferring } from '@systole/cib';
 import type { Finding } from './finding.ts';
 import { runsOnMembers } from './guests.ts';
@@ -21,22 +21,22 @@ export function bundleFindings(configuration: Configuration, id: string): readon
     findings.push({
       level: 'error',
       id,
-      text: `${id} needs the name ${clash} for a replica, and a node or resource has it`,
-      advice: `give the bundle another name: systole configure rename ${id} NAME`,
+      text: `${id} needs the name ${clash} for a replica, but a node or resource already has that name`,
+      advice: `rename the bundle: systole configure rename ${id} NAME`,
     });
   if (runsOnMembers(bundle.primitive.agent))
     findings.push({
       level: 'error',
       id,
-      text: `${bundle.primitive.id} is inside ${id}, but only members can run it`,
-      advice: 'take it out of the bundle',
+      text: `${bundle.primitive.id} is in the bundle ${id}, but it can only run on cluster members`,
+      advice: 'remove it from the bundle',
     });
   for (const node of machines.filter((name) => resourcesPreferring(configuration, name).includes(id)))
     findings.push({
       level: 'warning',
       id,
-      text: `${id} is to run on ${node}, but a bundle with a primitive inside runs only on members`,
-      advice: 'let it prefer a member, or leave the primitive out and let the image start its service itself',
+      text: `${id} prefers ${node}, but a bundle that contains a primitive can only run on cluster members`,
+      advice: 'prefer a cluster member, or remove the primitive and let the image start the service',
     });
   return findings;
 }

@@ -1,4 +1,6 @@
-/** Nodes that are no members: what the cluster is told not to do for them, and addresses that lead nowhere. */
+/**
+ * Finds problems with remote nodes, guest nodes and bundle replicas: disabled support, and addresses that cannot work.
+ */
 import {
   allPrimitives,
   type Configuration,
@@ -26,7 +28,7 @@ export const connections = (configuration: Configuration): readonly Finding[] =>
   });
 };
 
-/** Where Pacemaker's own executor listens. */
+/** The port of Pacemaker's `pacemaker-remoted`. */
 const foreignPort = 3121;
 
 function addresses(configuration: Configuration, name: string): readonly Finding[] {
@@ -44,8 +46,8 @@ function addresses(configuration: Configuration, name: string): readonly Finding
           {
             level: 'warning' as const,
             id: name,
-            text: `${name}: on port ${foreignPort} pacemaker-remoted listens, which does not understand this cluster`,
-            advice: `run systole-remote on ${name}, and leave the port out: systole resource param ${name} delete port`,
+            text: `${name}: port ${foreignPort} belongs to pacemaker-remoted, which is not compatible with Systole`,
+            advice: `run systole-remote on ${name} and remove the port: systole resource param ${name} delete port`,
           },
         ]
       : []),
@@ -55,8 +57,8 @@ function addresses(configuration: Configuration, name: string): readonly Finding
           {
             level: 'error' as const,
             id: name,
-            text: `${name} and ${twin.id} have the same address: one machine would be two nodes`,
-            advice: 'give each the server of its own machine',
+            text: `${name} and ${twin.id} have the same address, so one machine would act as two nodes`,
+            advice: 'set a different server parameter for each',
           },
         ]),
     ...(nodes.some((node) => node.name === name && (node.type ?? 'member') === 'member')
@@ -64,8 +66,8 @@ function addresses(configuration: Configuration, name: string): readonly Finding
           {
             level: 'error' as const,
             id: name,
-            text: `${name} is a member of the cluster, and cannot be a remote node as well`,
-            advice: 'call the connection as the other machine is called',
+            text: `${name} is a cluster member and cannot also be a remote node`,
+            advice: 'name the connection resource after the remote machine',
           },
         ]
       : []),
@@ -76,18 +78,18 @@ function findingOf({ kind, name, resource }: ConnectedNode): Pick<Finding, 'text
   switch (kind) {
     case 'remote':
       return {
-        text: `${name}: the option systole-remote-nodes forbids remote nodes. The cluster will not connect to ${name}, and neither start, watch nor fence anything there`,
-        advice: 'allow them: configure property systole-remote-nodes=true',
+        text: `${name}: remote nodes are disabled by the property systole-remote-nodes. The cluster will not connect to ${name}, and will not start, monitor or fence anything there`,
+        advice: 'enable them: configure property systole-remote-nodes=true',
       };
     case 'guest':
       return {
-        text: `${name}: this cluster does not connect to guest nodes. It runs ${resource} as any resource, and neither starts nor watches anything inside`,
-        advice: `let ${resource} start its services itself when it boots; or run systole-remote there, then: configure property systole-guest-nodes=true (docs/how-to/remote-nodes.md)`,
+        text: `${name}: guest nodes are not enabled. The cluster runs ${resource} as an ordinary resource and does not start or monitor anything inside it`,
+        advice: `have ${resource} start its own services at boot, or run systole-remote in it and then: configure property systole-guest-nodes=true (docs/how-to/remote-nodes.md)`,
       };
     case 'bundle':
       return {
-        text: `${name}: the option systole-bundles forbids bundles with a primitive inside. The cluster will not start ${name}`,
-        advice: 'allow them: configure property systole-bundles=true',
+        text: `${name}: bundles that contain a primitive are disabled by the property systole-bundles. The cluster will not start ${name}`,
+        advice: 'enable them: configure property systole-bundles=true',
       };
   }
 }

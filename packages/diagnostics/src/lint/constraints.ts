@@ -1,4 +1,4 @@
-/** Traps in constraints: what has run out, contradicts, can never hold, or goes in a circle. */
+/** Finds constraints that have expired, contradict each other, can never be satisfied or form a cycle. */
 import { type Configuration, type Constraint, INFINITY, namedResources, parseDateTime } from '@systole/cib';
 import type { Finding } from './finding.ts';
 import { nodeNames } from './references.ts';
@@ -11,7 +11,7 @@ export function constraints(configuration: Configuration, now: number, timeZone:
       found.push({
         level: 'warning',
         id: constraint.id,
-        text: `${constraint.id} has expired and has no effect any more`,
+        text: `${constraint.id} has expired and no longer has any effect`,
         advice: `delete ${constraint.id}`,
       });
   }
@@ -23,7 +23,7 @@ export function constraints(configuration: Configuration, now: number, timeZone:
   ];
 }
 
-/** Rules that only hold before a time that is past. */
+/** Whether every rule of a location constraint has an end date in the past. */
 const isExpired = (constraint: Constraint, now: number, timeZone: string): boolean =>
   constraint.kind === 'location' &&
   constraint.rules.length > 0 &&
@@ -39,7 +39,7 @@ const isExpired = (constraint: Constraint, now: number, timeZone: string): boole
       ),
   );
 
-/** Pairs that must be together and must not; and those whose order works against their colocation. */
+/** Finds pairs that are required to be both together and apart, and orders that run opposite to a colocation. */
 function contradictions(list: readonly Constraint[]): readonly Finding[] {
   const found: Finding[] = [];
   const together = new Map<string, Constraint>();
@@ -59,8 +59,8 @@ function contradictions(list: readonly Constraint[]): readonly Finding[] {
       found.push({
         level: 'error',
         id: constraint.id,
-        text: `${constraint.id} wants ${pair.replace(' ', ' and ')} together, ${other.id} wants them apart: one of them can never run`,
-        advice: 'delete one of the two',
+        text: `${constraint.id} keeps ${pair.replace(' ', ' and ')} together, but ${other.id} keeps them apart, so one of them can never run`,
+        advice: 'delete one of the two constraints',
       });
   }
   for (const constraint of list) {
@@ -71,15 +71,15 @@ function contradictions(list: readonly Constraint[]): readonly Finding[] {
       found.push({
         level: 'warning',
         id: constraint.id,
-        text: `${constraint.id} starts ${first} before ${then}, but ${against.id} places ${first} where ${then} is: where ${then} cannot run, ${first} cannot either, though it would start first`,
-        advice: `turn the colocation around: ${then} with ${first}`,
+        text: `${constraint.id} starts ${first} before ${then}, but ${against.id} makes the placement of ${first} depend on ${then}: ${first} cannot run anywhere that ${then} cannot`,
+        advice: `reverse the colocation: ${then} with ${first}`,
       });
     }
   }
   return found;
 }
 
-/** Resources that are kept off every node. */
+/** Finds resources that are banned from every node. */
 function nowhere(configuration: Configuration): readonly Finding[] {
   if (configuration.nodes.length === 0) return [];
   const nodes = nodeNames(configuration);
@@ -101,12 +101,12 @@ function nowhere(configuration: Configuration): readonly Finding[] {
     .map(([id]): Finding => ({
       level: 'error',
       id,
-      text: `${id} is banned from every node: it can never run`,
+      text: `${id} is banned from every node and can never run`,
       advice: `systole resource clear ${id}, or delete the constraints`,
     }));
 }
 
-/** Orders that lead back to where they began. */
+/** Finds cycles of mandatory order constraints. */
 function circles(list: readonly Constraint[]): readonly Finding[] {
   const next = new Map<string, { readonly to: string; readonly id: string }[]>();
   for (const constraint of list) {
@@ -129,7 +129,7 @@ function circles(list: readonly Constraint[]): readonly Finding[] {
       found.push({
         level: 'error',
         id: ids.at(-1) ?? name,
-        text: `orders go in a circle: ${circle}`,
+        text: `order constraints form a cycle: ${circle}`,
         advice: `delete one of ${ids.slice(start).join(', ')}`,
       });
       return;

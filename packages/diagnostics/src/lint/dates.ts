@@ -1,4 +1,4 @@
-/** Dates in rules that are none, or that never come. */
+/** Finds dates in rules that are invalid or can never occur. */
 import type { Item } from '@systole/language/items';
 import { dateProblems } from '@systole/language/rule-dates';
 import type { Finding } from './finding.ts';
@@ -8,7 +8,7 @@ export const dates = (items: readonly Item[]): readonly Finding[] =>
     dateProblems(item).map(({ text, isNever }) => ({
       level: 'warning',
       id: item.id,
-      text: `${item.id}: ${text}: ${isNever ? 'this never holds' : 'not all of it can hold'}`,
+      text: `${item.id}: ${text}: ${isNever ? 'this can never match' : 'part of it can never match'}`,
       advice: 'correct the date in the rule',
     })),
   );

@@ -1,4 +1,4 @@
-/** What a check finds, and what several checks need. */
+/** The result type of lint checks, and helpers that several checks share. */
 import type { Finding } from '@systole/api';
 import { type AttributeSet, parseBoolean, type Primitive, unconditionalValues } from '@systole/cib';
 import type { Item } from '@systole/language/items';
@@ -11,11 +11,11 @@ interface Told {
   readonly advice?: string;
 }
 
-/** What is wrong, and below it what to do. */
+/** Formats a finding, with its advice on the following line. */
 export const findingInWords = ({ level, text, advice }: Told): string =>
   `${level}: ${text}${advice === undefined ? '' : `\n  → ${advice}`}`;
 
-/** What was not found before. */
+/** Returns the findings of `after` that are not in `before`. */
 export function addedFindings<T extends Finding>(before: readonly Finding[], after: readonly T[]): readonly T[] {
   const known = new Set(before.map(({ text }) => text));
   return after.filter(({ text }) => !known.has(text));
@@ -29,6 +29,6 @@ export const isDevice = (primitive: Primitive, items: readonly Item[]): boolean 
   return (primitive.agent ?? (template?.kind === 'template' ? template.value.agent : undefined))?.class === 'stonith';
 };
 
-/** The value that always applies; failing that, the first that a rule gives. */
+/** Returns the unconditional value of a name, or else the first value that depends on a rule. */
 export const values = (sets: readonly AttributeSet[], name: string): string | undefined =>
   unconditionalValues(sets).get(name) ?? sets.flatMap((set) => set.pairs).find((pair) => pair.name === name)?.value;

@@ -1,4 +1,4 @@
-/** Guest nodes that cannot be what they are meant to be. */
+/** Finds problems with guest node definitions. */
 import {
   allPrimitives,
   type Configuration,
@@ -22,27 +22,27 @@ export function guestFindings(
   const error = (text: string, advice: string): Finding => ({ level: 'error', id: resource, text, advice });
   const findings: Finding[] = [];
   if (nodes.some((node) => node.name === name && (node.type ?? 'member') === 'member'))
-    findings.push(error(`${name} is a member of the cluster, and cannot be a guest node as well`, otherName(resource)));
+    findings.push(error(`${name} is a cluster member and cannot also be a guest node`, otherName(resource)));
   if (primitives.some(({ id }) => id === name))
-    findings.push(error(`${name} is a resource, and cannot be a guest node as well`, otherName(resource)));
+    findings.push(error(`${name} is a resource and cannot also be a guest node`, otherName(resource)));
   const twin = guests.find((other) => other.name === name && other.resource > resource);
   if (twin !== undefined)
     findings.push(
-      error(`${resource} and ${twin.resource} both call their guest node ${name}`, otherName(twin.resource)),
+      error(`${resource} and ${twin.resource} both define a guest node named ${name}`, otherName(twin.resource)),
     );
   if (resources.some((one) => one.kind === 'clone' && allPrimitives([one]).some(({ id }) => id === resource)))
     findings.push(
       error(
-        `${resource} is in a clone: its instances would all be ${name}, and none of them is`,
-        'configure a resource for each machine',
+        `${resource} is in a clone, so its instances cannot act as the guest node ${name}`,
+        'define a separate resource for each virtual machine',
       ),
     );
   if (machine !== undefined && guestAddress(name, machine).port === foreignPort)
     findings.push({
       level: 'warning',
       id: resource,
-      text: `${name}: on port ${foreignPort} pacemaker-remoted listens, which does not understand this cluster`,
-      advice: `run systole-remote in ${resource}, and leave the port out: systole resource meta ${resource} delete remote-port`,
+      text: `${name}: port ${foreignPort} belongs to pacemaker-remoted, which is not compatible with Systole`,
+      advice: `run systole-remote in ${resource} and remove the port: systole resource meta ${resource} delete remote-port`,
     });
   for (const id of resourcesPreferring(configuration, name)) {
     const wanted = primitives.find((one) => one.id === id);
@@ -51,22 +51,19 @@ export function guestFindings(
     const what = isMachine
       ? 'another guest node'
       : runsOnMembers(wanted.agent)
-        ? 'what only members can run'
+        ? 'fence devices or remote node connections'
         : undefined;
     if (what !== undefined)
       findings.push(
-        error(
-          `${id} is to run on ${name}, but a guest node cannot run ${what}`,
-          'let it prefer a member of the cluster',
-        ),
+        error(`${id} prefers ${name}, but a guest node cannot run ${what}`, 'prefer a cluster member instead'),
       );
   }
   return findings;
 }
 
 const otherName = (resource: string): string =>
-  `give it a name of its own: systole resource meta ${resource} set remote-node NAME`;
+  `choose a unique name: systole resource meta ${resource} set remote-node NAME`;
 
-/** Fence devices, and connections to remote nodes. */
+/** Whether the agent is a fence device or a remote node connection, which only cluster members can run. */
 export const runsOnMembers = (agent: Parameters<typeof isRemoteAgent>[0] | undefined): boolean =>
   agent !== undefined && (agent.class === 'stonith' || isRemoteAgent(agent));

@@ -18,7 +18,7 @@ export const identifierViolations = (item: Item): readonly Violation[] => [
 const shown = (text: string): string => printable(excerpt(text));
 
 function invalidId({ kind, id }: Item): readonly Violation[] {
-  // The ids of these are user, group and node names.
+  // The IDs of these kinds are user, group and node names, which have their own rules.
   if (kind === 'node' || kind === 'aclTarget' || kind === 'aclGroup' || idPattern.test(id)) return [];
   const advice = 'use only letters, digits, ".", "_" and "-", and start with a letter';
   return [invalid(id, `"${shown(id)}" is not a valid id`, advice)];
@@ -107,7 +107,7 @@ function invalidText(item: Item): readonly Violation[] {
 
 export const useFile = 'store the content in a file on every node and configure its path instead';
 
-/** The schema has the same limit for the configuration; transient attributes do not pass it. */
+/** The schema enforces the same limit for the configuration, but transient attributes are not checked against it. */
 export function valueLengthViolations(owner: string, { name = '', value = '' }: Pair): readonly Violation[] {
   if (value.length <= valueLengthMax) return [];
   const text = `${owner}: the value of ${shown(name)} has ${value.length} characters, and the limit is ${valueLengthMax}`;

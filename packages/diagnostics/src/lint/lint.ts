@@ -1,6 +1,6 @@
 /**
- * Known traps in a configuration: what is valid and still does harm. Each finding says what may happen, and what to do.
- * Only the configuration is looked at and, where a cluster runs it, how that votes.
+ * Lint checks for configurations that are valid but harmful. Each finding states the risk and the fix. The checks read
+ * only the configuration and, for a live cluster, its quorum settings.
  */
 import {
   allPrimitives,
@@ -23,9 +23,9 @@ import { type QuorumFacts, split } from './split.ts';
 import { sharedLocks } from './storage.ts';
 import { tickets } from './tickets.ts';
 
-/** What a configuration does not tell of its cluster. */
+/** Facts about the cluster that are not in the configuration. */
 export interface LintFacts extends QuorumFacts {
-  /** In which dates of rules without an offset are read; absent: UTC. */
+  /** The time zone for dates in rules that have no offset; defaults to UTC. */
   readonly timeZone?: string;
 }
 
@@ -45,7 +45,7 @@ function traps(configuration: Configuration, now: number, facts: LintFacts): rea
     ...problemsOf(items).map((problem): Finding => ({
       level: 'error',
       text: problem.message,
-      advice: 'correct the name, or define what is missing',
+      advice: 'correct the name, or define the missing element',
     })),
     ...fencing(items, primitives),
     ...grace(configuration, items, primitives),
@@ -68,20 +68,23 @@ function permissions({ acls }: Configuration): readonly Finding[] {
     list.flatMap(({ kind, xpath }): readonly Finding[] => {
       const parsed = xpath === undefined ? undefined : parseXPath(xpath);
       if (parsed === undefined || parsed.ok) return [];
-      const effect = kind === 'deny' ? 'whoever has the role may do nothing at all' : 'it grants nothing';
+      const effect = kind === 'deny' ? 'users with this role are denied all access' : 'the permission grants nothing';
       return [
         {
           level: kind === 'deny' ? 'error' : 'warning',
           id,
           text: `role ${id}: ${parsed.error}, so ${effect}`,
-          advice: 'write it with steps, names and conditions on attributes, or with ref:ID or type:NAME',
+          advice: 'use only path steps, element names and attribute conditions, or use ref:ID or type:NAME',
         },
       ];
     }),
   );
 }
 
-/** What may have been forgotten: leftovers of moves, and modes that were meant for a while. */
+/**
+ * Finds temporary settings that may have been forgotten: constraints from move and ban, maintenance mode, and disabled
+ * or unmanaged resources.
+ */
 function leftovers(configuration: Configuration, items: readonly Item[]): readonly Finding[] {
   const found: Finding[] = [];
   for (const { id } of configuration.constraints) {
@@ -97,7 +100,7 @@ function leftovers(configuration: Configuration, items: readonly Item[]): readon
   if (clusterOption(configuration, 'maintenance-mode'))
     found.push({
       level: 'warning',
-      text: 'the whole cluster is in maintenance: nothing is recovered',
+      text: 'the cluster is in maintenance mode, so no resource is recovered',
       advice: 'systole maintenance off',
     });
   for (const item of items) {
@@ -107,21 +110,21 @@ function leftovers(configuration: Configuration, items: readonly Item[]): readon
       found.push({
         level: 'warning',
         id: item.id,
-        text: `${item.id} is stopped on purpose`,
+        text: `${item.id} is disabled (target-role=Stopped)`,
         advice: `systole resource start ${item.id}`,
       });
     if (!metaAttribute(meta, 'is-managed'))
       found.push({
         level: 'warning',
         id: item.id,
-        text: `${item.id} is not managed: it is not recovered`,
+        text: `${item.id} is unmanaged, so it is not recovered`,
         advice: `systole resource manage ${item.id}`,
       });
   }
   return found;
 }
 
-/** The traps that a change introduces. Broken rules are reported by `admitChange`. */
+/** Returns the pitfalls that a change introduces. Rule violations are reported by `admitChange`. */
 export function newFindings(
   before: Configuration,
   after: Configuration,

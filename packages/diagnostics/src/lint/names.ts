@@ -35,10 +35,10 @@ const removedOptions = ({ pairs }: AttributeSet): readonly Violation[] =>
     const instead = findOption(clusterOptions, name) === undefined ? insteadOfOption(name) : undefined;
     return instead === undefined
       ? []
-      : warning('property', `property: ${name}=${value} has no effect any more`, instead);
+      : warning('property', `property: ${name}=${value} no longer has any effect`, instead);
   });
 
-/** A name that has two values in one set, or in two sets that neither a rule nor a score tells apart. */
+/** Finds names that have two values in one set, or in two sets that have neither a rule nor a score. */
 function duplicates(items: readonly Item[]): readonly Violation[] {
   const found: Violation[] = [];
   const seen = new Map<string, string | undefined>();
@@ -52,7 +52,7 @@ function duplicates(items: readonly Item[]): readonly Violation[] {
         const isUnconditional = set.rule === undefined && set.score === undefined;
         if (inSet.has(name))
           found.push(
-            warning(item.id, `${item.id}: ${name} is given twice, and the first value counts`, 'remove the other'),
+            warning(item.id, `${item.id}: ${name} is set twice; the first value is used`, 'remove the duplicate'),
           );
         else if (isUnconditional && seen.has(key) && seen.get(key) !== value)
           found.push(
@@ -96,7 +96,7 @@ function duplicateOperations(id: string, operations: readonly Operation[]): read
   return [...groups.values()].flatMap(([first, second]) => {
     if (first === undefined || second === undefined) return [];
     return first.name === 'monitor'
-      ? warning(id, `${id} has two monitors every ${first.interval ?? '0'}`, 'give them different intervals')
+      ? warning(id, `${id} has two monitors with interval ${first.interval ?? '0'}`, 'give them different intervals')
       : warning(id, `${id} has two ${first.name} operations, and only one applies`, 'remove one of them');
   });
 }
@@ -130,12 +130,12 @@ const operationNames = [
   'meta-data',
 ];
 
-/** Agents may have actions of their own; the cluster never runs them. */
+/** Agents may define additional actions, but the cluster never runs them. */
 function unknownOperation(id: string, { name }: Operation): readonly Violation[] {
   if (operationNames.includes(name)) return [];
   const near = operationNames.find((each) => each.startsWith(name)) ?? nearest(name, operationNames);
   const advice = near === undefined ? 'remove it' : `did you mean ${near}?`;
-  return [warning(id, `${id}: the cluster runs no operation ${excerpt(name)}`, advice)];
+  return [warning(id, `${id}: the cluster never runs an operation named ${excerpt(name)}`, advice)];
 }
 
 const attributeNames = [...Object.keys(operationAttributes), 'description'];
@@ -144,7 +144,7 @@ const attributeNames = [...Object.keys(operationAttributes), 'description'];
 export const intendedAttribute = (name: string): string | undefined =>
   findOption(operationAttributes, name) === undefined ? nearest(name, attributeNames) : undefined;
 
-/** The shell stores whatever it does not know as a parameter of the operation, so that is where typos end up. */
+/** The parser stores unknown names as operation parameters, so that is where typos end up. */
 function misspeltAttributes(id: string, operation: Operation): readonly Violation[] {
   return operation.parameters
     .flatMap(({ pairs }) => pairs)

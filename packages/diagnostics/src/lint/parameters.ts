@@ -1,6 +1,7 @@
 /**
- * Rules for parameters, by the agent's metadata. Without a required parameter an agent fails everywhere, even to stop, and a
- * failed stop ends in fencing. An unknown parameter is usually misspelt. A unique value, such as an IP address, would run twice.
+ * Checks parameters against the agent's metadata. Without a required parameter, an agent fails on every node, even to
+ * stop, and a failed stop leads to fencing. An unknown parameter is usually a typo. Two resources with the same unique
+ * value, such as an IP address, would run it twice.
  */
 import {
   type AgentName,
@@ -36,7 +37,7 @@ interface Resolved {
   readonly agent: AgentName;
   readonly sets: readonly AttributeSet[];
   readonly operations: readonly Operation[];
-  /** Its agent is in the container image, not on the node. */
+  /** Whether the agent is in a container image instead of on the node. */
   readonly isInBundle: boolean;
 }
 
@@ -71,7 +72,10 @@ export function changedPrimitives(before: Configuration, after: Configuration): 
   );
 }
 
-/** What `before` to `after` adds. Only the agents of changed primitives are looked up. */
+/**
+ * Returns the violations that the change from `before` to `after` introduces. Only the agents of changed primitives are
+ * looked up.
+ */
 export function parameterViolations(
   before: Configuration,
   after: Configuration,
@@ -100,7 +104,7 @@ export function parameterViolations(
 function unavailable({ id, agent, isInBundle }: Resolved, metadata: AgentMetadata | undefined): readonly Violation[] {
   const name = formatAgentName(agent);
   if (metadata?.type === 'absent' && !isInBundle) {
-    const text = `${id}: there is no agent "${name}" on this machine${didYouMean(name, metadata.installed())}`;
+    const text = `${id}: the agent "${name}" is not installed on this machine${didYouMean(name, metadata.installed())}`;
     return [warning(id, text, 'check the name (systole ra list), and install the agent on every node that may run it')];
   }
   if (metadata?.type !== 'failed' || !hasMetadata(agent)) return [];
@@ -111,7 +115,10 @@ function unavailable({ id, agent, isInBundle }: Resolved, metadata: AgentMetadat
 /** Init scripts and systemd units take no parameters. */
 const hasMetadata = (agent: AgentName): boolean => agent.class === 'ocf' || agent.class === 'stonith';
 
-/** `describe`: undefined if the metadata is not available. `only`: the primitives to check; absent: all. */
+/**
+ * @param describe Returns an agent's metadata, or undefined if it is not available.
+ * @param only The primitives to check; defaults to all.
+ */
 export function lintParameters(
   configuration: Configuration,
   describe: (agent: AgentName) => AgentDescription | undefined,
@@ -120,7 +127,7 @@ export function lintParameters(
   const described = resolve(configuration).flatMap(({ id, agent, sets, operations }): readonly Described[] => {
     const description = hasMetadata(agent) ? describe(agent) : undefined;
     if (description === undefined) return [];
-    // What an id-ref stands for may be anything.
+    // An id-ref could supply any parameter, so the check would be unreliable.
     if (sets.some((set) => set.idRef !== undefined || set.pairs.some(({ idRef }) => idRef !== undefined))) return [];
     const given = new Map<string, string>();
     for (const { name = '', value = '' } of sets.flatMap(({ pairs }) => pairs))
@@ -142,12 +149,12 @@ interface Described {
   readonly agent: string;
   readonly description: AgentDescription;
   readonly given: ReadonlyMap<string, string>;
-  /** Which values it has depends on time or node. */
+  /** Whether the values depend on the time or the node. */
   readonly hasRules: boolean;
   readonly operations: readonly Operation[];
 }
 
-/** Resources of one agent that share what only one may have. */
+/** Finds resources of the same agent that share the value of a unique parameter. */
 function twins(described: readonly Described[]): readonly Violation[] {
   const owners = new Map<string, string>();
   const uniqueGroups = new Map<string, readonly (readonly ParameterDescription[])[]>();
@@ -166,15 +173,22 @@ function twins(described: readonly Described[]): readonly Violation[] {
       const owner = owners.get(`${agent} ${values}`);
       owners.set(`${agent} ${values}`, owner ?? id);
       if (owner === undefined) return [];
-      const text = `${owner} and ${id} both have ${excerpt(values)}, which only one ${agent} may have: it would run twice`;
+      const text = `${owner} and ${id} both have ${excerpt(values)}, which must be unique for ${agent}; the service would run twice`;
       return [
-        warning(id, text, `systole resource param ${id} set ${parameters[0]?.name ?? ''} VALUE; or delete one of them`),
+        warning(
+          id,
+          text,
+          `systole resource param ${id} set ${parameters[0]?.name ?? ''} VALUE, or delete one of the resources`,
+        ),
       ];
     });
   });
 }
 
-/** Undefined where the value fits. Agents take more than they declare, such as a unit after a number. */
+/**
+ * Describes the expected type, or returns undefined if the value is acceptable. The check is lenient, because agents
+ * accept more than they declare, such as a unit after a number.
+ */
 function expectedInstead(
   value: string,
   { type, options, default: fallback }: ParameterDescription,
@@ -216,8 +230,8 @@ function ocfViolations({ id, agent, description: { parameters }, given, operatio
     ...missing.map(({ name }) => ({
       ...suspicious(
         id,
-        `${id}: ${agent} cannot do without ${name}`,
-        `set the required parameter ${name}; systole ra info ${agent} describes it`,
+        `${id}: ${agent} requires the parameter ${name}`,
+        `set ${name}; for its description, run systole ra info ${agent}`,
       ),
       parameter: name,
     })),
@@ -226,7 +240,7 @@ function ocfViolations({ id, agent, description: { parameters }, given, operatio
       const value = given.get(name) ?? '';
       const expected = expectedInstead(value, parameter);
       if (expected === undefined) return [];
-      const text = `${id}: ${name} is "${excerpt(value)}", and ${agent} expects ${expected}`;
+      const text = `${id}: ${name} is "${excerpt(value)}", but ${agent} expects ${expected}`;
       return [{ ...warning(id, text, `systole ra info ${agent}`), parameter: name }];
     }),
     ...[...new Set([...given.keys(), ...ofOperations])]

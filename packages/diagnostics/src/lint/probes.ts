@@ -1,4 +1,7 @@
-/** Each resource is looked for on each node: with many remote nodes that is most of what the cluster does, and of its status. */
+/**
+ * Warns about excessive probes. Every resource is probed on every node, so with many remote nodes, probes dominate the
+ * cluster's work and its status section.
+ */
 import {
   allPrimitives,
   type Configuration,
@@ -10,7 +13,7 @@ import {
 import type { Finding } from './finding.ts';
 import { runsOnMembers } from './guests.ts';
 
-/** The record of a probe has some 500 bytes, and the whole CIB may have 16 MiB. */
+/** A probe record takes about 500 bytes, and the whole CIB is limited to 16 MiB. */
 export const probesMax = 20_000;
 
 export function probes(configuration: Configuration): readonly Finding[] {
@@ -27,8 +30,8 @@ export function probes(configuration: Configuration): readonly Finding[] {
   return [
     {
       level: 'warning',
-      text: `${services} resources are probed on each of ${nodes} remote and guest nodes: ${nodes * services} results in the status`,
-      advice: 'say where each can run: location ID RESOURCE resource-discovery=exclusive 100: NODE',
+      text: `${services} resources are probed on each of ${nodes} remote and guest nodes, which adds ${nodes * services} results to the status`,
+      advice: 'restrict where each resource is probed: location ID RESOURCE resource-discovery=exclusive 100: NODE',
     },
   ];
 }

@@ -32,17 +32,22 @@ export function patternViolations({ constraints, fencingLevels }: Configuration)
   ];
 }
 
-/** The shell cannot express these; XML and JSON can. The policy engine would ignore them. */
+/**
+ * Finds constraints with missing attributes. The shell cannot express these, but XML and JSON can; the scheduler would
+ * ignore them.
+ */
 export const incompleteConstraints = ({ constraints }: Configuration): readonly Violation[] =>
   constraints.flatMap((constraint) => {
     const { id, kind } = constraint;
     const missing = missingIn(constraint);
     if (missing !== undefined) return invalid(id, `${kind} constraint ${id} has no ${missing}`, `add ${missing}`);
     const hasNoScore = kind === 'colocation' && constraint.sets === undefined && constraint.score === undefined;
-    return hasNoScore ? warning(id, `colocation constraint ${id} has no score, and so no effect`, 'add a score') : [];
+    return hasNoScore
+      ? warning(id, `colocation constraint ${id} has no score, so it has no effect`, 'add a score')
+      : [];
   });
 
-/** By the names of the XML attributes. */
+/** Returns the XML name of the first missing attribute. */
 function missingIn(constraint: Constraint): string | undefined {
   const hasSets = (constraint.sets?.length ?? 0) > 0;
   const firstAbsent = (fields: Readonly<Record<string, unknown>>): string | undefined =>
@@ -66,12 +71,15 @@ function missingIn(constraint: Constraint): string | undefined {
   }
 }
 
-/** Of fencing levels and tags. Only a warning, because Pacemaker's tools may delete a fence device before its level. */
+/**
+ * Finds unknown members of fencing levels and tags. Only a warning, because Pacemaker's tools may delete a fence device
+ * before its level.
+ */
 export function unknownMembers(configuration: Configuration): readonly Violation[] {
   const { fencingLevels, tags } = configuration;
   if (fencingLevels.length === 0 && tags.every(({ members }) => members.length === 0)) return [];
   return danglingMembers(fromConfiguration(configuration)).map(({ id, message }) =>
-    warning(id, message, 'correct the name, or define what is missing'),
+    warning(id, message, 'correct the name, or define the missing element'),
   );
 }
 
@@ -86,7 +94,7 @@ function hasIdRef(resource: Resource): boolean {
   return has;
 }
 
-/** An id-ref to nothing would silently drop the parameters, rule or operations that it stands for. */
+/** A dangling id-ref would silently drop the parameters, rule or operations that it refers to. */
 export function danglingReferences(configuration: Configuration): readonly Violation[] {
   const known = references(configuration);
   const resolve = (...[name, kind]: Reference): object | undefined =>
@@ -146,8 +154,8 @@ export function unknownNodes(configuration: Configuration): readonly Violation[]
     .map(({ id, node }) =>
       warning(
         id,
-        `${id} names the node "${excerpt(node)}", which does not exist`,
-        'correct the name; a node that has yet to join is fine',
+        `${id} refers to the node "${excerpt(node)}", which does not exist`,
+        'correct the name, or ignore this if the node has not joined yet',
       ),
     );
 }

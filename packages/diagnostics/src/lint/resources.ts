@@ -1,4 +1,4 @@
-/** Traps in resources: fencing that is missing, agents without monitor, promotable clones. */
+/** Lint checks for fencing, quorum policy, monitors, live migration and promotable clones. */
 import type { Primitive, Resource } from '@systole/cib';
 import { clusterOptionsOf } from '@systole/language/cluster-options';
 import type { Item } from '@systole/language/items';
@@ -10,9 +10,9 @@ export function fencing(items: readonly Item[], primitives: readonly Primitive[]
     return [
       {
         level: 'error',
-        text: 'fencing is off: a node that is lost, or whose daemon was killed, may still run its services, and they are then not started elsewhere, or run twice',
+        text: 'fencing is disabled: a node that is lost, or whose daemon was killed, may still be running its resources, so they are either not recovered or run twice (split brain)',
         advice:
-          'configure a fence device for every node, then: property fencing-enabled=true. Where there is none, watchdogs do it, softdog at least: docs/how-to/fencing.md',
+          'configure a fence device for every node, then set property fencing-enabled=true. If you have no fence device, use a watchdog such as softdog: docs/how-to/fencing.md',
       },
     ];
   }
@@ -20,20 +20,20 @@ export function fencing(items: readonly Item[], primitives: readonly Primitive[]
   const old = glued.map(({ id, agent }): Finding => ({
     level: 'error',
     id,
-    text: `${id}: ${agent?.type ?? ''} is a plugin of cluster-glue, which is not here; the device cannot work`,
+    text: `${id}: ${agent?.type ?? ''} is a cluster-glue plugin, which is not supported; the device cannot work`,
     advice: `use a fence agent, such as fence_disk, fence_aws or fence_ipmilan: systole ra list stonith`,
   }));
   if (devices.length > 0 || hasWatchdogs(items)) return old;
   return [
     {
       level: 'error',
-      text: 'fencing is on, but there is no fence device: nothing will be started',
+      text: 'fencing is enabled but no fence device is configured, so no resource will be started',
       advice: 'configure one, for example: primitive power stonith:fence_ipmilan params …',
     },
   ];
 }
 
-/** The nodes' own watchdogs are a fence device as well. */
+/** Watchdog self-fencing counts as a fence device. */
 const hasWatchdogs = (items: readonly Item[]): boolean => clusterOptionsOf(items).get('fencing-watchdog-timeout') !== 0;
 
 export function quorum(items: readonly Item[]): readonly Finding[] {
@@ -42,14 +42,17 @@ export function quorum(items: readonly Item[]): readonly Finding[] {
   if (policy === 'ignore') {
     found.push({
       level: 'error',
-      text: 'no-quorum-policy=ignore: both halves of a cluster that is cut in two go on',
-      advice: 'remove it; a cluster of two nodes needs two_node and fencing, or an arbiter, not this',
+      text: 'no-quorum-policy=ignore: after a network partition, both sides keep running resources (split brain)',
+      advice: 'remove the property; for a two-node cluster, use two_node with fencing, or an arbiter',
     });
   }
   return found;
 }
 
-/** From so many on the default, no limit, is felt when a node is emptied. */
+/**
+ * With this many migratable resources, the default of unlimited concurrent migrations slows down the evacuation of a
+ * node.
+ */
 const migratingMin = 3;
 
 export function migrations(items: readonly Item[], primitives: readonly Primitive[]): readonly Finding[] {
@@ -58,7 +61,7 @@ export function migrations(items: readonly Item[], primitives: readonly Primitiv
   return [
     {
       level: 'warning',
-      text: `migration-limit is not set: ${migrating.length} resources may leave a node at once, and share its network`,
+      text: `migration-limit is not set: ${migrating.length} resources may migrate from a node concurrently and saturate its network`,
       advice: 'property migration-limit=2',
     },
   ];
@@ -73,7 +76,7 @@ export function monitors(primitive: Primitive): readonly Finding[] {
     found.push({
       level: 'warning',
       id,
-      text: `${id} has no monitor: the cluster will not notice when it dies`,
+      text: `${id} has no monitor, so the cluster will not detect its failure`,
       advice: `monitor ${id} 10s:20s`,
     });
   }
@@ -82,8 +85,8 @@ export function monitors(primitive: Primitive): readonly Finding[] {
     found.push({
       level: 'error',
       id,
-      text: `${id} ignores failures of stop: it may then run on two nodes`,
-      advice: `remove on-fail=ignore from its stop`,
+      text: `${id} ignores stop failures, so it may end up running on two nodes`,
+      advice: 'remove on-fail=ignore from its stop operation',
     });
   }
   return found;
@@ -106,7 +109,7 @@ export function promotable(resources: readonly Resource[]): readonly Finding[] {
               level: 'error',
               id: primitive.id,
               text: `${primitive.id}: monitors of different roles need different intervals; both have ${interval}`,
-              advice: 'make one of them a second longer',
+              advice: 'increase one of the intervals by a second',
             },
           ];
         }
@@ -121,7 +124,7 @@ export function promotable(resources: readonly Resource[]): readonly Finding[] {
             {
               level: 'warning',
               id: primitive.id,
-              text: `${primitive.id} is promotable, but no monitor watches the promoted instance`,
+              text: `${primitive.id} is promotable but has no monitor for the Promoted role`,
               advice: `monitor ${primitive.id}:Promoted 9s`,
             },
           ];

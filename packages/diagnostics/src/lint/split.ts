@@ -1,6 +1,7 @@
 /**
- * Two nodes that lose contact, each of which may fence the other: exactly one must survive, the one with the important
- * services. The node that fences first survives, so the fencing of that one is delayed, by more than a device may take.
+ * Checks that a two-node cluster survives a split brain. Each node tries to fence the other, and exactly one must win:
+ * the one with the important resources. The first to fence survives, so fencing of the preferred node must be delayed
+ * by longer than a device takes.
  */
 import {
   allPrimitives,
@@ -15,11 +16,11 @@ import { clusterOptionsOf } from '@systole/language/cluster-options';
 import type { Item } from '@systole/language/items';
 import { type Finding, isDevice, values } from './finding.ts';
 
-/** How the cluster votes, as its nodes' files say; unknown for a configuration that runs nowhere. */
+/** The quorum settings from the nodes' configuration files. They are unknown when checking a file. */
 export interface QuorumFacts {
-  /** Each of two nodes may act alone. */
+  /** Whether each of the two nodes has quorum on its own. */
   readonly isTwoNode?: boolean;
-  /** An arbiter or a witness votes as well: then only one of the two may fence at all. */
+  /** Whether an arbiter or witness also votes, in which case only one node can fence. */
   readonly hasDevice?: boolean;
 }
 
@@ -28,7 +29,7 @@ export const quorumFacts = ({ quorum: { isTwoNode, device } }: StatusReport): Qu
   hasDevice: device !== undefined,
 });
 
-/** What a device may take until its target is off, on the safe side. */
+/** A conservative estimate of how long a device takes to power off its target. */
 const deviceMs = 5000;
 const amount = '15s';
 
@@ -58,13 +59,13 @@ export function split(configuration: Configuration, items: readonly Item[], fact
   const byDevice = delayFor(devices, one, two);
   const setPriority = candidate === undefined ? '' : `systole resource meta ${candidate} set priority 10`;
   const byPriority = `systole configure property priority-fencing-delay=${amount}`;
-  const arbiter = 'or give the cluster an arbiter: then only one of the two may fence';
+  const arbiter = 'or add an arbiter, so that only one node can fence';
   const warn = (text: string, advice: string): readonly Finding[] => [{ level: 'warning', text, advice }];
-  const both = 'if the two nodes lose sight of each other';
+  const both = 'in a split brain';
 
   if (priorityMs > 0 && !hasPriorities) {
     return warn(
-      `priority-fencing-delay protects no node, since no resource has a priority: ${both}, both may be fenced`,
+      `priority-fencing-delay has no effect, because no resource has a priority: ${both}, both nodes may be fenced`,
       candidate === undefined ? `${byDevice}; ${arbiter}` : `${setPriority}; ${arbiter}`,
     );
   }
@@ -72,13 +73,13 @@ export function split(configuration: Configuration, items: readonly Item[], fact
     const neededMs = Math.max(deviceMs, 2 * longestMs);
     if (priorityMs >= neededMs && top === next && apartMs < deviceMs) {
       return warn(
-        `priority-fencing-delay protects no node while both run something of priority ${top}: ${both}, both may be fenced then`,
+        `priority-fencing-delay has no effect while both nodes run a resource with priority ${top}: ${both}, both nodes may be fenced`,
         delayFor(devices, one, two, '5s'),
       );
     }
     if (priorityMs >= neededMs) return [];
     return warn(
-      `priority-fencing-delay is ${priorityMs / 1000} s, and must be longer than a fence device may take, and than twice its own delay: ${both}, both may be fenced`,
+      `priority-fencing-delay is ${priorityMs / 1000} s, but must exceed both the time that a fence device takes and twice the device's own delay: ${both}, both nodes may be fenced`,
       `systole configure property priority-fencing-delay=${Math.max(15, neededMs / 1000)}s`,
     );
   }
@@ -88,15 +89,16 @@ export function split(configuration: Configuration, items: readonly Item[], fact
     : candidate === undefined
       ? `${byDevice}; ${arbiter}`
       : `${setPriority}; ${byPriority}. To favour a node instead: ${byDevice}; ${arbiter}`;
-  if (isRandom) return warn(`${both}, chance decides which is fenced, and now and then both are`, advice);
-  if (longestMs === 0) return warn(`${both}, each fences the other at the same time, and both are off`, advice);
+  if (isRandom) return warn(`${both}, the node that is fenced is chosen at random, and occasionally both are`, advice);
+  if (longestMs === 0)
+    return warn(`${both}, the two nodes fence each other at the same time, and both are powered off`, advice);
   if (apartMs === 0) {
     return warn(
-      `${both}, both are fenced: the fence devices wait ${first.baseMs / 1000} s for one as for the other`,
+      `${both}, both nodes are fenced, because the fence devices have the same delay of ${first.baseMs / 1000} s for each`,
       advice,
     );
   }
-  const text = `${both}, both may be fenced: one ${apartMs / 1000} s after the other, and a device may take longer`;
+  const text = `${both}, both nodes may be fenced: their delays differ by only ${apartMs / 1000} s, and a device may take longer than that`;
   return warn(text, advice);
 }
 
@@ -111,7 +113,7 @@ function fenceDevices(configuration: Configuration, items: readonly Item[]): rea
 
 const isFor = ({ parameters }: Device, node: string): boolean => isFenceHost(parameters, node);
 
-/** The device that waits least is the one that counts. */
+/** Returns the effective delays for fencing a node: those of the device with the shortest delay. */
 function delaysOf(devices: readonly Device[], node: string): ReturnType<typeof readFenceDelays> {
   const all = devices
     .filter((device) => isFor(device, node))
@@ -121,7 +123,7 @@ function delaysOf(devices: readonly Device[], node: string): ReturnType<typeof r
   return { baseMs: least('baseMs'), maxMs: least('maxMs') };
 }
 
-/** Commands that have `node` fenced later than the other. */
+/** Returns the commands that delay the fencing of `node` relative to `other`. */
 function delayFor(devices: readonly Device[], node: string, other: string, delay = amount): string {
   return devices
     .filter((device) => isFor(device, node))
@@ -132,7 +134,7 @@ function delayFor(devices: readonly Device[], node: string, other: string, delay
     .join('; ');
 }
 
-/** The priorities that are set, the highest first. */
+/** Returns the non-zero resource priorities, highest first. */
 function priorities({ resources, resourceDefaults }: Configuration): readonly number[] {
   const sets = resources.flatMap((resource) => [
     resource.meta,
@@ -144,7 +146,7 @@ function priorities({ resources, resourceDefaults }: Configuration): readonly nu
     .toSorted((a, b) => b - a);
 }
 
-/** What matters most, for want of better knowledge: the first service of the configuration. */
+/** Guesses the most important resource: the first one in the configuration that is not a fence device. */
 const mostImportant = ({ resources }: Configuration, items: readonly Item[]): string | undefined =>
   resources.find(
     (resource) => resource.kind !== 'template' && !(resource.kind === 'primitive' && isDevice(resource, items)),

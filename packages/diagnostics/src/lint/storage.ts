@@ -1,4 +1,4 @@
-/** Traps in shared storage: locks that nobody manages, and DRBD that may promote old data. */
+/** Lint checks for shared storage: a missing lock manager, and DRBD settings that can promote stale data. */
 import { type Element, parseTree, type Primitive } from '@systole/cib';
 import { clusterOptionsOf } from '@systole/language/cluster-options';
 import type { Item } from '@systole/language/items';
@@ -11,7 +11,7 @@ const warning = (id: string, text: string, advice: string): Finding => ({
   advice,
 });
 
-/** What it takes locks for in the kernel's lock manager, if it does. */
+/** Returns the name of the DLM user that a primitive runs (lvmlockd, gfs2 or ocfs2), if any. */
 function lockUse({ agent, parameters }: Primitive): string | undefined {
   if (agent?.type === 'lvmlockd') return agent.type;
   if (agent?.type !== 'Filesystem' || values(parameters, 'options')?.includes('lock_nolock') === true) return undefined;
@@ -27,7 +27,7 @@ export function sharedLocks(items: readonly Item[], primitives: readonly Primiti
     found.push(
       warning(
         id,
-        'the lock manager does not start while fencing is off',
+        'the lock manager does not start while fencing is disabled',
         'set up fencing first: docs/how-to/fencing.md',
       ),
     );
@@ -35,7 +35,7 @@ export function sharedLocks(items: readonly Item[], primitives: readonly Primiti
     found.push(
       warning(
         id,
-        'without quorum what uses its locks is stopped, and that stop may wait for locks until it fails',
+        'after a loss of quorum, resources that use its locks are stopped, and the stop may block on a lock until it fails',
         'property no-quorum-policy=freeze',
       ),
     );
@@ -50,21 +50,24 @@ function withoutManager(primitive: Primitive): readonly Finding[] {
     use === 'ocfs2'
       ? warning(
           primitive.id,
-          'without a lock manager OCFS2 needs o2cb, which resets nodes by a membership of its own',
-          `${advice}, and say tunefs.ocfs2 --update-cluster-stack`,
+          'without a lock manager, OCFS2 uses o2cb, which has its own membership and resets nodes independently of the cluster',
+          `${advice}, and run tunefs.ocfs2 --update-cluster-stack`,
         )
-      : warning(primitive.id, `${use} needs a lock manager, and none is configured`, advice),
+      : warning(primitive.id, `${use} requires a lock manager, but none is configured`, advice),
   ];
 }
 
 export interface DrbdSettings {
-  /** Of the kernel's module: 8 or 9. */
+  /** The major version of the kernel module: 8 or 9. */
   readonly major: number;
-  /** What `drbdadm dump-xml` prints. */
+  /** The output of `drbdadm dump-xml`. */
   readonly xml: string;
 }
 
-/** `settingsIn`: of this machine, by DRBD's file where a resource names one; undefined where DRBD does not tell. */
+/**
+ * @param settingsIn Returns this machine's DRBD settings, from the given file if the resource names one, or undefined
+ * if they are not available.
+ */
 export const lintDrbd = (
   primitives: readonly Primitive[],
   settingsIn: (file: string | undefined) => DrbdSettings | undefined,
@@ -78,15 +81,15 @@ export const lintDrbd = (
       found.push(
         warning(
           id,
-          'DRBD has neither fencing nor quorum: a copy that is behind may be promoted',
-          'give it fencing resource-and-stonith and the handlers of examples/drbd/db.res',
+          'DRBD has neither fencing nor quorum configured, so a replica with stale data may be promoted',
+          'set fencing resource-and-stonith and the handlers shown in examples/drbd/db.res',
         ),
       );
     if (settings.major >= 9 && options.get('fence-peer')?.includes('crm-fence-peer.sh') === true)
       found.push(
         warning(
           id,
-          `crm-fence-peer.sh is the handler of DRBD 8, and this is DRBD ${settings.major}`,
+          `crm-fence-peer.sh is the handler for DRBD 8, but this is DRBD ${settings.major}`,
           'use crm-fence-peer.9.sh and crm-unfence-peer.9.sh',
         ),
       );
@@ -94,14 +97,14 @@ export const lintDrbd = (
       found.push(
         warning(
           id,
-          'DRBD allows two primaries, and no cluster file system or lvmlockd orders their writes',
-          'take allow-two-primaries out, unless virtual machines migrate on it',
+          'DRBD allows two primaries, but no cluster file system or lvmlockd coordinates their writes',
+          'remove allow-two-primaries, unless it is needed for live migration of virtual machines',
         ),
       );
     return found;
   });
 
-/** Those of the resource over the common ones; undefined if there is no such resource. */
+/** Returns a DRBD resource's options merged over the common section, or undefined if the resource does not exist. */
 function optionsOf(xml: string, resource: string | undefined): ReadonlyMap<string, string> | undefined {
   const tree = parseTree(xml);
   const sections = tree.ok ? tree.value.children : [];

@@ -1,4 +1,7 @@
-/** Tickets that move by themselves: the site that loses one must have stopped before another starts. */
+/**
+ * Lint checks for automatic ticket failover: the site that loses a ticket must stop its resources before another site
+ * starts them.
+ */
 import {
   clusterOptions,
   type Configuration,
@@ -30,8 +33,14 @@ export function tickets(configuration: Configuration, items: readonly Item[]): r
   return automatic.flatMap((id): readonly Finding[] => {
     const asking = configuration.constraints.filter((one) => one.kind === 'ticket' && one.ticket === id);
     if (asking.length === 0) {
-      const text = `ticket-auto names ${id}, and nothing asks for that ticket`;
-      return [{ level: 'warning', text, advice: `systole configure rsc_ticket ID ${id}: RESOURCE, or take it out` }];
+      const text = `ticket-auto includes ${id}, but no constraint uses that ticket`;
+      return [
+        {
+          level: 'warning',
+          text,
+          advice: `systole configure rsc_ticket ID ${id}: RESOURCE, or remove it from ticket-auto`,
+        },
+      ];
     }
     const frozen = asking.find((one) => one.kind === 'ticket' && one.lossPolicy === 'freeze');
     if (frozen !== undefined) {
@@ -45,7 +54,7 @@ export function tickets(configuration: Configuration, items: readonly Item[]): r
       .toSorted((a, b) => b.ms - a.ms);
     if (longest === undefined || longest.ms < afterMs) return [];
     const { resource, ms } = longest;
-    const text = `another site starts what needs ${id} ${written} after this one has lost it, and ${resource} may take ${formatDuration(ms)} to stop here`;
+    const text = `another site starts the resources of ticket ${id} ${written} after this site loses it, but ${resource} may take ${formatDuration(ms)} to stop`;
     const enough = formatDuration(ms + 15_000);
     return [
       { level: 'warning', text, advice: `at all sites: systole configure property ticket-acquire-after=${enough}` },
@@ -58,7 +67,7 @@ const withMembers = (resources: readonly Resource[]): readonly Resource[] =>
 
 const msOf = (text: string | undefined): number | undefined => readDuration(text ?? '')?.ms;
 
-/** What is in a group stops one after the other. */
+/** Returns the worst-case stop time. Group members stop in sequence, so their timeouts add up. */
 function stopMs(resource: Resource, fallback: number): number {
   if (resource.kind === 'primitive' || resource.kind === 'template')
     return msOf(resource.operations.list.find(({ name }) => name === 'stop')?.timeout) ?? fallback;

@@ -1,6 +1,6 @@
 /**
- * Timeouts that are shorter than the agent advises. A start that is cut off counts as failed, and a stop that is cut off
- * ends in fencing, so these are told; they stay warnings, since the operator may know his service better.
+ * Finds timeouts that are shorter than the agent recommends. A start that times out counts as a failure, and a stop
+ * that times out leads to fencing. These are only warnings, because the operator may know the service better.
  */
 import {
   type AgentName,
@@ -17,10 +17,10 @@ import { type AgentDescription, formatAgentName } from '@systole/ra';
 import { fromConfiguration, templatesOf } from '@systole/language/items';
 import type { Finding } from './finding.ts';
 
-/** Operations that always happen, configured or not. */
+/** Operations that run even if they are not configured. */
 const always = ['start', 'stop'];
 
-/** `describe`: what the agent says of itself; undefined where it is not on this machine. */
+/** @param describe Returns an agent's metadata, or undefined if it is not installed on this machine. */
 export function lintTimeouts(
   configuration: Configuration,
   describe: (agent: AgentName) => AgentDescription | undefined,
@@ -59,13 +59,13 @@ function findings(
     const timeout = optionValue(operationAttributes.timeout, written ?? fallback);
     const advised = adviceFor(description, name, role);
     if (advised === undefined || timeout >= advised) return [];
-    const now = written === undefined ? `${fallback}, the default` : written;
+    const now = written === undefined ? `${fallback} (the default)` : written;
     return [
       {
         level: 'warning',
         id: primitive.id,
-        text: `${primitive.id}: ${name}${role === undefined ? '' : ` (${role})`} may take ${now}; ${formatAgentName(agent)} advises ${formatDuration(advised)}`,
-        advice: `set timeout=${formatDuration(advised)} for its ${name}, or more`,
+        text: `${primitive.id}: the ${name}${role === undefined ? '' : ` (${role})`} timeout is ${now}, but ${formatAgentName(agent)} recommends ${formatDuration(advised)}`,
+        advice: `set timeout=${formatDuration(advised)} or more for its ${name} operation`,
       },
     ];
   });
@@ -74,7 +74,7 @@ function findings(
 const pairOf = (sets: Configuration['operationDefaults'], name: string): string | undefined =>
   unconditionalValues(sets).get(name);
 
-/** That of the role where the agent has one for it; else the least of that action. */
+/** Returns the recommended timeout for the role, or else the shortest one for the action. */
 function adviceFor(description: AgentDescription, name: string, role: string | undefined): number | undefined {
   const same = description.actions.filter((action) => action.name === name && action.timeoutMs !== undefined);
   const own = same.filter((action) => role !== undefined && action.role === role);

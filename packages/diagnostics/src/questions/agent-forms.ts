@@ -1,4 +1,4 @@
-/** What forms are made of: the parameters that an agent takes, and the values that a resource has. */
+/** Data for the console's resource forms: an agent's parameters and a resource's current values. */
 import type { AgentForm, PrimitiveValues } from '@systole/api';
 import { formatDuration, type Result, SystoleError } from '@systole/kernel';
 import { type AgentDescription, formatAgentName } from '@systole/ra';
@@ -6,17 +6,17 @@ import type { Item } from '@systole/language/items';
 import { hidden, isSecretName, withoutSecrets } from '@systole/language/redaction';
 import { readValues } from '@systole/language/values';
 
-/** The agents of the machine that answers. */
+/** The agents installed on the local node. */
 export interface AgentCatalog {
   readonly names: () => readonly string[];
   readonly describe: (name: string) => Result<AgentDescription, string>;
 }
 
-/** Of a resource that is added; its agent may advise others. */
+/** The operations and timing proposed for a new resource. The agent's recommendations take precedence. */
 const usualOperations = ['start', 'stop', 'monitor'];
 const usualMs = 20_000;
 
-/** @throws SystoleError where the agent is not here, or does not describe itself. */
+/** @throws SystoleError if the agent is not installed or has no valid metadata. */
 export function agentForm(agents: AgentCatalog, agent: string): AgentForm {
   const described = agents.describe(agent);
   if (!described.ok) throw new SystoleError('notFound', described.error);
@@ -44,7 +44,9 @@ export function agentForm(agents: AgentCatalog, agent: string): AgentForm {
   };
 }
 
-/** Undefined where a form could not show all that counts: values from templates, rules or other resources. */
+/**
+ * Returns undefined if a form cannot represent the resource, because its values come from a template, rule or id-ref.
+ */
 export function primitiveValues(item: Item, secrets: readonly string[]): PrimitiveValues | undefined {
   if (item.kind !== 'primitive' || item.value.agent === undefined) return undefined;
   const { agent, parameters, operations } = item.value;

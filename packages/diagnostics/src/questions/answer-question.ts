@@ -1,4 +1,7 @@
-/** Questions that need the whole CIB and the policy engine: asked of a process of its own, so that they cost the daemon nothing. */
+/**
+ * Console queries that need the whole CIB and the scheduler. They run in a separate process, so that they do not slow
+ * down the daemon.
+ */
 import type { AgentForm, AgentNames, ConfigurationText, Draft, Why } from '@systole/api';
 import type { AclUser, Cib, Configuration } from '@systole/cib';
 import { type ErrorCode, SystoleError } from '@systole/kernel';
@@ -21,7 +24,7 @@ export type Question =
       readonly draft: Draft;
       readonly facts: LintFacts;
       readonly earlier?: Configuration;
-      /** Agents may be run to describe themselves. */
+      /** Whether agents may be run to get their metadata. */
       readonly asksAgents: boolean;
       readonly reader?: AclUser;
     }
@@ -34,7 +37,7 @@ interface Answers {
   readonly why: Why;
   readonly plan: DraftPlan;
   readonly agents: AgentNames | AgentForm;
-  /** Without secrets. */
+  /** The diff, with secrets redacted. */
   readonly difference: string;
   readonly nodeLoss: StrandedServices;
   readonly print: ConfigurationText['items'];
@@ -42,7 +45,7 @@ interface Answers {
 
 export type AnswerTo<Asked extends Question> = Answers[Asked['type']];
 
-/** As it travels between processes. */
+/** The serializable result of a query, for passing between processes. */
 export type QuestionOutcome<T = unknown> =
   | { readonly ok: true; readonly value: T }
   | {
@@ -101,7 +104,7 @@ function answer(question: Question, cib: Cib, present: Present, agents: AgentCat
   }
 }
 
-/** @throws what is no fault of the question. */
+/** Converts an expected error to a failed outcome. Rethrows internal errors. */
 function refusal(error: unknown): Extract<QuestionOutcome, { ok: false }> {
   if (error instanceof SystoleError)
     return { ok: false, code: error.code, message: error.message, details: error.details };

@@ -1,10 +1,13 @@
-/** What happened, for pages: asked of a process of its own, since all nodes together remember much. */
+/**
+ * Console queries about the event history. They run in a separate process, because the combined history of all nodes is
+ * large.
+ */
 import type { Availabilities, EventRow, Failovers, Timeline, TimelineRow } from '@systole/api';
 import { measure } from '../history/availability.ts';
 import { failoversIn } from '../history/failovers.ts';
 import { concerns } from '../history/timeline.ts';
 
-/** All times are in milliseconds since 1970. */
+/** All times are Unix times in milliseconds. */
 export type StoryQuestion =
   | {
       readonly type: 'timeline';
@@ -19,9 +22,9 @@ export type StoryQuestion =
 export interface Story {
   /** Oldest first. */
   readonly rows: readonly TimelineRow[];
-  /** Members that did not answer in time. */
+  /** Members that did not respond in time. */
   readonly missing: readonly string[];
-  /** Ids of all resources. */
+  /** The IDs of all resources. */
   readonly resources: readonly string[];
   readonly now: number;
 }
@@ -54,7 +57,10 @@ export function answerStory(question: StoryQuestion, story: Story): StoryAnswers
   }
 }
 
-/** Events of one instant are never parted: who asks for what was before the oldest misses none. */
+/**
+ * Returns one page of events. Events with the same timestamp are never split across pages, so paging by `before` misses
+ * none.
+ */
 function lastOf(
   all: Story['rows'],
   { levels, about, before = Infinity, limit }: Extract<StoryQuestion, { type: 'timeline' }>,

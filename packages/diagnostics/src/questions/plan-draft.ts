@@ -1,4 +1,4 @@
-/** What a draft would change, what the cluster would do about it, and which traps it brings: shown before anything is done. */
+/** Previews a change from the console: the configuration diff, the resulting cluster actions and any new findings. */
 import type { Draft, Finding, Plan, PlanStep } from '@systole/api';
 import {
   type AclUser,
@@ -36,27 +36,27 @@ export interface PlanInput {
   readonly cib: Cib;
   readonly present: Present;
   readonly facts: LintFacts;
-  /** Of the epoch that an `undo` names. */
+  /** The configuration that an `undo` would restore. */
   readonly earlier?: Configuration;
-  /** Absent: no agent is asked about its parameters. */
+  /** If absent, parameters are not checked against agent metadata. */
   readonly agents?: AgentCatalog;
-  /** Who asks, where his roles hide a part of the configuration. */
+  /** The caller, if ACL roles hide part of the configuration from them. */
   readonly reader?: AclUser;
 }
 
 export interface DraftPlan {
   readonly plan: Omit<Plan, 'shown' | 'refusal'>;
-  /** Two plans with the same text disturb the same, and change the same. */
+  /** A fingerprint: plans with the same value make the same change and interrupt the same resources. */
   readonly sameness: string;
-  /** Absent: the configuration stays. */
+  /** Absent if the configuration does not change. */
   readonly change?: Change;
   /** Why admission control would refuse the change. */
   readonly refusal?: string;
-  /** The first thing that is more than operating what is configured. */
+  /** The first part of the change that needs the `configure` permission instead of `operate`. */
   readonly beyondOperating?: string;
 }
 
-/** @throws SystoleError, LanguageProblem or LanguageProblems where the draft is wrong. */
+/** @throws SystoleError, LanguageProblem or LanguageProblems if the draft is invalid. */
 export function planDraft(draft: Draft, input: PlanInput): DraftPlan {
   const { cib, present, facts, agents, reader } = input;
   const known = lineFacts(cib, present);
@@ -68,7 +68,7 @@ export function planDraft(draft: Draft, input: PlanInput): DraftPlan {
     { now: present.now, ...(agents === undefined ? {} : { agents: lookUpIn(agents) }) },
   );
   const refusal = refusalOf(admission);
-  // The policy engine is never asked about an invalid configuration. Missing parameters are shown in the form instead.
+  // Never run the scheduler on an invalid configuration. Missing parameters are shown in the form instead.
   if (refusal !== undefined && admission.errors.some(({ parameter }) => parameter === undefined))
     throw new SystoleError(refusal.code, refusal.message, { details: refusal.details });
   const secrets = [...secretsIn(cib.configuration), ...secretsIn(configuration)];
@@ -104,7 +104,7 @@ export function planDraft(draft: Draft, input: PlanInput): DraftPlan {
     },
     sameness: JSON.stringify([
       draft,
-      // What ends a while from now ends later with each plan, and is the same.
+      // An expiry relative to now differs between otherwise identical plans, so compute it from a fixed time.
       isDated(difference)
         ? differenceTo(readable(afterDraft(draft, input, { ...known, now: 0 }).configuration))
         : difference,
@@ -126,7 +126,7 @@ const lookUpIn =
     return found.ok ? { type: 'described', description: found.value } : { type: 'failed', reason: found.error };
   };
 
-/** Timeouts of changed resources that are shorter than their agents advise. */
+/** Finds timeouts of changed resources that are shorter than their agents recommend. */
 function timeoutFindings(before: Configuration, after: Configuration, agents: AgentCatalog): readonly Finding[] {
   const same = new Set(allPrimitives(before.resources).map((primitive) => JSON.stringify(primitive)));
   const changed = allPrimitives(after.resources).filter((primitive) => !same.has(JSON.stringify(primitive)));
@@ -141,11 +141,11 @@ function timeoutFindings(before: Configuration, after: Configuration, agents: Ag
 
 const isDated = (difference: string): boolean => /\d{4}-\d\d-\d\dT/.test(difference);
 
-/** It stops only what it starts again. */
+/** Whether the draft consists only of `resource restart` commands. */
 const isRestart = (draft: Draft): boolean =>
   'lines' in draft && draft.lines.every((line) => /^\s*resource\s+restart\s/.test(line));
 
-/** The CIB as it would be with the draft. What its lines want for a while begins at the `now` of `known`. */
+/** Returns the CIB with the draft applied. Durations in the draft start at `known.now`. */
 function afterDraft(draft: Draft, { cib, present, earlier }: PlanInput, known: LineFacts): Cib {
   if ('undo' in draft) return earlier === undefined ? cib : { ...cib, configuration: earlier };
   if ('lines' in draft) {
@@ -171,7 +171,7 @@ function injected(cib: Cib, injections: Parameters<typeof inject>[1], { now }: P
   throw new SystoleError('notFound', result.error.join('; '));
 }
 
-/** As a clean-up leaves it: failures are forgotten, and with them what they forbid. */
+/** Simulates a cleanup: removes the resource's fail counts and failed operations. */
 function withoutFailures(cib: Cib, resource: string, node: string | undefined): Cib {
   const isOf = (name: string): boolean => name === resource || name.replace(/:\d+$/, '') === resource;
   const nodes = cib.status.nodes.map((state) => {
@@ -193,7 +193,7 @@ function withoutFailures(cib: Cib, resource: string, node: string | undefined): 
   return { ...cib, status: { ...cib.status, nodes } };
 }
 
-/** The CIB is read once, and only where a line asks for what is in it. */
+/** Builds the facts for editing commands. The cluster state is computed lazily and at most once. */
 function lineFacts(cib: Cib, present: Present): LineFacts {
   let state: ReturnType<typeof readClusterState> | undefined;
   const read = (): ReturnType<typeof readClusterState> => (state ??= readClusterState(cib, present.now, present));
@@ -212,7 +212,7 @@ function lineFacts(cib: Cib, present: Present): LineFacts {
   };
 }
 
-/** How long the last operation of a kind took anywhere. */
+/** Returns a lookup of how long a resource's most recent operation of each kind took, on any node. */
 function durationsIn({ status }: Cib): (resource: string, operation: string) => number | undefined {
   const histories = Map.groupBy(
     status.nodes.flatMap(({ history }) => history),
@@ -226,7 +226,7 @@ function durationsIn({ status }: Cib): (resource: string, operation: string) => 
       .at(-1)?.execMs;
 }
 
-/** Each explanation searches the whole decision, and nobody opens more. */
+/** Maximum number of steps with an explanation. Each one searches the whole decision, and no user would open more. */
 const explainedMax = 50;
 
 function stepsOf(before: Cib, after: Cib, present: Present, isRestart: boolean): readonly PlanStep[] {
@@ -264,14 +264,17 @@ function stepsOf(before: Cib, after: Cib, present: Present, isRestart: boolean):
   });
 }
 
-/** Why it is stopped for a moment is the restart itself. */
+/** Presents a stop as a restart. The scheduler's reason is dropped, because the restart itself is the reason. */
 function asRestart({ reason: _reason, ...change }: PlannedChange): PlannedChange {
   return change.change === 'stop' && change.from !== undefined
     ? { ...change, change: 'restart', to: change.from }
     : change;
 }
 
-/** What has to be typed, where harm may come of it: a node that is fenced or taken for off, a thing that runs and would be gone. */
+/**
+ * For a destructive action, returns the name that the user must type to confirm it: a node to be fenced or confirmed
+ * down, or a running resource to be deleted.
+ */
 function harmed(draft: Draft, cib: Cib, after: Configuration, { now, timeZone }: Present): string | undefined {
   if ('act' in draft) {
     if (draft.act === 'confirmDown') return draft.node;
@@ -285,7 +288,7 @@ function harmed(draft: Draft, cib: Cib, after: Configuration, { now, timeZone }:
   return gone.find(({ id }) => instances.some((one) => one.configId === id && one.activeNodes.length > 0))?.id;
 }
 
-/** `******` stands for the value that this parameter has now: who edits a text was shown no other. */
+/** Replaces each `******` with the parameter's current value, because the user was shown only the masked text. */
 function withKnownSecrets(before: Configuration, after: Configuration): Configuration {
   if (!JSON.stringify(after).includes(hidden)) return after;
   const secrets = secretsIn(before);
@@ -301,11 +304,11 @@ function withKnownSecrets(before: Configuration, after: Configuration): Configur
         if (value !== undefined)
           throw new SystoleError(
             'invalid',
-            `a part of ${pair.name ?? 'a value'} of ${item.id} is hidden: write all of it, without ${hidden}`,
+            `part of ${pair.name ?? 'a value'} of ${item.id} is masked; enter the complete value, without ${hidden}`,
           );
         throw new SystoleError(
           'invalid',
-          `${item.id} has no ${pair.name ?? 'value'} yet that ${hidden} could stand for`,
+          `${item.id} has no existing ${pair.name ?? 'value'} for ${hidden} to keep; enter the value`,
         );
       }),
     })),
@@ -313,7 +316,10 @@ function withKnownSecrets(before: Configuration, after: Configuration): Configur
   const restored = toConfiguration(items, after);
   const count = (configuration: Configuration): number => JSON.stringify(configuration).split(hidden).length;
   if (count(restored) > count(before))
-    throw new SystoleError('invalid', `${hidden} can only stand for the value of a parameter: write out what it hides`);
+    throw new SystoleError(
+      'invalid',
+      `${hidden} is only allowed as the value of a parameter; replace it with the actual text`,
+    );
   return restored;
 }
 

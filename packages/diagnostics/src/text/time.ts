@@ -1,15 +1,15 @@
-/** Times for people: local, to the second; durations in the two largest units. And sizes. */
+/** Formats times, durations and sizes for display. */
 
 const two = (value: number): string => String(value).padStart(2, '0');
 
-/** `2026-11-23 14:03:07`, in the time zone of the user. `at` is milliseconds since 1970. */
+/** Formats Unix time in milliseconds in the user's time zone: `2026-11-23 14:03:07`. */
 export function formatTime(at: number): string {
   const date = new Date(at);
   const day = `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())}`;
   return `${day} ${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}`;
 }
 
-/** `3d 4h`, `12min 5s`, `1.4s`, `230ms`. */
+/** Formats a duration with at most two units: `3d 4h`, `12min 5s`, `1.4s`, `230ms`. */
 export function formatSpan(milliseconds: number): string {
   if (milliseconds < 1000) return `${Math.round(milliseconds)}ms`;
   if (milliseconds < 10_000) return `${(milliseconds / 1000).toFixed(1)}s`;

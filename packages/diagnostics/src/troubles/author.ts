@@ -1,16 +1,16 @@
-/** Who gave a setting its present value, from the changes of the configuration that are kept. */
+/** Finds who last changed a setting, using the stored configuration history. */
 import type { AttributeSet, Configuration, ReplicaState } from '@systole/cib';
 import { fromConfiguration } from '@systole/language/items';
 import { mapSets } from '@systole/language/walk';
 
 export interface Author {
   readonly user: string;
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly at: number;
   readonly command?: string;
 }
 
-/** `owner`: a resource or node; absent: the setting is one of the whole cluster. */
+/** `owner` is a resource or node, or undefined for a cluster property. */
 export type AuthorOf = (owner: string | undefined, setting: string) => Author | undefined;
 
 export function authorsIn({ cib: { configuration }, records }: ReplicaState): AuthorOf {
@@ -28,7 +28,7 @@ export function authorsIn({ cib: { configuration }, records }: ReplicaState): Au
   };
 }
 
-/** Ids of the pairs with that name: a change that touches one names it. */
+/** Returns the IDs of the name-value pairs for a setting. A change that touches a pair contains its ID. */
 function pairIds(configuration: Configuration, owner: string | undefined, setting: string): readonly string[] {
   const found: string[] = [];
   const look = (set: AttributeSet): AttributeSet => {

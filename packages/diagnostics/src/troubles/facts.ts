@@ -1,39 +1,42 @@
-/** What the status does not say of troubles: since when, by whom, and what could cure them. The daemon knows it. */
+/**
+ * Context for findings that only the daemon has and that is not in the status report: times, authors and possible
+ * remedies.
+ */
 import type { Finding } from '@systole/api';
 import type { AuthorOf } from './author.ts';
 
 export interface TroubleFacts {
-  /** How each absent node went. */
+  /** How each offline node left the cluster. */
   readonly departures: ReadonlyMap<string, Departure>;
-  /** Milliseconds since 1970; absent while there is quorum. */
+  /** When quorum was lost, as Unix time in milliseconds; absent while the partition has quorum. */
   readonly quorumLostAt?: number;
-  /** Nodes speak through Corosync, and it does not run on this one. */
+  /** Whether the cluster uses Corosync for messaging and it is not running on this node. */
   readonly isWithoutCorosync?: boolean;
-  /** The certificate that this node shows to the network ends soon, or its successor cannot be used. */
+  /** Set if this node's TLS certificate expires soon or its replacement cannot be loaded. */
   readonly certificateProblem?: string;
-  /** When each resource that runs nowhere ended; milliseconds since 1970. */
+  /** When each stopped resource last ran, as Unix time in milliseconds. */
   readonly endings: ReadonlyMap<string, number>;
-  /** Who gave a setting the value that it has. */
+  /** Looks up who last changed a setting. */
   readonly authorOf: AuthorOf;
-  /** Fence devices that can reach a node. */
+  /** Returns the devices that can fence a node. */
   readonly devicesFor: (node: string) => readonly string[];
-  /** Constraints that `resource move` and `resource ban` have left. */
+  /** Constraints left behind by `resource move` and `resource ban`. */
   readonly leftovers: readonly Leftover[];
   /** The errors that admission control finds in the current configuration. */
   readonly violations?: readonly Finding[];
   /** Present if the CIB is close to its size limit, or above it. */
   readonly cibSize?: Finding;
-  /** Links to peers that are there, and do not carry. */
+  /** Links that are down to peers that are still reachable on another link. */
   readonly downLinks: readonly { readonly link: number; readonly peer: string }[];
-  /** Clocks of members, by how much they are ahead of this node's. */
+  /** How far each member's clock is ahead of this node's. */
   readonly clocks: readonly { readonly peer: string; readonly aheadMs: number }[];
 }
 
 export interface Departure {
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly at: number;
   readonly text: string;
-  /** It was lost, and nothing has proved since that it is off. */
+  /** The node was lost and has not been confirmed down since. */
   readonly isLost?: true;
 }
 
@@ -44,7 +47,7 @@ export interface Leftover {
   readonly isBan: boolean;
 }
 
-/** Of a status without a daemon that tells more. */
+/** The facts to use when only a status report is available. */
 export const noFacts: TroubleFacts = {
   departures: new Map(),
   endings: new Map(),

@@ -1,31 +1,34 @@
-/** What the status says of fencing: under way, failed, or done and why. */
+/** Findings about fencing that is pending, has failed or has recently completed. */
 import type { FencingRow, NodeRow, StatusReport, Trouble } from '@systole/api';
 import { sh } from '@systole/kernel';
 import { formatSpan, formatTime } from '../text/time.ts';
 import { certainlyOff, fenceAgain, fenceNow, forgetFencing, testDevice } from '@systole/language/edits/cures';
 import type { TroubleFacts } from './facts.ts';
 
-/** The status tells for so long why a node was fenced, unless `stonith cleanup` ends that earlier; the history has it longer. */
+/**
+ * How long the status shows why a node was fenced, unless `stonith cleanup` clears it first. The history keeps it
+ * longer.
+ */
 const causeToldMs = 24 * 3_600_000;
 
-/** Who asked for a fencing; the cluster itself is called `te` in the records. */
+/** Names the requester of a fencing operation. Records use `te` for the cluster itself. */
 const requester = ({ client }: FencingRow): string =>
-  client === 'te' ? 'the cluster' : client === '' ? 'somebody' : client;
+  client === 'te' ? 'the cluster' : client === '' ? 'an unknown client' : client;
 
 function inWords(row: FencingRow): string {
   const { action, startedAt, actsFrom, originator, cause } = row;
   const why = cause === undefined ? '' : `, because ${cause}`;
-  const wait = actsFrom === undefined ? '' : `; the device waits until ${formatTime(actsFrom)}`;
-  return `it is being fenced (${action}), asked by ${requester(row)} on ${originator} at ${formatTime(startedAt)}${why}${wait}`;
+  const wait = actsFrom === undefined ? '' : `; delayed until ${formatTime(actsFrom)}`;
+  return `fencing (${action}) is in progress, requested by ${requester(row)} on ${originator} at ${formatTime(startedAt)}${why}${wait}`;
 }
 
-/** The newest of each node that has come to an end; what was called off is none. */
+/** Returns the most recent finished fencing operation for each node, ignoring cancelled ones. */
 function newestOf({ fencing }: StatusReport): readonly FencingRow[] {
   const ended = fencing.filter(({ state, outcome }) => state !== 'pending' && outcome !== 'refused');
   return ended.filter((row, index) => ended.findIndex(({ target }) => target === row.target) === index);
 }
 
-/** A node that has to be fenced, or is being fenced, or is kept out though it runs. */
+/** Findings for a node that must be fenced, is being fenced, or is running but not allowed to join. */
 export function absenceTroubles(node: NodeRow, report: StatusReport, facts: TroubleFacts): readonly Trouble[] {
   const { name, state, unclean = false, keptOutMs, release } = node;
   const about = { node: name };
@@ -39,8 +42,8 @@ export function absenceTroubles(node: NodeRow, report: StatusReport, facts: Trou
         level: 'error',
         text: `node ${name} is not responding: ${wait} (fencing-grace)`,
         cause: report.quorate
-          ? 'it may only be paused, so its resources are not recovered yet; it is fenced when the time is up, or as soon as a fence device reports that it is off'
-          : 'it may only be paused; no-quorum-policy applies when the time is up',
+          ? 'it may only be paused, so its resources are not recovered yet; it will be fenced when the grace period expires, or as soon as a fence device reports that it is off'
+          : 'it may only be paused; no-quorum-policy applies when the grace period expires',
         ...(since === undefined ? {} : { since }),
         about,
         cures: report.quorate ? [fenceNow(name), certainlyOff(name)] : [],
@@ -50,8 +53,8 @@ export function absenceTroubles(node: NodeRow, report: StatusReport, facts: Trou
   if (unclean) {
     const what =
       state === 'online'
-        ? 'it has to be fenced'
-        : (node.uncleanReason ?? 'it was lost without shutting down, and its resources may still run');
+        ? 'it must be fenced'
+        : (node.uncleanReason ?? 'it was lost without shutting down, and its resources may still be running');
     const hasFailed = newestOf(report).some((row) => row.target === name && row.state !== 'ok');
     return [
       {
@@ -64,14 +67,14 @@ export function absenceTroubles(node: NodeRow, report: StatusReport, facts: Trou
         cures:
           pending === undefined
             ? [...(report.quorate && facts.devicesFor(name).length > 0 ? [fenceAgain(name)] : []), certainlyOff(name)]
-            : hasFailed // it is tried again and again
+            : hasFailed // fencing has failed before and is being retried
               ? [certainlyOff(name)]
               : [],
       },
     ];
   }
   if (pending !== undefined && pending.action !== 'on') {
-    const text = `node ${name} is to be fenced`;
+    const text = `node ${name} is about to be fenced`;
     return [
       {
         code: 'node.fencing',
@@ -86,16 +89,16 @@ export function absenceTroubles(node: NodeRow, report: StatusReport, facts: Trou
   }
   if (state === 'offline' && release !== undefined) return [otherRelease(name, release)];
   if (state !== 'offline' || keptOutMs === undefined) return [];
-  const text = `node ${name} runs, but was lost too often lately: it is kept out for another ${formatSpan(keptOutMs)}`;
-  const advice = `mend what makes it come and go; then: ${sh`systole node readmit ${name}`}`;
+  const text = `node ${name} is running but is quarantined for another ${formatSpan(keptOutMs)}, because it repeatedly lost its connection`;
+  const advice = `fix the unstable connection, then run: ${sh`systole node readmit ${name}`}`;
   return [{ code: 'node.keptOut', level: 'warning', text, advice, about, cures: [] }];
 }
 
 function whyNotFenced({ quorate, modes = [] }: StatusReport): string {
-  if (!quorate) return 'without quorum no node may fence it';
+  if (!quorate) return 'it cannot be fenced without quorum';
   return modes.includes('maintenance')
-    ? 'in maintenance the cluster fences nobody'
-    : 'no node is fencing it at present';
+    ? 'the cluster does not fence nodes in maintenance mode'
+    : 'no fencing is in progress';
 }
 
 function otherRelease(name: string, release: 'earlier' | 'later'): Trouble {
@@ -104,15 +107,18 @@ function otherRelease(name: string, release: 'earlier' | 'later'): Trouble {
     code: 'node.otherRelease',
     level: 'warning',
     text: isEarlier
-      ? `node ${name} runs, but is not let in: its release is an earlier one, and would start a second time what runs on remote nodes`
-      : `node ${name} runs, but its release is a later one, which this node does not understand`,
-    advice: `install ${isEarlier ? `this release on ${name}` : `the release of ${name} here`}`,
+      ? `node ${name} is running but cannot join: its older release would start second copies of the resources on remote nodes`
+      : `node ${name} is running a newer release that is incompatible with this node`,
+    advice: `install ${isEarlier ? `this release on ${name}` : `the release of ${name} on this node`}`,
     about: { node: name },
     cures: [],
   };
 }
 
-/** What the newest fencing of each node says about the devices, until it is forgotten, the node is back or another one went well. */
+/**
+ * Findings about each node's most recent fencing operation. A failure is shown until it is cleared, the node rejoins or
+ * a later attempt succeeds.
+ */
 export function fencingTroubles(report: StatusReport, now: number): readonly Trouble[] {
   const isBack = (name: string): boolean =>
     report.nodes.some((node) => node.name === name && node.state === 'online' && node.unclean !== true);
@@ -132,7 +138,7 @@ export function fencingTroubles(report: StatusReport, now: number): readonly Tro
             code: 'fencing.failed',
             level: 'error',
             text: `fencing of ${target} failed (${action}): ${reason}`,
-            advice: 'look at the device, and at the way to it: systole stonith verify',
+            advice: 'check the fence device and the network path to it: systole stonith verify',
             cures: tests.length === 0 || isUnclean ? tests : [...tests, certainlyOff(target)],
           },
         ];
@@ -151,7 +157,7 @@ export function fencingTroubles(report: StatusReport, now: number): readonly Tro
           },
         ];
       }
-      // Each begins with the device that failed.
+      // Each failed attempt starts with the name of the device.
       const failed = /^([^\s:]+): /.exec(setbacks[0] ?? '')?.[1];
       return [
         {
@@ -160,12 +166,12 @@ export function fencingTroubles(report: StatusReport, now: number): readonly Tro
           level: 'warning',
           text: `${target} was fenced by ${devices.join(', ')}`,
           cause: `${cause === undefined ? '' : `${cause}; `}after failed attempts: ${setbacks.join('; ')}`,
-          advice: 'the next fencing may need the device that failed',
+          advice: 'repair the failed device; the next fencing operation may depend on it',
           cures: [...(failed === undefined ? [] : [testDevice(failed)]), forgetFencing(target)],
         },
       ];
     });
 }
 
-/** The cause was noted before the fencing, which has ended that doubt. */
+/** The cause was recorded before fencing, which has since ruled out that the resources are still running. */
 const afterwards = (cause: string): string => cause.replace(', and its resources may still run', '');

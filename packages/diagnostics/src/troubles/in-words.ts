@@ -1,16 +1,19 @@
-/** A trouble as lines of text, for terminals, monitoring and alarms. */
+/** Formats findings as text for terminals, monitoring and alerts. */
 import type { Trouble } from '@systole/api';
 import { formatSpan, formatTime } from '../text/time.ts';
 
-/** What is so, and why, in one line. */
+/** The problem and its cause, on one line. */
 export const troubleText = ({ text, cause }: Pick<Trouble, 'text' | 'cause'>): string =>
   cause === undefined ? text : `${text}${text.includes(': ') ? '; ' : ': '}${cause}`;
 
-/** What is wrong, and below it what to do. */
+/** The problem, followed by one line per remedy. */
 export const troubleInWords = (trouble: Trouble): string =>
   [`${trouble.level}: ${troubleText(trouble)}`, ...remedies(trouble)].join('\n  → ');
 
-/** `since 03:07:40 (3min 2s)`, with the day if it was another; empty where that is not known. `now` is milliseconds since 1970. */
+/**
+ * Returns `since 03:07:40 (3min 2s)`, including the date if it is not today, or an empty string if the time is unknown.
+ * `now` is Unix time in milliseconds.
+ */
 export const sinceText = ({ since }: Pick<Trouble, 'since'>, now: number): string =>
   since === undefined ? '' : `since ${briefTime(since, now)} (${formatSpan(Math.max(0, now - since))})`;
 
@@ -19,7 +22,7 @@ function briefTime(at: number, now: number): string {
   return formatTime(now).startsWith(`${day} `) ? time : formatTime(at);
 }
 
-/** What to do, a line each: first what only people can do, then commands. */
+/** The suggested steps, one per line: the manual advice first, then commands. */
 export const remedies = ({
   advice,
   cures,

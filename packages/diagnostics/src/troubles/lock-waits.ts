@@ -1,12 +1,14 @@
-/** For whom locks wait that machines share: cluster file systems and shared volume groups stand still meanwhile. */
+/**
+ * Findings about DLM lockspaces that are blocked. Cluster file systems and shared volume groups hang in the meantime.
+ */
 import type { LockspaceRow, Trouble } from '@systole/api';
 import { formatSpan } from '../text/time.ts';
 import { certainlyOff } from '@systole/language/edits/cures';
 
-/** What takes less is how long a change of members takes. */
+/** Shorter waits are a normal part of a membership change. */
 const shortMs = 1000;
 
-/** Agents of what takes such locks. */
+/** Agents of resources that use DLM locks. */
 export const lockingAgents: readonly string[] = ['controld', 'lvmlockd', 'LVM-activate', 'Filesystem'];
 
 export const lockWaits = (lockspaces: readonly LockspaceRow[] = []): readonly Trouble[] =>
@@ -15,7 +17,7 @@ export const lockWaits = (lockspaces: readonly LockspaceRow[] = []): readonly Tr
     const { what, nodes, forMs } = waitsFor;
     const [first = ''] = nodes;
     const who = nodes.join(', ');
-    const since = `locks of ${name} have waited for ${formatSpan(forMs)}`;
+    const since = `lockspace ${name} has been blocked for ${formatSpan(forMs)}`;
     const rest = { about: first === '' ? {} : { node: first }, cures: [] };
     switch (what) {
       case 'proof':
@@ -24,8 +26,8 @@ export const lockWaits = (lockspaces: readonly LockspaceRow[] = []): readonly Tr
             ...rest,
             code: 'locks.proof',
             level: 'error',
-            text: `${since}: for the proof that ${who} ${nodes.length === 1 ? 'is' : 'are'} off, or back`,
-            advice: 'whether it is being fenced: systole stonith history',
+            text: `${since}: waiting until ${who} ${nodes.length === 1 ? 'is' : 'are'} fenced or back online`,
+            advice: 'check whether fencing is in progress: systole stonith history',
             cures: [certainlyOff(first)],
           },
         ];
@@ -35,8 +37,8 @@ export const lockWaits = (lockspaces: readonly LockspaceRow[] = []): readonly Tr
             ...rest,
             code: 'locks.quorum',
             level: 'error',
-            text: `${since}: for quorum`,
-            advice: 'systole quorum status says who is missing',
+            text: `${since}: waiting for quorum`,
+            advice: 'see which nodes are missing: systole quorum status',
           },
         ];
       case 'report':
@@ -45,8 +47,8 @@ export const lockWaits = (lockspaces: readonly LockspaceRow[] = []): readonly Tr
             ...rest,
             code: 'locks.report',
             level: 'warning',
-            text: `${since}: for ${who} to say what is mounted there`,
-            advice: 'a release that does not share locks never will: upgrade it',
+            text: `${since}: waiting for ${who} to report its lockspaces`,
+            advice: 'if that node runs a release without lock manager support, upgrade it',
           },
         ];
       case 'stop':
@@ -55,8 +57,8 @@ export const lockWaits = (lockspaces: readonly LockspaceRow[] = []): readonly Tr
             ...rest,
             code: 'locks.stop',
             level: 'warning',
-            text: `${since}: for the kernel of ${who} to stop`,
-            advice: 'look there: dmesg, systole history events',
+            text: `${since}: waiting for the kernel on ${who} to stop the lockspace`,
+            advice: 'check that node: dmesg, systole history events',
           },
         ];
     }

@@ -15,7 +15,7 @@ const diskAdvice: Readonly<Record<DiskState, (node: string) => string>> = {
 const diskOf = ({ disk, diskProblem }: NodeRow): NodeRow['disk'] =>
   disk ?? (diskProblem === undefined ? undefined : { state: 'full', description: diskProblem });
 
-/** What to do about all the disks that cannot store changes. */
+/** Returns the advice for all disks that cannot store changes. */
 export function storageAdvice({ nodes }: StatusReport): string {
   const steps = nodes.flatMap((node) => {
     const disk = diskOf(node);
@@ -42,7 +42,7 @@ function diskTrouble(node: NodeRow, { changesRefused }: StatusReport): readonly 
     ];
   }
   const text = `node ${name} cannot store configuration changes: ${disk.description}`;
-  // Then the error about refused changes names the disk and gives this advice.
+  // If changes are being refused, that error already names the disk and gives this advice.
   if (disk.state === 'full')
     return changesRefused === undefined ? [{ ...common, code: 'disk.full', text, advice }] : [];
   const consequence = `${name} keeps its vote and its resources, but its daemon cannot be restarted until the disk works`;

@@ -1,7 +1,7 @@
-/** Names of resources: which rows of the status they mean, and many of which the same is to be said. */
+/** Helpers for resource names: matching them to status rows, and shortening long lists. */
 import type { ResourceRow } from '@systole/api';
 
-/** So many names are told in one line. */
+/** Maximum number of names listed in one line. */
 const NAMES_TOLD = 8;
 
 export const listed = (names: readonly string[]): string =>
@@ -9,17 +9,20 @@ export const listed = (names: readonly string[]): string =>
     ? names.join(', ')
     : `${names.slice(0, NAMES_TOLD).join(', ')} and ${names.length - NAMES_TOLD} more`;
 
-/** So many have a line and a cure of their own; more are told together. */
+/** Up to this many names each get their own finding and remedy; more share one finding. */
 const ALONE = 3;
 
-/** Names in groups that are told of together. */
+/** Groups names into those that share a finding. */
 export const told = (names: readonly string[]): readonly (readonly string[])[] =>
   names.length <= ALONE ? names.map((name) => [name]) : [names];
 
-/** An instance's name without its number. */
+/** Strips the instance number from an ID. */
 export const baseOf = (id: string): string => id.replace(/:\d+$/, '');
 
-/** The rows that are meant by a name: of that resource, of what is in that group, clone or bundle, or of replicas that have it. */
+/**
+ * Returns the rows that a name refers to: the resource itself, the members of a group, clone or bundle, or the replicas
+ * that contain it.
+ */
 export const rowsNamed = (rows: readonly ResourceRow[], name: string): readonly ResourceRow[] =>
   rows.filter(({ id, within, group, inside, parts = [] }) =>
     [id, baseOf(id), within, group, inside, ...parts].includes(name),

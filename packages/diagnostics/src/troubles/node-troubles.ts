@@ -1,4 +1,4 @@
-/** What is wrong with nodes, or was ordered and must not be forgotten. */
+/** Findings about nodes: failures, and temporary states such as standby that should not be forgotten. */
 import type { NodeRow, StatusReport, Trouble } from '@systole/api';
 import { sh } from '@systole/kernel';
 import { cleanUp, endNodeMaintenance, endStandby, switchOn } from '@systole/language/edits/cures';
@@ -10,16 +10,16 @@ import { orderedBy } from './ordered-by.ts';
 export function nodeTroubles(node: NodeRow, report: StatusReport, facts: TroubleFacts): readonly Trouble[] {
   const { name, state, health } = node;
   const about = { node: name };
-  // What this node thinks of it is outdated: the loss of quorum tells so.
+  // This node's view of that node is stale. The quorum finding explains the situation.
   if (node.keepsOut === true) return [];
   const absence = absenceTroubles(node, report, facts);
   if (absence.length > 0) return absence;
-  // A replica of a bundle has a row among the resources.
+  // A bundle replica is reported as a resource instead.
   if (node.kind === 'guest' && !report.resources.some(({ id }) => id === name)) {
     const unreached = guestTroubles(node, report);
     if (unreached.length > 0) return unreached;
   }
-  // What a remote node wants is told with its connection, and what a guest wants with its machine.
+  // An offline remote node is reported through its connection resource, and a guest node through its virtual machine.
   if (state === 'offline' && node.kind !== 'member') return [];
   if (state === 'offline') return [offline(node, facts)];
   if (state === 'pending')
@@ -29,7 +29,7 @@ export function nodeTroubles(node: NodeRow, report: StatusReport, facts: Trouble
       {
         code: 'node.maintenance',
         level: 'note',
-        text: `node ${name} is in maintenance: what runs there is left alone`,
+        text: `node ${name} is in maintenance mode: its resources are not managed`,
         ...orderedBy(facts.authorOf(name, 'maintenance')),
         about,
         cures: [endNodeMaintenance(name)],
@@ -38,12 +38,12 @@ export function nodeTroubles(node: NodeRow, report: StatusReport, facts: Trouble
   if (node.standbyByFailure === true) return [standbyByFailure(node, report)];
   if (node.standby === true) return [standby(node, report, facts)];
   if (health === undefined) return [];
-  const text = `node ${name} says that its health is ${health}`;
-  const advice = `what it says: ${sh`systole node show ${name}`}`;
+  const text = `node ${name} reports its health as ${health}`;
+  const advice = `see its health attributes: ${sh`systole node show ${name}`}`;
   return [{ code: 'node.health', level: 'warning', text, advice, about, cures: [] }];
 }
 
-/** Nobody has configured the connection to it, and no row of a resource has its failures. */
+/** Reports failed connections to a guest node. The connection is implicit, so no resource row shows its failures. */
 function guestTroubles({ name, machine = name, state }: NodeRow, { failures }: StatusReport): readonly Trouble[] {
   const own = failures.filter(({ resource }) => resource === name).toSorted((a, b) => b.last - a.last);
   const [latest] = own;
@@ -54,10 +54,10 @@ function guestTroubles({ name, machine = name, state }: NodeRow, { failures }: S
     {
       code: 'node.guestUnreached',
       level: state === 'online' ? 'warning' : 'error',
-      text: `the guest node ${name} was not reached on ${listed([...new Set(hosts)])}, and its machine ${machine} was stopped there`,
+      text: `the guest node ${name} was unreachable on ${listed([...new Set(hosts)])}, so its virtual machine ${machine} was stopped there`,
       ...(reason === undefined ? {} : { cause: reason }),
       ...(last === 0 ? {} : { since: last * 1000 }),
-      advice: `see to it that systole-remote runs in ${machine} when that has booted (docs/how-to/remote-nodes.md)`,
+      advice: `make sure that systole-remote starts when ${machine} boots (docs/how-to/remote-nodes.md)`,
       about: { node: name, resource: machine },
       cures: [cleanUp(name)],
     },
@@ -66,36 +66,42 @@ function guestTroubles({ name, machine = name, state }: NodeRow, { failures }: S
 
 function offline({ name }: NodeRow, { departures, devicesFor }: TroubleFacts): Trouble {
   const gone = departures.get(name);
-  // With fencing it were unclean. Without, its services have been started elsewhere, whether they still run there or not.
+  // With fencing enabled, the node would be unclean. Without it, its resources were started elsewhere even if they
+  // still run there.
   const isUnproven = gone?.isLost === true;
-  const doubt = isUnproven ? '; fencing is off, so what ran there may run there still, and elsewhere as well' : '';
+  const doubt = isUnproven
+    ? '; fencing is disabled, so its resources may be running both there and on other nodes (split brain)'
+    : '';
   return {
     code: 'node.offline',
     level: 'warning',
     text: `node ${name} is offline`,
     ...(gone === undefined ? {} : { cause: `${gone.text}${doubt}`, since: gone.at }),
     advice: isUnproven
-      ? 'make sure that the machine is off, or start its daemon, which ends second copies: systole cluster start'
-      : 'start it, or its daemon: systole cluster start',
+      ? 'make sure that the machine is powered off, or start its daemon to stop any duplicate resources: systole cluster start'
+      : 'power it on, or start its daemon: systole cluster start',
     about: { node: name },
     cures: devicesFor(name).length === 0 ? [] : [switchOn(name)],
   };
 }
 
-/** It ends with the failure; `node online` changes nothing. */
+/** This kind of standby ends when the failure is cleaned up; `node online` has no effect on it. */
 function standbyByFailure({ name }: NodeRow, { failures }: StatusReport): Trouble {
   const failed = [...new Set(failures.filter(({ node }) => node === name).map(({ resource }) => resource))];
   return {
     code: 'node.standby',
     level: 'warning',
     text: `node ${name} is in standby`,
-    cause: 'an operation with on-fail=standby has failed there',
+    cause: 'an operation with on-fail=standby failed there',
     about: { node: name },
     cures: failed.slice(0, 2).map((resource) => cleanUp(resource, name)),
   };
 }
 
-/** What still runs there is on its way as long as the cluster is at work; after that it stays. */
+/**
+ * Resources still on the node are expected while a transition is in progress. Once the cluster is idle, they are a
+ * problem.
+ */
 function standby({ name }: NodeRow, { resources, transition }: StatusReport, facts: TroubleFacts): Trouble {
   const left = [...new Set(resources.filter((row) => row.nodes.includes(name)).map(({ id }) => id))];
   const [first] = left;
@@ -106,25 +112,28 @@ function standby({ name }: NodeRow, { resources, transition }: StatusReport, fac
     cures: [endStandby(name)],
   };
   const text = `node ${name} is in standby`;
-  if (first === undefined) return { ...rest, level: 'note', text: `${text}: nothing runs there` };
-  if (transition.state !== 'idle') return { ...rest, level: 'note', text: `${text}: ${listed(left)} to be moved away` };
+  if (first === undefined) return { ...rest, level: 'note', text: `${text}: it runs no resources` };
+  if (transition.state !== 'idle') return { ...rest, level: 'note', text: `${text}: moving ${listed(left)} away` };
   return {
     ...rest,
     level: 'warning',
-    text: `${text}, but ${listed(left)} ${left.length === 1 ? 'runs' : 'run'} there`,
-    advice: `why: ${sh`systole explain ${first}`}`,
+    text: `${text}, but ${listed(left)} ${left.length === 1 ? 'is' : 'are'} still running there`,
+    advice: `for details: ${sh`systole explain ${first}`}`,
   };
 }
 
-/** Another machine calls itself by the name of a node. */
+/** Reports a second machine that uses an existing node's name. */
 export function nameTroubles({ name, claimedFrom }: NodeRow): readonly Trouble[] {
   if (claimedFrom === undefined) return [];
-  const text = `another machine, ${claimedFrom}, calls itself ${name}, and has to wait`;
-  const advice = `give it a name of its own, or switch it off; to let it take the place of ${name}: ${sh`systole node readmit ${name}`}`;
+  const text = `another machine, ${claimedFrom}, is using the node name ${name} and cannot join`;
+  const advice = `give it a unique name or shut it down; to let it replace ${name}: ${sh`systole node readmit ${name}`}`;
   return [{ code: 'node.claimed', level: 'warning', text, advice, about: { node: name }, cures: [] }];
 }
 
-/** Where nothing else can fence a node, its services stay down when it is lost. */
+/**
+ * Reports nodes whose only fencing method is an unusable watchdog. Their resources cannot be recovered if they are
+ * lost.
+ */
 export function watchdogTroubles({ nodes }: StatusReport, { devicesFor }: TroubleFacts): readonly Trouble[] {
   const bare = nodes.filter(
     ({ name, watchdogProblem }) => watchdogProblem !== undefined && devicesFor(name).length === 0,
@@ -134,9 +143,9 @@ export function watchdogTroubles({ nodes }: StatusReport, { devicesFor }: Troubl
     return {
       code: 'node.watchdog',
       level: 'warning',
-      text: `nothing can fence ${listed(names)}: the watchdog there does not count: ${problem}`,
+      text: `${listed(names)} cannot be fenced, because the watchdog is not usable: ${problem}`,
       advice:
-        'one that is quicker than fencing-watchdog-timeout is needed: watchdog and watchdog_timeout in the node’s file',
+        'configure a watchdog with a timeout shorter than fencing-watchdog-timeout: set watchdog and watchdog_timeout in /etc/systole/systole.yaml',
       about: names.length === 1 ? { node: names[0] ?? '' } : {},
       cures: [],
     };

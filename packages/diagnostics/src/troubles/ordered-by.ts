@@ -1,4 +1,4 @@
-/** Who ordered what a trouble tells of. */
+/** Adds the author and time of the configuration change behind a finding. */
 import type { Trouble } from '@systole/api';
 import type { Author } from './author.ts';
 
@@ -6,6 +6,6 @@ export const orderedBy = (author: Author | undefined): Pick<Trouble, 'cause' | '
   author === undefined
     ? {}
     : {
-        cause: `by ${author.user}${author.command === undefined ? '' : ` (${author.command})`}`,
+        cause: `set by ${author.user}${author.command === undefined ? '' : ` (${author.command})`}`,
         since: author.at,
       };

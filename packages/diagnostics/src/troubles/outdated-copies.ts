@@ -1,4 +1,7 @@
-/** Copies of a DRBD device whose data are behind: until they have caught up, a failover finds nobody to promote. */
+/**
+ * Reports DRBD replicas with outdated data. Until they have resynchronized, there is no replica to promote in a
+ * failover.
+ */
 import { sh } from '@systole/kernel';
 import type { StatusReport, Trouble } from '@systole/api';
 
@@ -6,8 +9,8 @@ export const outdatedTroubles = ({ outdatedCopies = [] }: StatusReport): readonl
   outdatedCopies.map(({ resource, current, constraint }) => ({
     code: 'copies.outdated',
     level: 'warning',
-    text: `DRBD lets ${resource} be promoted only on ${current.join(' and ')}: the data of the others are behind`,
-    advice: `it ends with their resync: drbdadm status; if it stays after that: ${sh`systole configure delete ${constraint}`}`,
+    text: `DRBD allows ${resource} to be promoted only on ${current.join(' and ')}: the other replicas are outdated`,
+    advice: `wait for the resync (drbdadm status); if this warning remains afterwards: ${sh`systole configure delete ${constraint}`}`,
     about: { resource },
     cures: [],
   }));

@@ -1,4 +1,4 @@
-/** What is wrong with resources, or was ordered and must not be forgotten. */
+/** Findings about resources: failures, and temporary states such as unmanaged that should not be forgotten. */
 import type { FailureRow, ResourceRow, StatusReport, Trouble } from '@systole/api';
 import { sh } from '@systole/kernel';
 import { cleanUp, commandOf, endResourceMaintenance, manage, takeBack } from '@systole/language/edits/cures';
@@ -7,7 +7,7 @@ import { baseOf, listed, told } from './names.ts';
 import { orderedBy } from './ordered-by.ts';
 import { isFailureIgnored, isKnownToRun } from './running.ts';
 
-/** The largest fail count: it will not be tried again there. */
+/** The fail count INFINITY, which bans the resource from the node. */
 export const failCountInfinity = 1_000_000;
 
 export function resourceTroubles(report: StatusReport, facts: TroubleFacts): readonly Trouble[] {
@@ -23,7 +23,7 @@ export function resourceTroubles(report: StatusReport, facts: TroubleFacts): rea
         ...(failures.get(inside) ?? []).filter(({ node }) => node === id),
       ];
       if (withheld !== undefined && withheld.length > 0) return withheld.map((row) => withheldTrouble(row, own));
-      // Instances that cannot be told apart share their failures, which name their nodes.
+      // Anonymous clone instances share their failures, so remove duplicates. The text names the node.
       const found = troublesOfOne(resource, own, instances.get(baseOf(id)) ?? []).filter(({ text }) => !seen.has(text));
       for (const { text } of found) seen.add(text);
       return found;
@@ -47,13 +47,13 @@ function withheldTrouble(
     text: `${name} is blocked on ${node} and may still be running there; ${node} was not fenced`,
     cause: `${failed}fencing would not help: ${reason}`,
     ...sinceOf(failure),
-    advice: `fix its configuration or stop it by hand on ${node}, then clean up; to fence the node anyway: ${commandOf({ act: 'fence', node, action: 'reboot' })}`,
+    advice: `fix its configuration or stop it manually on ${node}, then clean it up; to fence the node anyway: ${commandOf({ act: 'fence', node, action: 'reboot' })}`,
     about: { resource: name, node },
     cures: [cleanUp(name, node)],
   };
 }
 
-/** `instances`: all rows of the same resource, this one too. */
+/** @param instances All rows of the same resource, including this one. */
 function troublesOfOne(
   resource: ResourceRow,
   failures: readonly FailureRow[],
@@ -62,15 +62,15 @@ function troublesOfOne(
   const { id, flags, nodes, role } = resource;
   const name = baseOf(id);
   const at = nodes.length === 0 ? '' : ` on ${nodes.join(', ')}`;
-  // A fence device runs nowhere: two nodes may look after it.
+  // A fence device is only monitored, not run, so being active on two nodes is harmless.
   const isDevice = resource.agent?.startsWith('stonith:') === true;
   const isSeveral = nodes.length > 1 && !flags.includes('migrating') && role !== 'Stopped';
   if (isSeveral && !isDevice && !isCopy(resource, instances)) {
-    const text = `${id} is active on several nodes: ${nodes.join(', ')}`;
+    const text = `${id} is active on multiple nodes: ${nodes.join(', ')}`;
     const advice = sh`systole explain ${id}`;
     return [{ code: 'resource.several', level: 'error', text, advice, about: { resource: name }, cures: [] }];
   }
-  // Instances of a clone may have failed on several nodes, each for its own reason.
+  // Clone instances may have failed on several nodes for different reasons, so prefer this instance's node.
   const here = resource.parts === undefined ? failures.filter((failure) => nodes.includes(failure.node)) : [];
   const meant = here.length > 0 ? here : failures;
   const latest = meant.toSorted((a, b) => b.last - a.last).find(({ reason }) => reason !== undefined) ?? meant[0];
@@ -87,11 +87,18 @@ function troublesOfOne(
     ],
   };
   if (flags.includes('blocked')) {
-    const text = `${id} is blocked${at}, since the cluster cannot go on with it without risk`;
-    return [{ ...rest, code: 'resource.blocked', text, advice: `mend it first; why: ${sh`systole explain ${id}`}` }];
+    const text = `${id} is blocked${at}, because the cluster cannot recover it safely`;
+    return [
+      {
+        ...rest,
+        code: 'resource.blocked',
+        text,
+        advice: `fix the cause first; for details: ${sh`systole explain ${id}`}`,
+      },
+    ];
   }
   if (isFailureIgnored(resource)) {
-    const text = `${id} has failed${at}, and is not recovered because of on-fail=ignore`;
+    const text = `${id} has failed${at} and is not being recovered because of on-fail=ignore`;
     return [{ ...rest, code: 'resource.failed', text, advice: whereToLook(resource, node) }];
   }
   if (resource.failed)
@@ -102,42 +109,42 @@ function troublesOfOne(
 const sinceOf = (failure: FailureRow | undefined): Pick<Trouble, 'since'> =>
   failure === undefined || failure.last === 0 ? {} : { since: failure.last * 1000 };
 
-/** Who knows the cause: the log of the unit, or what the agent has said. */
+/** Suggests where to find the cause: the unit's journal, or the agent's output in the history. */
 function whereToLook({ id, agent = '' }: ResourceRow, node: string | undefined): string {
   const there = node === undefined ? '' : ` on ${node}`;
   const unit = /^(?:systemd|service|lsb):(.+)$/.exec(agent)?.[1];
   return unit === undefined
-    ? `first mend the cause${there}; what happened: ${sh`systole history resource ${baseOf(id)}`}`
-    : `first mend the cause${there}: ${sh`journalctl -u ${unit}`}`;
+    ? `fix the cause${there} first; for details: ${sh`systole history resource ${baseOf(id)}`}`
+    : `fix the cause${there} first; check the log: ${sh`journalctl -u ${unit}`}`;
 }
 
-/** For a replica of a bundle that could not be connected. */
+/** Advice for a bundle replica that the cluster could not connect to. */
 const executorAdvice =
-  'its container must run /usr/sbin/pacemaker-remoted, also where it has a run-command (docs/how-to/bundles.md)';
+  'its container must run /usr/sbin/pacemaker-remoted, even if it has a run-command (docs/how-to/bundles.md)';
 
-/** Rows of copies that cannot be told apart have several nodes by right. */
+/** Whether the row represents anonymous clone instances, which legitimately lists several nodes. */
 const isCopy = (resource: ResourceRow, instances: readonly ResourceRow[]): boolean =>
   resource.within !== undefined && instances.filter(({ id }) => id === resource.id).length <= resource.nodes.length;
 
 function failureTrouble(resource: ResourceRow, failure: FailureRow, instances: readonly ResourceRow[]): Trouble {
-  // Of a replica, the part that has failed.
+  // For a bundle replica, name the component that failed.
   const id = resource.parts === undefined ? resource.id : failure.resource;
   const { node, operation, count, reason } = failure;
   const isOver = count >= failCountInfinity;
-  const times = isOver ? 'and will not be tried there again' : count === 1 ? 'once' : `${count} times`;
-  // By `crm_resource --fail`: no operation has failed.
+  const times = isOver ? 'and will not be retried there' : count === 1 ? 'once' : `${count} times`;
+  // `asyncmon` comes from `crm_resource --fail`; no operation actually failed.
   const what = operation === 'asyncmon' ? `${id} was marked as failed` : `${operation} of ${id} failed`;
   const others = instances.filter(isKnownToRun).flatMap(({ nodes }) => nodes);
   const now =
     others.length === 0 || others.includes(node) || id === resource.inside
       ? ''
-      : `it runs on ${[...new Set(others)].join(', ')} now`;
+      : `it is now running on ${[...new Set(others)].join(', ')}`;
   const isBack = others.includes(node);
   const mayRun = operation === 'stop' && !isBack && instances.some(({ flags }) => flags.includes('failure-ignored'));
   const cause = [
     reason,
-    mayRun ? 'on-fail=ignore counts it as stopped, but it may still be running there' : '',
-    isBack ? 'it runs there again' : now,
+    mayRun ? 'on-fail=ignore treats it as stopped, but it may still be running there' : '',
+    isBack ? 'it is running there again' : now,
   ]
     .filter((part) => part !== undefined && part !== '')
     .join('; ');
@@ -156,7 +163,7 @@ function failureTrouble(resource: ResourceRow, failure: FailureRow, instances: r
   };
 }
 
-/** What ought to run and does not, while the cluster has nothing left to do. */
+/** Reports resources that should be running but are not, although the cluster is idle. */
 function nowhereTroubles(report: StatusReport, { endings, leftovers }: TroubleFacts): readonly Trouble[] {
   if (report.transition.state !== 'idle' || !report.quorate || report.modes?.includes('stop-all') === true) return [];
   const running = new Set(
@@ -173,7 +180,7 @@ function nowhereTroubles(report: StatusReport, { endings, leftovers }: TroubleFa
     const ban = leftovers.find(({ resource, isBan }) => isBan && resource === name);
     const since = isAlone ? endings.get(name) : undefined;
     const { inside, nodes = [], ticket } = rows.get(name) ?? {};
-    // A replica whose container runs, and nothing in it.
+    // A bundle replica whose container is running without its primitive.
     const isEmpty = isAlone && inside !== undefined && nodes.length > 0;
     const isUnmanaged = rows.get(name)?.flags.includes('unmanaged') === true;
     const handOver =
@@ -183,15 +190,15 @@ function nowhereTroubles(report: StatusReport, { endings, leftovers }: TroubleFa
     return {
       code: 'resource.nowhere',
       level: 'warning',
-      text: isEmpty ? `${inside} does not run in ${name}` : `${listed(names)} ${isAlone ? 'runs' : 'run'} nowhere`,
-      ...(isAlone && ban !== undefined ? { cause: `${ban.id} keeps it from ${ban.node ?? 'a node'}` } : {}),
+      text: isEmpty ? `${inside} is not running in ${name}` : `${listed(names)} ${isAlone ? 'is' : 'are'} not running`,
+      ...(isAlone && ban !== undefined ? { cause: `${ban.id} bans it from ${ban.node ?? 'a node'}` } : {}),
       ...(names.every((each) => rows.get(each)?.flags.includes('locked'))
         ? {
             cause: `waiting for a node that was shut down (shutdown-lock); to release: ${sh`systole resource refresh ${name}`}`,
           }
         : {}),
       ...(since === undefined ? {} : { since }),
-      advice: `why: ${sh`systole explain ${configured(report, name)}`}${handOver}`,
+      advice: `for details: ${sh`systole explain ${configured(report, name)}`}${handOver}`,
       about: isAlone ? { resource: name } : {},
       cures: [
         ...(isAlone && ban !== undefined ? [takeBack('ban', name)] : []),
@@ -204,15 +211,18 @@ function nowhereTroubles(report: StatusReport, { endings, leftovers }: TroubleFa
 
 const awaitsTicket = ({ flags }: ResourceRow): boolean => flags.includes('awaits-ticket');
 
-/** At all sites but one this is the normal state. */
+/** Waiting for a ticket is only a note, because it is the normal state at all sites but one. */
 const ticketNotes = (waiting: readonly ResourceRow[]): readonly Trouble[] =>
   [...Map.groupBy(waiting, ({ ticket }) => ticket)].map(([ticket, rows]) => {
     const names = [...new Set(rows.map(({ id }) => baseOf(id)))];
-    const text = `${listed(names)} ${names.length === 1 ? 'waits' : 'wait'} for ticket ${ticket}, which is not active at this site`;
+    const text = `${listed(names)} ${names.length === 1 ? 'is' : 'are'} waiting for ticket ${ticket}, which is not active at this site`;
     return { code: 'ticket.awaited', level: 'note', text, about: {}, cures: [] };
   });
 
-/** Promotable clones that run, and have no promoted instance. Of several sites all but one are meant to be so. */
+/**
+ * Reports running promotable clones that have no promoted instance. In a multi-site cluster, that is normal at all
+ * sites but one.
+ */
 function unpromotedTroubles({ transition, quorate, resources, site }: StatusReport): readonly Trouble[] {
   if (transition.state !== 'idle' || !quorate) return [];
   return [...Map.groupBy(resources, ({ within }) => within)].flatMap(([clone, rows]): readonly Trouble[] => {
@@ -222,8 +232,8 @@ function unpromotedTroubles({ transition, quorate, resources, site }: StatusRepo
       {
         code: 'resource.unpromoted',
         level: site === undefined ? 'warning' : 'note',
-        text: `${clone} runs, but is promoted nowhere`,
-        advice: `why: ${sh`systole explain ${clone}`}`,
+        text: `${clone} is running but has no promoted instance`,
+        advice: `for details: ${sh`systole explain ${clone}`}`,
         about: { resource: clone },
         cures: [],
       },
@@ -231,7 +241,7 @@ function unpromotedTroubles({ transition, quorate, resources, site }: StatusRepo
   });
 }
 
-/** What commands call it: of a replica, its bundle. */
+/** Returns the name to use in commands: the bundle's for a replica, otherwise the resource's own. */
 const configured = ({ resources }: StatusReport, name = ''): string =>
   resources.find(({ id, parts }) => id === name && parts !== undefined)?.within ?? name;
 
@@ -258,7 +268,7 @@ function unmanagedNotes(report: StatusReport, facts: TroubleFacts): readonly Tro
   const are = (names: readonly string[]): string => `${listed(names)} ${names.length === 1 ? 'is' : 'are'}`;
   return [
     ...told(namesWith('unmanaged')).map((names) => {
-      const text = `${are(names)} unmanaged: monitored, but neither started, stopped nor recovered`;
+      const text = `${are(names)} unmanaged: monitored, but not started, stopped or recovered`;
       return note(
         names,
         { code: 'resource.unmanaged', text, cures: [manage(configured(report, names[0]))] },
@@ -266,7 +276,7 @@ function unmanagedNotes(report: StatusReport, facts: TroubleFacts): readonly Tro
       );
     }),
     ...told(namesWith('maintenance')).map((names) => {
-      const text = `${are(names)} in maintenance: left alone entirely`;
+      const text = `${are(names)} in maintenance mode: not managed or monitored`;
       const cures = [endResourceMaintenance(configured(report, names[0]))];
       return note(names, { code: 'resource.maintenance', text, cures }, 'maintenance');
     }),

@@ -1,7 +1,10 @@
-/** What may be said to run. A role in the status is what the policy engine plans with, which is not always what is known. */
+/**
+ * Whether a resource can be reported as running. Its role in the status is what the scheduler assumes, which is not
+ * always confirmed.
+ */
 import type { ResourceRow } from '@systole/api';
 
-/** Its last operation failed, and `on-fail=ignore` makes the cluster treat it as started. */
+/** Whether the last operation failed, and `on-fail=ignore` makes the cluster treat the resource as started. */
 export const isFailureIgnored = ({ failed, flags }: ResourceRow): boolean =>
   failed && flags.includes('failure-ignored') && !flags.includes('failed');
 

@@ -1,4 +1,4 @@
-/** The whole status in one line, for monitoring: `OK: …`, `WARNING: …` or `CRITICAL: …`. */
+/** The status as one line for monitoring plugins: `OK: …`, `WARNING: …` or `CRITICAL: …`. */
 import type { StatusReport } from '@systole/api';
 import { printableValues } from '@systole/kernel';
 import { troubleText } from './in-words.ts';

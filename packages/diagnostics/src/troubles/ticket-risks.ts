@@ -1,4 +1,7 @@
-/** Leased tickets whose loss policy cannot act: what that means for this site, in the status and after a command. */
+/**
+ * Finds leased tickets whose loss policy cannot be enforced. The results appear in the status and as warnings after a
+ * command.
+ */
 import {
   type Cib,
   isBoothTicket,
@@ -14,11 +17,11 @@ export interface TicketRisk {
   readonly ticket: string;
   readonly level: 'error' | 'warning';
   readonly text: string;
-  /** The voters are about to pin it, if they can be reached. */
+  /** Whether the voters will pin the ticket shortly, provided that they are reachable. */
   readonly awaitsPin: boolean;
 }
 
-/** `now`: seconds since 1970. */
+/** @param now Unix time in seconds. */
 export function ticketRisks({ status }: Cib, clusterState: ClusterState, now: number): readonly TicketRisk[] {
   const leased = status.tickets.filter(
     (ticket) => isBoothTicket(ticket) || ticket.other?.[siteTicketNames.term] !== undefined,
@@ -43,16 +46,16 @@ function riskOf(
     return { level: 'warning', text };
   }
   if (!isTicketHeld(ticket, now)) {
-    const text = `resources that need ticket ${id} run here without it and cannot be stopped, because ${obstacle}: they may be running at two sites`;
+    const text = `resources that depend on ticket ${id} are running here without it and cannot be stopped, because ${obstacle}: they may be running at two sites`;
     return isActive ? { level: 'error', text } : undefined;
   }
   if (ticketExpiry(ticket) === undefined) return undefined;
-  const risk = `if its lease ends, another site can start its resources while they still run here, because ${obstacle}`;
+  const risk = `if its lease expires, another site can start its resources while they are still running here, because ${obstacle}`;
   return isBoothTicket(ticket)
-    ? { level: 'warning', text: `ticket ${id} of booth must be renewed without interruption: ${risk}` }
+    ? { level: 'warning', text: `booth ticket ${id} must be renewed without interruption: ${risk}` }
     : {
         level: 'error',
-        text: `ticket ${id} is not pinned, since too few voters have confirmed that: ${risk}`,
+        text: `ticket ${id} is not pinned, because too few voters have confirmed the pin: ${risk}`,
         awaitsPin: true,
       };
 }

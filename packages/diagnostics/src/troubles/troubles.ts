@@ -1,4 +1,4 @@
-/** What is wrong with the cluster by its status, why, and what cures it. */
+/** Derives findings from a status report: what is wrong with the cluster, why, and how to fix it. */
 import type { StatusReport, Trouble } from '@systole/api';
 import { sh } from '@systole/kernel';
 import { machineTroubles, storageAdvice } from './machine-troubles.ts';
@@ -15,11 +15,11 @@ import { orderedBy } from './ordered-by.ts';
 import { resourceTroubles } from './resource-troubles.ts';
 import { waitingNotes } from './waiting-actions.ts';
 
-/** As the daemon tells them; one of an earlier release leaves that to who asks. */
+/** Returns the findings that the daemon reported, or derives them if it is an older release that reports none. */
 export const troublesIn = (report: StatusReport, now = Date.now()): readonly Trouble[] =>
   report.troubles ?? troubles(report, now);
 
-/** All that is wrong, the worst first. `now` is milliseconds since 1970. */
+/** Returns all findings, most severe first. `now` is Unix time in milliseconds. */
 export function troubles(report: StatusReport, now = Date.now(), facts: TroubleFacts = noFacts): readonly Trouble[] {
   const found: readonly Trouble[] = [
     ...corosyncTroubles(report, facts),
@@ -56,8 +56,8 @@ function quorumLoss(report: StatusReport, { quorumLostAt }: TroubleFacts): reado
   const rest = { about: {}, cures: [] };
   if (quorate) {
     if (dc !== undefined) return [];
-    const advice = 'wait some seconds; if it stays so: systole history';
-    return [{ ...rest, code: 'dc.none', level: 'warning', text: 'no node leads yet', advice }];
+    const advice = 'wait a few seconds; if this persists, check systole history';
+    return [{ ...rest, code: 'dc.none', level: 'warning', text: 'no DC has been elected yet', advice }];
   }
   const { loss, reason } = quorum;
   return [
@@ -79,7 +79,7 @@ function whoIsMissing(nodes: StatusReport['nodes']): Pick<Trouble, 'cause' | 'ad
   const missing = nodes.filter(({ kind, state }) => kind === 'member' && state === 'offline').map(({ name }) => name);
   return {
     ...(missing.length === 0 ? {} : { cause: `${listed(missing)} ${missing.length === 1 ? 'is' : 'are'} missing` }),
-    advice: 'look at the other nodes and the network between; systole quorum status says who is missing',
+    advice: 'check the other nodes and the network; to see the votes: systole quorum status',
   };
 }
 
@@ -87,8 +87,8 @@ function keptOut({ node, nodes }: StatusReport): Pick<Trouble, 'cause' | 'advice
   const others = nodes.filter(({ keepsOut }) => keepsOut === true).map(({ name }) => name);
   if (others.length === 0) return undefined;
   return {
-    cause: `the cluster goes on with quorum on ${listed(others)}, and does not let ${node} in at present`,
-    advice: `systole status on ${others[0]} says why; if ${node} was lost too often, there: ${sh`systole node readmit ${node}`}`,
+    cause: `the cluster has quorum on ${listed(others)} and is not admitting ${node} at the moment`,
+    advice: `run systole status on ${others[0]} for the reason; if ${node} is quarantined, run there: ${sh`systole node readmit ${node}`}`,
   };
 }
 
@@ -98,8 +98,8 @@ const corosyncTroubles = ({ node }: StatusReport, { isWithoutCorosync = false }:
         {
           code: 'corosync.stopped',
           level: 'error',
-          text: `Corosync does not run on ${node}, and the nodes speak through it: ${node} hears no other`,
-          advice: 'start it there: systemctl start corosync',
+          text: `Corosync is not running on ${node}, so ${node} cannot communicate with the other nodes`,
+          advice: 'start it on that node: systemctl start corosync',
           about: { node },
           cures: [],
         },
@@ -108,12 +108,13 @@ const corosyncTroubles = ({ node }: StatusReport, { isWithoutCorosync = false }:
 
 function certificateTroubles({ node }: StatusReport, { certificateProblem: cause }: TroubleFacts): readonly Trouble[] {
   if (cause === undefined) return [];
-  const text = `the certificate that ${node} shows to browsers and monitoring has to be renewed`;
-  const advice = 'replace the files that console.certificate and console.key name there; they are read each minute';
+  const text = `the TLS certificate that ${node} uses for the console and metrics must be renewed`;
+  const advice =
+    'replace the files named by console.certificate and console.key on that node; they are reloaded every minute';
   return [{ code: 'console.certificate', level: 'warning', text, cause, advice, about: { node }, cures: [] }];
 }
 
-/** Changes of the configuration that cannot be made, or are not in force. */
+/** Reports that configuration changes are being refused, or that some were superseded. */
 function changeTroubles(report: StatusReport): readonly Trouble[] {
   const { changesRefused, gaveWay } = report;
   const found: Trouble[] = [];
@@ -121,7 +122,7 @@ function changeTroubles(report: StatusReport): readonly Trouble[] {
     found.push({
       code: 'configuration.refused',
       level: 'error',
-      text: `no change of the configuration can be made: ${changesRefused}`,
+      text: `the configuration cannot be changed: ${changesRefused}`,
       advice: storageAdvice(report),
       about: {},
       cures: [],
@@ -131,8 +132,8 @@ function changeTroubles(report: StatusReport): readonly Trouble[] {
     found.push({
       code: 'configuration.gaveWay',
       level: 'warning',
-      text: `not in force: ${what}`,
-      advice: `what they were: systole history diff ${epoch} live; to have them back: systole history restore ${epoch}; this ends with the next change of the configuration`,
+      text: `superseded and no longer applied: ${what}`,
+      advice: `to see the changes: systole history diff ${epoch} live; to restore them: systole history restore ${epoch}; the next configuration change clears this warning`,
       about: {},
       cures: [],
     });
@@ -144,14 +145,16 @@ const twiceTroubles = ({ ranTwice = [] }: StatusReport): readonly Trouble[] =>
   ranTwice.map(({ resource, nodes, at }) => ({
     code: 'resource.twice',
     level: 'error',
-    text: `${resource} ran on ${nodes.join(' and ')} at once: what it wrote may be damaged`,
+    text: `${resource} ran on ${nodes.join(' and ')} at the same time (split brain): its data may be corrupt`,
     since: at * 1000,
-    advice: `check its data; how it came: ${sh`systole history resource ${resource}`}; once that is seen to: ${sh`systole resource cleanup ${resource}`}`,
+    advice: `check its data; to see what happened: ${sh`systole history resource ${resource}`}; afterwards, clear this error: ${sh`systole resource cleanup ${resource}`}`,
     about: { resource },
     cures: [],
   }));
 
-/** What makes the next loss of a node worse than it need be, and what the cluster waits for. */
+/**
+ * Reports quorum conditions that would make the next node failure worse, and any delay that the cluster is waiting out.
+ */
 function quorumTroubles({ quorum, quorate, transition }: StatusReport): readonly Trouble[] {
   const { device, warnings = [] } = quorum;
   const rest = { about: {}, cures: [] };
@@ -160,27 +163,27 @@ function quorumTroubles({ quorum, quorate, transition }: StatusReport): readonly
     code: 'quorum.setting',
     level: 'warning',
     text,
-    advice: 'take that setting out of `quorum` in the file of each node, and restart its daemon',
+    advice: 'remove that setting from `quorum` in /etc/systole/systole.yaml on each node, and restart the daemon',
   }));
   if (device?.kind === 'arbiter' && !device.hasVoted) {
-    const effect = quorate ? ': if a node is lost now, the others may have to stop everything' : '';
+    const effect = quorate ? ': if a node fails now, the others may lose quorum and stop all resources' : '';
     found.push({
       ...rest,
       code: 'quorum.arbiter',
       level: 'warning',
-      text: `the arbiter gives no vote${effect}`,
-      advice: 'look whether systole-arbiter runs on its machine, and whether the nodes reach it',
+      text: `the arbiter is not voting${effect}`,
+      advice: 'check that systole-arbiter is running and that the nodes can reach it',
     });
   }
   if (transition.waitsFor !== undefined) {
     const { reason, until } = transition.waitsFor;
-    const text = `nothing is begun before ${formatTime(until)}: ${reason}`;
+    const text = `no actions will start before ${formatTime(until)}: ${reason}`;
     found.push({ ...rest, code: 'cluster.waits', level: 'note', text });
   }
   return found;
 }
 
-/** What holds for the whole cluster, and makes it do less than people count on. */
+/** Reports cluster-wide modes in which the cluster does less than operators would expect. */
 const modeTroubles = ({ modes = [] }: StatusReport, { authorOf }: TroubleFacts): readonly Trouble[] =>
   modes.map((mode): Trouble => {
     switch (mode) {
@@ -188,7 +191,7 @@ const modeTroubles = ({ modes = [] }: StatusReport, { authorOf }: TroubleFacts):
         return {
           code: 'cluster.maintenance',
           level: 'warning',
-          text: 'the whole cluster is in maintenance: nothing is monitored, recovered or moved',
+          text: 'the cluster is in maintenance mode: no resource is monitored, recovered or moved',
           ...orderedBy(authorOf(undefined, 'maintenance-mode')),
           about: {},
           cures: [endMaintenance],
@@ -197,7 +200,7 @@ const modeTroubles = ({ modes = [] }: StatusReport, { authorOf }: TroubleFacts):
         return {
           code: 'cluster.stopped',
           level: 'warning',
-          text: 'stop-all-resources is set: everything is kept stopped',
+          text: 'stop-all-resources is set: all resources are kept stopped',
           ...orderedBy(authorOf(undefined, 'stop-all-resources')),
           about: {},
           cures: [startAll],
@@ -205,20 +208,20 @@ const modeTroubles = ({ modes = [] }: StatusReport, { authorOf }: TroubleFacts):
     }
   });
 
-/** Moves that are under way, and what earlier ones have left in the configuration. */
+/** Reports moves in progress, and constraints that earlier moves left in the configuration. */
 function moveNotes({ moving = [], transition }: StatusReport, { leftovers }: TroubleFacts): readonly Trouble[] {
   const notes = moving.map(({ resource, from, to, orderedBy: dc }): Trouble => ({
     code: 'resource.moving',
     level: 'note',
-    text: `${resource} is moving from ${from} to ${to}${dc === undefined ? '' : ` (ordered by ${dc})`}`,
+    text: `${resource} is moving from ${from} to ${to}${dc === undefined ? '' : ` (initiated by ${dc})`}`,
     about: { resource },
     cures: [],
   }));
   if (transition.state !== 'idle') return notes;
   const kept = leftovers.filter(({ isBan }) => !isBan);
   if (told(kept.map(({ id }) => id)).length < kept.length) {
-    const text = `${listed(kept.map(({ id }) => id))} still bind resources that were moved`;
-    const advice = 'to take one back: systole resource clear RESOURCE';
+    const text = `constraints from earlier moves are still in effect: ${listed(kept.map(({ id }) => id))}`;
+    const advice = 'to remove one: systole resource clear RESOURCE';
     return [...notes, { code: 'move.leftover', level: 'note', text, advice, about: {}, cures: [] }];
   }
   return [
@@ -226,7 +229,7 @@ function moveNotes({ moving = [], transition }: StatusReport, { leftovers }: Tro
     ...kept.map(({ id, resource, node }): Trouble => ({
       code: 'move.leftover',
       level: 'note',
-      text: `${id} still binds ${resource}${node === undefined ? '' : ` to ${node}`}, since it was moved`,
+      text: `${id} from an earlier move still pins ${resource}${node === undefined ? '' : ` to ${node}`}`,
       about: { resource },
       cures: [takeBack('preference', resource)],
     })),
@@ -237,13 +240,16 @@ const linkTroubles = ({ node }: StatusReport, { downLinks }: TroubleFacts): read
   downLinks.map(({ link, peer }) => ({
     code: 'link.down',
     level: 'warning',
-    text: `link ${link} from ${node} to ${peer} is down: if the other one fails too, they lose each other`,
-    advice: 'look at its cable, switch and addresses; systole net status',
+    text: `link ${link} from ${node} to ${peer} is down: if the remaining link fails too, they lose contact`,
+    advice: 'check its cable, switch and IP addresses; for details: systole net status',
     about: { node: peer },
     cures: [],
   }));
 
-/** More than that makes rules with dates and the story of several nodes hard to read, and certificates fail. */
+/**
+ * Clock skew worth a warning: it affects time-based rules, the order of events from different nodes, and certificate
+ * validation.
+ */
 const skewMs = 5000;
 
 const clockTroubles = ({ node }: StatusReport, { clocks }: TroubleFacts): readonly Trouble[] =>
@@ -253,25 +259,29 @@ const clockTroubles = ({ node }: StatusReport, { clocks }: TroubleFacts): readon
       code: 'clock.skew',
       level: 'warning',
       text: `the clock of ${peer} is ${formatSpan(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead of' : 'behind'} that of ${node}`,
-      advice: 'let both be set by the same time servers: timedatectl, chronyc tracking',
+      advice: 'synchronize both with the same time servers; check with timedatectl or chronyc tracking',
       about: { node: peer },
       cures: [],
     }));
 
-/** Fencing disks that the answering node cannot read. */
+/** Reports SBD disks that the local node cannot read. */
 const diskTroubles = ({ node, selfFencing }: StatusReport): readonly Trouble[] =>
   (selfFencing?.disks ?? [])
     .filter(({ isSeen }) => !isSeen)
     .map(({ disk, problem }) => ({
       code: 'disk.unread',
       level: 'warning',
-      text: `${node} cannot read its disk ${disk}${problem === undefined ? '' : `: it ${problem}`}`,
-      advice: 'mend the path to it: with too few disks and without quorum this node resets itself; systole sbd status',
+      text: `${node} cannot read its SBD disk ${disk}${problem === undefined ? '' : `: it ${problem}`}`,
+      advice:
+        'repair the path to the disk: a node that has too few disks and no quorum resets itself; for details: systole sbd status',
       about: { node },
       cures: [],
     }));
 
-/** Known to the node that asks for the site. */
+/**
+ * Reports voters that have not confirmed a ticket's lease. Only the node that requests leases for the site has this
+ * information.
+ */
 const siteTroubles = ({ site }: StatusReport): readonly Trouble[] =>
   (site?.tickets ?? []).flatMap(({ id, lentBy, missing }): readonly Trouble[] =>
     missing.length === 0
@@ -280,8 +290,8 @@ const siteTroubles = ({ site }: StatusReport): readonly Trouble[] =>
           {
             code: 'ticket.voterMissing',
             level: 'warning',
-            text: `the ticket ${id} is lent by ${lentBy.join(' and ')}, and not by ${missing.join(' and ')}`,
-            advice: `with a majority it stays here; see whether ${missing.join(' and ')} can be reached on port 5416`,
+            text: `the lease on ticket ${id} is confirmed by ${lentBy.join(' and ')}, but not by ${missing.join(' and ')}`,
+            advice: `the ticket stays at this site while it has a majority; check that ${missing.join(' and ')} can be reached on port 5416`,
             about: {},
             cures: [],
           },
@@ -292,9 +302,9 @@ const alertTroubles = ({ node, alertFailures = [] }: StatusReport): readonly Tro
   alertFailures.map(({ alert, recipient, count, at, problem }) => ({
     code: 'alert.failed',
     level: 'warning',
-    text: `alert ${alert} from ${node}${recipient === '' ? '' : ` to ${recipient}`} failed ${count} times in a row, last ${formatTime(at)}`,
+    text: `alert ${alert} from ${node}${recipient === '' ? '' : ` to ${recipient}`} failed ${count} times in a row, most recently at ${formatTime(at)}`,
     cause: problem,
-    advice: `what was not told: ${sh`systole history events 1d alert ${alert}`}; its settings: ${sh`systole configure show ${alert}`}`,
+    advice: `undelivered notifications: ${sh`systole history events 1d alert ${alert}`}; alert settings: ${sh`systole configure show ${alert}`}`,
     about: { node },
     cures: [],
   }));

@@ -1,4 +1,4 @@
-/** The actions that have not begun, grouped by what they wait for. */
+/** Reports the actions that have not started, grouped by what they are waiting for. */
 import type { StatusReport, Trouble } from '@systole/api';
 import { listed } from './names.ts';
 

@@ -41,7 +41,7 @@ describe('an explanation of a promotable clone', () => {
   test('says that the agent has given no score', () => {
     const text = explained('dbs', { resources: clone(), history: started('db') });
     expect(text).toContain('is Unpromoted on n1');
-    expect(text).toContain('it is not promoted: its agent has given it no promotion score on n1');
+    expect(text).toContain('it is not promoted: its agent has not set a promotion score on n1');
   });
 
   test('names the instance that came first', () => {
@@ -55,8 +55,8 @@ describe('an explanation of a promotable clone', () => {
       'it is not promoted: location on-n1 gives -INFINITY there',
     );
     const text = explained('dbs', { resources: clone('<nvpair id="t" name="target-role" value="Unpromoted"/>') });
-    expect(text).toContain('it is not promoted: no promotion is wanted (target-role)');
-    expect(text).toContain('it is unpromoted on purpose (target-role): systole resource promote dbs');
+    expect(text).toContain('it is not promoted: target-role does not allow promotion');
+    expect(text).toContain('it is kept unpromoted by target-role; to allow promotion: systole resource promote dbs');
   });
 });
 

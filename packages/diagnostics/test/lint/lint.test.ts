@@ -41,7 +41,7 @@ describe('verify', () => {
     [
       'a ticket that is taken over before its services have stopped',
       'property ticket-auto=T ticket-acquire-after=30s\nrsc_ticket r T: g\ngroup g a b',
-      'another site starts what needs T 30s after this one has lost it, and g may take 40s to stop here',
+      'another site starts the resources of ticket T 30s after this site loses it, but g may take 40s to stop',
     ],
     [
       'a ticket that cannot move',
@@ -65,7 +65,11 @@ describe('verify', () => {
       'colocation c1 inf: a b\norder o1 a b',
       'o1 starts a before b, but c1 places a where b is',
     ],
-    ['orders in a circle', 'order o1 Mandatory: a b\norder o2 Mandatory: b a', 'orders go in a circle: a → b → a'],
+    [
+      'orders in a circle',
+      'order o1 Mandatory: a b\norder o2 Mandatory: b a',
+      'order constraints form a cycle: a → b → a',
+    ],
     ['a rule that has expired', 'location l a rule 5: #uname eq n1 and date lt 2026-01-01', 'l has expired'],
     ['a node that does not exist', 'location l a 5: n9', 'l names the node "n9"'],
     ['what move left behind', 'location cli-prefer-a a inf: n1', 'cli-prefer-a is left over'],
@@ -81,7 +85,11 @@ describe('verify', () => {
     ],
     ['an option that is no longer there', 'property default-resource-stickiness=100', 'has no effect any more'],
     ['a parameter that is given twice', 'primitive x Dummy params a=1 a=2 op monitor interval=1s', 'a is given twice'],
-    ['days that are none', 'location l a rule 5: #uname eq n1 and date spec weekdays=0-6', 'not all of it can hold'],
+    [
+      'days that are none',
+      'location l a rule 5: #uname eq n1 and date spec weekdays=0-6',
+      'part of it can never match',
+    ],
     ['quorum that is ignored', 'property no-quorum-policy=ignore', 'both halves'],
   ])('finds %s', (_, script, text) => {
     expect(found(script).filter((each) => each.includes(text))).toHaveLength(1);

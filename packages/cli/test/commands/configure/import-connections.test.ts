@@ -98,7 +98,7 @@ test('verify says what is not done for nodes that are no members', () => {
     );
   expect(texts('primitive r1 ocf:pacemaker:remote')).toEqual([]);
   expect(texts('primitive vm ocf:heartbeat:VirtualDomain meta remote-node=g1')).toEqual([
-    'g1: this cluster does not connect to guest nodes. It runs vm as any resource, and neither starts nor watches anything inside',
+    'g1: guest nodes are not enabled. The cluster runs vm as an ordinary resource and does not start or monitor anything inside it',
   ]);
   expect(texts('primitive vm ocf:heartbeat:VirtualDomain')).toEqual([]);
 });
