@@ -174,4 +174,4 @@ export function fencingTroubles(report: StatusReport, now: number): readonly Tro
 }
 
 /** The cause was recorded before fencing, which has since ruled out that the resources are still running. */
-const afterwards = (cause: string): string => cause.replace(', and its resources may still run', '');
+const afterwards = (cause: string): string => cause.replace(/, and its resources may still (?:run|be running)/, '');
