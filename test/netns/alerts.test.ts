@@ -106,7 +106,7 @@ describe.skipIf(notHere !== undefined)('messages to people', () => {
     const { code, stdout } = await lab.trySystole('n2', ['alert', 'test']);
     expect(code).toBe(1);
     expect(stdout).toMatch(
-      /^chat +http:\S+ +told in .*\nops +ops@example.com +told in .*\ndead +.*NOT TOLD: .*ECONNREFUSED/m,
+      /^chat +http:\S+ +delivered in .*\nops +ops@example.com +delivered in .*\ndead +.*delivery failed: .*ECONNREFUSED/m,
     );
 
     // Whoever has told until now.

@@ -141,7 +141,7 @@ async function expectTruth(lab: Lab, prefix: string, { committed, code, text }: 
   else if (code !== undefined) {
     expect([1, 5, 6, 7], `${about}: ${text}`).toContain(code);
     expect(text, about).toMatch(
-      /nothing was changed|cannot be changed|was not made|not known whether|no daemon answers|only reading from it/,
+      /nothing was changed|cannot be changed|was not applied|unknown whether|cannot connect to the daemon|read-only request/,
     );
   }
 }

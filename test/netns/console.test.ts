@@ -300,7 +300,7 @@ describe.skipIf(areMissing || notHere !== undefined).for(ways)(
         await ended.sees('n1 hears no other node');
         await ended.sees('n2, n3 are missing');
         await isAccessible('cut-off', ended);
-        expect(await lab.systole('n3', 'console', 'end', 'carol')).toContain('not yet on n1:');
+        expect(await lab.systole('n3', 'console', 'end', 'carol')).toContain('not yet applied on n1:');
         await lab.network.unblock();
         await root.dialog.getByText('It cannot be done').waitFor({ state: 'detached' });
         expect(await button.isEnabled()).toBe(true);

@@ -26,7 +26,7 @@ describe.skipIf(notHere !== undefined)('an operator', () => {
       const { token } = JSON.parse((await systole('n1', ...init)).stdout) as { readonly token: string };
       expect((await systole('n2', 'cluster', 'join', token)).code).toBe(0);
       const again = await systole('n2', 'cluster', 'join', token);
-      expect(again).toMatchObject({ code: 1, stderr: expect.stringContaining('is a node already') as string });
+      expect(again).toMatchObject({ code: 1, stderr: expect.stringContaining('is already a cluster node') as string });
       for (const node of ['n1', 'n2']) {
         // Where the machines keep their state: they share a file system.
         await lab.machine(node).run('sh', '-c', `echo 'state: ${folder(node)}/state' >>${folder(node)}/systole.yaml`);
@@ -76,7 +76,7 @@ describe.skipIf(notHere !== undefined)('an operator', () => {
     ] as const) {
       // The victim is reset under the shell, as it would be under the operator's.
       const done = await lab.trySystole(victim, ['--force', 'cluster', 'crash_test', ...words]);
-      expect(done.stderr).toMatch(/if this machine is reset now, fencing works|cut off; it ends by itself/);
+      expect(done.stderr).toMatch(/if this machine now reboots, fencing works|cluster traffic is blocked/);
       await lab.settled(['n1', 'n2', 'n3'], 90_000);
       expect(await lab.systole('n1', 'history', 'fencing')).toMatch(new RegExp(`${victim}.*(?:done|ok|off|reboot)`));
     }
@@ -100,7 +100,7 @@ describe.skipIf(notHere !== undefined)('an operator', () => {
     await Promise.all(['n1', 'n3'].map((node) => lab.machine(node).run(...fill)));
     await lab.until('all know it', async () => (await told()).changesRefused !== undefined, 20_000);
     expect(await setOption('7')).toMatchObject({ code: 1, stderr: expect.stringMatching(/n1: the disk .*is full/) });
-    expect(await lab.systole('n2', 'status')).toMatch(/ERROR +no change of the configuration can be made/);
+    expect(await lab.systole('n2', 'status')).toMatch(/ERROR +the configuration cannot be changed/);
     await lab.machine('n3').run('rm', '/run/state/filler');
     await lab.until('two disks have room', async () => (await told()).changesRefused === undefined, 20_000);
     expect(await setOption('8')).toMatchObject({ code: 0 });

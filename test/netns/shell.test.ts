@@ -22,7 +22,7 @@ test.skipIf(notHere !== undefined)(
         wrong.push(`${line} ended with ${done.code}, not ${status}: ${done.stderr}${done.stdout}`);
       const text = done.stdout + done.stderr;
       if (says !== undefined && !says.test(text)) wrong.push(`${line} does not say ${says}: ${text}`);
-      if (/mistake in systole|\bat .*\.ts:\d+/.test(text)) wrong.push(`${line} shows a trace: ${text}`);
+      if (/internal error|\bat .*\.ts:\d+/.test(text)) wrong.push(`${line} shows a trace: ${text}`);
       if (json !== true) continue;
       const facts = await lab.trySystole('n1', ['--format', 'json', ...words]);
       if (facts.code !== status || !isJson(status === 0 || facts.stdout !== '' ? facts.stdout : facts.stderr))
@@ -71,7 +71,7 @@ test.skipIf(notHere !== undefined)(
       if (code === 0 || code > 128) continue; // made; or the node was fenced under the shell
       expect([1, 5, 6, 7]).toContain(code);
       expect(text).toMatch(
-        /nothing was changed|cannot be changed|was not made|not known whether|no daemon answers|No such file/,
+        /nothing was changed|cannot be changed|was not applied|unknown whether|cannot connect to the daemon|No such file/,
       );
     }
   },

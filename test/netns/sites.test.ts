@@ -73,7 +73,7 @@ test.skipIf(notHere !== undefined)('sites lend a ticket among themselves, and wh
 
     expect(await systole('north', 'site', 'ticket', 'move', 'T', 'south')).toMatchObject({ code: 0 });
     await moved('south');
-    expect((await systole('south', 'site', 'ticket')).stdout).toMatch(/T +granted +since .* lent by the sites, until/);
+    expect((await systole('south', 'site', 'ticket')).stdout).toMatch(/T +granted +since .* leased among the sites, expires/);
 
     const waiting = await systole('north', 'status');
     expect(waiting.stdout).toMatch(/waits? for ticket T/);

@@ -205,7 +205,7 @@ describe.skipIf(reason !== undefined)('services of Pacemaker, sbd and systemd', 
       await machine('n1').run('systemctl', 'kill', '--kill-whom=main', '--signal=KILL', 'systoled');
       expect(await switching).toMatchObject({
         code: 0,
-        stdout: expect.stringContaining('found as they were') as string,
+        stdout: expect.stringContaining('were found unchanged') as string,
       });
       for (const node of nodes) expect(await units(node)).toEqual(withSystole);
       expect(await systole('n1', 'back')).toMatchObject({ code: 0 });
@@ -232,7 +232,7 @@ describe.skipIf(reason !== undefined)('services of Pacemaker, sbd and systemd', 
       await lab.powerOff('n3');
       // Longer than a watchdog that is not fed any more leaves the others.
       await sleep((countdownS + 10) * 1000);
-      expect((await systole('n1', 'back')).stderr).toContain('another systole takeover is at work on n2');
+      expect((await systole('n1', 'back')).stderr).toContain('another systole takeover command is running on n2');
       await lab.switchOn('n3');
       const { stdout, stderr } = await switching;
       expect(bitten, stdout + stderr).toEqual([]);
@@ -251,7 +251,7 @@ describe.skipIf(reason !== undefined)('services of Pacemaker, sbd and systemd', 
           await lab.settled(nodes, 3 * minutes);
         }
       };
-      expect((await machine('n1').tryRun(['systole', 'takeover', 'finish'])).stderr).toContain('nothing can fence n1');
+      expect((await machine('n1').tryRun(['systole', 'takeover', 'finish'])).stderr).toContain('n1 cannot be fenced');
       await restartAfter('configure', `watchdog-device=${watchdogDevice}`);
       expect(await systole('n1', 'finish')).toMatchObject({ code: 0 });
       expect((await systole('n1', 'back')).stderr).toContain('systole sbd purge');

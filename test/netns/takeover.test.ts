@@ -151,7 +151,7 @@ describe.skipIf(reason !== undefined)('services that Pacemaker runs', () => {
       const adopted = await lab.trySystole('n1', ['cib', 'import', '--adopt', saved]);
       expect(adopted).toMatchObject({ code: 0, stderr: '' });
       expect(adopted.stdout).toContain('all 4 running instances were found unchanged');
-      expect(adopted.stdout).toContain('no service is started, stopped or moved');
+      expect(adopted.stdout).toContain('No service will be started, stopped or moved');
 
       await lab.systole('n1', '--wait=60', 'maintenance', 'off');
       await lab.settled(nodes);
@@ -196,15 +196,15 @@ describe.skipIf(reason !== undefined)('services that Pacemaker runs', () => {
 
     await begin(machines);
     const early = await systole('n2', 'configure', 'primitive', 'second', 'ocf:systole:dummy');
-    expect(early).toMatchObject({ code: 1, stderr: expect.stringContaining('two managers') as string });
+    expect(early).toMatchObject({ code: 1, stderr: expect.stringContaining('two cluster managers') as string });
     expect(await systole('n1', 'takeover', 'finish')).toMatchObject({ code: 1 });
 
     const plan = await systole('n2', '--dry-run', 'takeover', 'switch');
     expect(plan.stdout).toMatch(/^n2: crm_attribute [^]*n3: systemctl stop pacemaker\n[^]*n2: systole cib import/u);
     const switched = await systole('n2', '--force', 'takeover', 'switch');
-    expect(switched).toMatchObject({ code: 0, stdout: expect.stringContaining('found as they were') as string });
+    expect(switched).toMatchObject({ code: 0, stdout: expect.stringContaining('were found unchanged') as string });
     const finished = await systole('n2', 'takeover', 'finish');
-    expect(finished).toMatchObject({ code: 0, stdout: expect.stringContaining('looks after its services') as string });
+    expect(finished).toMatchObject({ code: 0, stdout: expect.stringContaining('Systole is now managing the services') as string });
     await lab.settled(nodes);
     expect(await doneToServices()).toEqual([]);
     // Monitoring and hooks run Pacemaker's commands by their absolute paths.
@@ -218,7 +218,7 @@ describe.skipIf(reason !== undefined)('services that Pacemaker runs', () => {
     expect(forgotten).toMatchObject({ code: 0, stdout: expect.stringContaining('n3: rm -r') as string });
 
     const back = await systole('n3', '--force', 'takeover', 'back');
-    expect(back).toMatchObject({ code: 0, stdout: expect.stringContaining('Pacemaker looks after') as string });
+    expect(back).toMatchObject({ code: 0, stdout: expect.stringContaining('Pacemaker is managing the services again') as string });
     await old.idle();
     expect(await doneToServices()).toEqual([]);
     expect((await lab.status('n1'))?.resources).toEqual([]);

@@ -131,7 +131,7 @@ describe.skipIf(tmux.areMissing)(`the shell in a terminal${tmux.note}`, () => {
       'commit',
       'Enter',
     );
-    await terminal.sees(/2 lines that were typed ahead meanwhile: dropped/);
+    await terminal.sees(/discarded 2 lines of type-ahead/);
     await terminal.sees(/configure# $/m);
     expect((await node.run('configure', 'show', 'ahead')).code).toBe(3);
   });
@@ -142,7 +142,7 @@ describe.skipIf(tmux.areMissing)(`the shell in a terminal${tmux.note}`, () => {
     await terminal.line('primitive before ocf:systole:dummy');
     await terminal.sees(/configure\*# $/m);
     await terminal.paste(`${wrongText}commit\n`);
-    const text = await terminal.sees(/the paste ends at line/);
+    const text = await terminal.sees(/the paste was aborted at line/);
     expect(text).toMatch(new RegExp(`pasted:${wrongLine}:1: error: .*primitve.*did you mean "?primitive`));
     expect(text).toMatch(new RegExp(`the edits of lines 1-${wrongLine - 1} were rolled back`));
     await terminal.clear();
@@ -153,7 +153,7 @@ describe.skipIf(tmux.areMissing)(`the shell in a terminal${tmux.note}`, () => {
     await terminal.line('refresh');
 
     await terminal.paste(`${vendorText}commit\n`);
-    await terminal.sees(/committed, as configuration/);
+    await terminal.sees(/committed as configuration/);
     const { stdout } = await node.run('configure', 'show');
     for (const id of vendorIds) expect(stdout).toContain(`primitive ${id} `);
     await terminal.line('quit');

@@ -44,7 +44,7 @@ describe('a recipe', () => {
   test('says all that is lacking or wrong at once, with the nearest right word', () => {
     const read = () => readParameters(named('database'), ['ip=10.0.0', 'devise=/dev/x', 'directory=/srv']);
     expect(read).toThrow(
-      'database has no parameter "devise"; did you mean "device"?\ndevice is lacking: the shared block device\nip is an IP address, not "10.0.0"',
+      'database has no parameter "devise"; did you mean "device"?\nmissing parameter device: the shared block device\nip must be an IP address, not "10.0.0"',
     );
   });
 
@@ -78,8 +78,8 @@ describe('verify', () => {
 
   test('tells timeouts below what the agent advises, the default included', () => {
     expect(texts('primitive a ocf:heartbeat:Dummy op stop timeout=5s interval=0')).toEqual([
-      'a: stop may take 5s; ocf:heartbeat:Dummy advises 20s',
-      'a: start may take 20s, the default; ocf:heartbeat:Dummy advises 1min',
+      'a: the stop timeout is 5s, but ocf:heartbeat:Dummy recommends 20s',
+      'a: the start timeout is 20s (the default), but ocf:heartbeat:Dummy recommends 1min',
     ]);
     expect(texts('primitive a ocf:heartbeat:Dummy\nop_defaults timeout=2min')).toEqual([]);
   });
@@ -88,7 +88,7 @@ describe('verify', () => {
     const monitors =
       'op monitor role=Promoted interval=9s timeout=20s op monitor role=Unpromoted interval=10s timeout=20s';
     expect(texts(`primitive a ocf:heartbeat:Dummy ${monitors}\nop_defaults timeout=60s`)).toEqual([
-      'a: monitor (Promoted) may take 20s; ocf:heartbeat:Dummy advises 30s',
+      'a: the monitor (Promoted) timeout is 20s, but ocf:heartbeat:Dummy recommends 30s',
     ]);
   });
 
@@ -97,7 +97,7 @@ describe('verify', () => {
       texts(
         'rsc_template t ocf:heartbeat:Dummy op stop timeout=30s interval=0 op start timeout=30s interval=0\nprimitive a @t',
       ),
-    ).toEqual(['t: start may take 30s; ocf:heartbeat:Dummy advises 1min']);
+    ).toEqual(['t: the start timeout is 30s, but ocf:heartbeat:Dummy recommends 1min']);
     expect(texts('primitive a ocf:heartbeat:Other')).toEqual([]);
   });
 });

@@ -24,7 +24,7 @@ test('who put a node in standby is told with it, and how to bring it back', asyn
   await change(one, ['nodes'], { id: 'n2', name: 'n2', attributes: [], utilization: [] }, 'another change');
   const found = (await troublesOf(one)).find(({ code }) => code === 'node.standby');
   expect(found).toMatchObject({
-    cause: 'by unknown (node standby n1)',
+    cause: 'set by unknown (node standby n1)',
     since: expect.any(Number),
     about: { node: 'n1' },
     cures: [{ label: 'Bring n1 back', draft: { lines: ['node online n1'] }, command: 'systole node online n1' }],
@@ -106,7 +106,7 @@ test('a clone that runs nowhere has a row, and is a trouble unless it was stoppe
     { id: 'web', within: 'webs', role: 'Stopped', nodes: [], flags: [] },
   ]);
   const nowhere = (await troublesOf(one)).filter(({ code }) => code === 'resource.nowhere');
-  expect(nowhere).toMatchObject([{ text: 'web runs nowhere' }]);
+  expect(nowhere).toMatchObject([{ text: 'web is not running' }]);
 });
 
 test('that nothing can fence is a warning where every fence device is stopped', async () => {

@@ -1,5 +1,5 @@
 /**
- * `systole simulate`: runs the scheduler without changing anything, on a file, the live cluster or a series of files
+ * `systole simulate`: runs the policy engine without changing anything, on a file, the live cluster or a series of files
  * (`--batch`), optionally with injected events.
  */
 import process from 'node:process';
@@ -151,7 +151,7 @@ function readText(path: string): string {
   }
 }
 
-/** Parses Pacemaker XML, Systole JSON or a stored scheduler input. */
+/** Parses Pacemaker XML, Systole JSON or a stored policy engine input. */
 async function readCib(text: string, path: string, remark: (text: string) => void = () => {}): Promise<StoredDecision> {
   try {
     return await readStoredDecision(text, path, Date.now(), remark);

@@ -17,7 +17,7 @@ export interface RenderOptions {
   readonly showsUtilization?: boolean;
 }
 
-/** Renders only the scheduler's decision, without the states before and after. */
+/** Renders only the policy engine's decision, without the states before and after. */
 export const renderDecision = (decision: Decision, options: RenderOptions = {}): string =>
   decisionSections(decision, options)
     .filter((text) => text !== '')

@@ -20,7 +20,7 @@ export interface Committed {
   readonly cib: Cib;
 }
 
-/** Returns the live CIB as scheduler input, including the quorum state, which only the daemon knows. */
+/** Returns the live CIB as policy engine input, including the quorum state, which only the daemon knows. */
 export async function liveCib(context: Context): Promise<Cib> {
   const [cib, { quorate, timeZone }] = await Promise.all([context.client.cib(), context.client.status()]);
   setTimeZone(timeZone);

@@ -1,5 +1,5 @@
 /**
- * Everything needed to replay a scheduler run. The source is an input stored by the DC, a file saved from one, or a CIB
+ * Everything needed to replay a policy engine run. The source is an input stored by the DC, a file saved from one, or a CIB
  * in Pacemaker XML.
  */
 import type { StoredInput } from '@systole/api';
@@ -11,7 +11,7 @@ import { clusterTimeZone } from './time-zone.ts';
 
 export interface StoredDecision {
   readonly cib: Cib;
-  /** The scheduler's current time, as Unix time in milliseconds. */
+  /** The policy engine's current time, as Unix time in milliseconds. */
   readonly at: number;
   /** The time zone for dates in rules. */
   readonly timeZone: string;
@@ -23,11 +23,11 @@ export interface StoredDecision {
 
 export const isStoredInput = (text: string): boolean => /^\s*\{[^{]{0,4096}"systole-input\//.test(text);
 
-/** @throws SystoleError `invalid` if the value is not a scheduler input in a supported format. */
+/** @throws SystoleError `invalid` if the value is not a policy engine input in a supported format. */
 export async function readStoredInput(value: unknown, name: string): Promise<StoredDecision> {
   const { cib, ...origin } = (value ?? {}) as Partial<StoredInput>;
   if (origin.format !== 'systole-input/1' || typeof origin.at !== 'number' || typeof origin.transition !== 'string')
-    throw new SystoleError('invalid', `${name} is not a scheduler input in a format that this release supports`);
+    throw new SystoleError('invalid', `${name} is not a policy engine input in a format that this release supports`);
   const { at } = origin;
   return {
     cib: await checkedCib(cib, name),
@@ -72,7 +72,7 @@ function parsed(text: string, name: string): unknown {
 }
 
 async function checkedCib(value: unknown, name: string): Promise<Cib> {
-  // Imported lazily, because loading the schemas takes longer than most scheduler runs.
+  // Imported lazily, because loading the schemas takes longer than most policy engine runs.
   const { checkCib } = await import('@systole/cib/schema');
   const checked = checkCib(value);
   if (checked.ok) return checked.value;
@@ -86,7 +86,7 @@ export interface ReplayedDecision {
   readonly isSame?: boolean;
 }
 
-/** @throws SystoleError `failed` if the scheduler fails again on an input that it originally failed on. */
+/** @throws SystoleError `failed` if the policy engine fails again on an input that it originally failed on. */
 export function replayDecision({ cib, at, timeZone, mayBeMasked, origin }: StoredDecision): ReplayedDecision {
   let decision: Decision;
   try {
@@ -94,7 +94,7 @@ export function replayDecision({ cib, at, timeZone, mayBeMasked, origin }: Store
   } catch (error) {
     if (origin?.failure === undefined) throw error;
     const message = error instanceof Error ? error.message : String(error);
-    throw new SystoleError('failed', `the scheduler still fails on this input: ${message}`, { cause: error });
+    throw new SystoleError('failed', `the policy engine still fails on this input: ${message}`, { cause: error });
   }
   if (origin === undefined || mayBeMasked) return { decision };
   return { decision, isSame: transitionDigest(decision.transition) === origin.decision };

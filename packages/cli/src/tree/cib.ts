@@ -21,7 +21,7 @@ export const cib: Level = {
         'With only FILE, replaces the live configuration. With NAME, creates a shadow copy and leaves the cluster ' +
         'unchanged.\n\n' +
         'With TRANSITION (a number, -1, last, a transition ID or a saved input file), creates a shadow copy of ' +
-        'the scheduler input of that transition.',
+        'the policy engine input of that transition.',
       options: [
         [
           '--adopt',

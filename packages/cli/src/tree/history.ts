@@ -57,12 +57,12 @@ export const history: Level = {
       ],
       details:
         'TRANSITION is a number, a transition ID, 0 or last for the latest, -N for the Nth before the latest, or ' +
-        'a scheduler input file (saved by this command, included in a report, or written by Pacemaker).\n\n' +
+        'a policy engine input file (saved by this command, included in a report, or written by Pacemaker).\n\n' +
         '  show   show the cause, the planned actions and any failures\n' +
         '  log    show the events that all nodes logged during the transition\n' +
         '  graph  export the actions and their dependencies for Graphviz\n' +
-        '  save   save the scheduler input as a shadow copy or a file (.json.gz, .xml)\n' +
-        '  diff   compare the scheduler input with OTHER (default: the previous transition)\n' +
+        '  save   save the policy engine input as a shadow copy or a file (.json.gz, .xml)\n' +
+        '  diff   compare the policy engine input with OTHER (default: the previous transition)\n' +
         '  tags   list the resources, nodes and operations involved',
       arguments: [
         any('[show|log|graph|save|diff|tags] NUMBER|FILE', ['show', 'log', 'graph', 'save', 'diff', 'tags', 'last']),
@@ -77,7 +77,7 @@ export const history: Level = {
     },
     {
       word: 'peinputs',
-      summary: 'list the stored scheduler inputs',
+      summary: 'list the stored policy engine inputs',
       usage: ['[SINCE] [NUMBER|FROM:TO …] [v]'],
       details:
         'SINCE is a duration (2h, 30min) or a date. Specify "v" to include the outcome and cause of each ' +
@@ -126,7 +126,7 @@ export const history: Level = {
     {
       word: 'show',
       summary: 'show a previous configuration',
-      details: 'Specify a number from "history configurations", a transition ID or a scheduler input file.',
+      details: 'Specify a number from "history configurations", a transition ID or a policy engine input file.',
       arguments: [optional('NUMBER', 'configuration')],
       run: async (context, args) => (await configurationCommands()).showConfiguration(context, args),
     },

@@ -151,7 +151,7 @@ export const resource: Level = {
     },
     {
       word: 'scores',
-      summary: 'show the placement scores calculated by the scheduler',
+      summary: 'show the placement scores calculated by the policy engine',
       arguments: [optional('RESOURCE', 'resource')],
       run: async (context, args) => (await import('../commands/resource/scores.ts')).scores(context, args),
     },

@@ -130,7 +130,7 @@ export const root: Level = {
       usage: ['RESOURCE|NODE [--node NODE] [--xml FILE | --transition TRANSITION] [--at TIME]'],
       options: [
         ['--node NODE', "explain the resource's placement on this node only"],
-        ['--xml FILE', 'use a CIB file or a saved scheduler input instead of the live cluster'],
+        ['--xml FILE', 'use a CIB file or a saved policy engine input instead of the live cluster'],
         ['--transition TRANSITION', 'use the input of a past transition: a number, an ID or last'],
         ['--at TIME', 'evaluate time-based rules at this time (ISO 8601)'],
       ],

@@ -14,7 +14,7 @@ export const takeover: Level = {
       details:
         'Without FILE, queries Pacemaker on this machine. With FILE, reads a CIB exported by cibadmin and can run ' +
         'on any machine.\n\n' +
-        'If crm_simulate is installed, compares the decisions of both schedulers for the current state, for node ' +
+        'If crm_simulate is installed, compares the decisions of both policy engines for the current state, for node ' +
         'failures and for standby.\n\n' +
         'Exits with status 1 if any functionality would be lost.',
       arguments: [optional('FILE', 'file')],
@@ -34,7 +34,7 @@ export const takeover: Level = {
       word: 'watch',
       needsCluster: true,
       answers: true,
-      summary: 'compare both schedulers after every change and report new differences; changes nothing',
+      summary: 'compare both policy engines after every change and report new differences; changes nothing',
       details: 'Runs for DURATION (for example 1h), or until you press Ctrl-C.',
       arguments: [optional('DURATION', 'text')],
       run: async (context, args) => (await import('../commands/takeover/watch.ts')).watch(context, args),

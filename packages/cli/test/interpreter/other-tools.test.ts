@@ -32,7 +32,7 @@ describe('a line for another tool', () => {
     ['pcs property set no-quorum-policy=stop', 'configure property no-quorum-policy=stop'],
     ['sudo pcs resource defaults update resource-stickiness=9', 'configure rsc_defaults resource-stickiness=9'],
   ])('is told in our words, which are right: %s', (line, command) => {
-    expect(translateOtherTool(wordsOf(line))?.hint).toBe(`  here it is: ${command}`);
+    expect(translateOtherTool(wordsOf(line))?.hint).toBe(`  equivalent command: ${command}`);
     expect(() => configured(command, base)).not.toThrow();
   });
 
@@ -42,7 +42,7 @@ describe('a line for another tool', () => {
     ['pcs stonith fence n1', ['node'], 'fence'],
     ['pcs status', [], 'status'],
   ])('names the command: %s', (line, path, word) => {
-    const command = translateOtherTool(wordsOf(line))?.hint.replace('  here it is: ', '') ?? '';
+    const command = translateOtherTool(wordsOf(line))?.hint.replace('  equivalent command: ', '') ?? '';
     expect(find(topOf(root), command.split(' '))).toMatchObject({ path, entry: { word } });
   });
 

@@ -44,21 +44,21 @@ describe('the status of messaging', () => {
   const text = renderNetwork(facts);
 
   test.for([
-    ['members and view', /n1 is operational; view 41 has n1, n2/],
-    ['links with loss and latency', /n2\s+0\s+up, multicast\s+0\.4 ms\s+1\.3 %\s+30 of 350 ms/],
-    ['a clock that is a second off', /its clock is -1000 ms off/],
+    ['members and view', /n1 is operational; members of view 41: n1, n2/],
+    ['links with loss and latency', /n2\s+0\s+up, multicast\s+0\.4 ms\s+1\.3 %\s+30 ms ago \(timeout 350 ms\)/],
+    ['a clock that is a second off', /clock skew -1000 ms/],
     ['links of its own that do not work', /link 1 of this node is DOWN, 12 sends failed/],
-    ['the depth of its queues', /88 delivered, 3 wait for their place \(400 bytes\), 5 not at all members yet/],
-    ['retransmissions', /2 submissions, 1 gaps answered of 4 reported, 9 tails/],
-    ['stalls', /longest stall of the last minute 17 ms/],
-    ['what was refused, and only that', /refused datagrams: replayed 7$/],
+    ['the depth of its queues', /88 delivered, 3 awaiting ordering \(400 bytes\), 5 not yet received by all members/],
+    ['retransmissions', /2 submissions, 1 of 4 reported gaps, 9 tails/],
+    ['stalls', /longest stall in the last minute: 17 ms/],
+    ['what was refused, and only that', /rejected datagrams: replayed 7$/],
   ] as const)('tells %s', ([, pattern]) => {
     expect(text).toMatch(pattern);
   });
 
   test('says who is kept out, for how long, and how to end that', () => {
     const peers = facts.peers.map((peer) => ({ ...peer, dampedMs: 29_100 }));
-    expect(renderNetwork({ ...facts, peers })).toMatch(/kept out for 30 s; "systole node readmit n2"/);
+    expect(renderNetwork({ ...facts, peers })).toMatch(/quarantined for 30 s .*systole node readmit n2/);
   });
 
   test('says when the view is not active, and when nobody is heard', () => {

@@ -10,7 +10,7 @@ const view = { hasColours: false, now };
 
 describe('the status', () => {
   test('of a healthy cluster says so in one line', () => {
-    expect(renderStatus(report(), view)).toContain('Everything is as it should be.');
+    expect(renderStatus(report(), view)).toContain('Cluster is healthy.');
     expect(simpleStatus(report())).toMatch(/^OK: 2 of 2 nodes online/);
   });
 
@@ -41,7 +41,7 @@ describe('the status', () => {
 
   test('tells of a resource that ran twice until somebody has seen it', () => {
     const [found] = troubles(report({ ranTwice: [{ resource: 'web', nodes: ['n1', 'n2'], at: 0 }] }));
-    expect(found).toMatchObject({ level: 'error', text: expect.stringMatching(/^web ran on n1 and n2 at once/) });
+    expect(found).toMatchObject({ level: 'error', text: expect.stringMatching(/^web ran on n1 and n2 at the same time/) });
     expect(found?.advice).toContain('systole resource cleanup web');
   });
 
@@ -65,7 +65,7 @@ describe('the status', () => {
     const nodes = [node('n1', { standby: true }), node('n2')];
     expect(troubles(report({ nodes }))[0]).toMatchObject({
       level: 'warning',
-      text: 'node n1 is in standby, but web runs there',
+      text: 'node n1 is in standby, but web is still running there',
     });
     const busy = { state: 'busy', controller: 'dc.executing' } as const;
     expect(troubles(report({ nodes, transition: busy }))[0]?.text).toBe('node n1 is in standby: moving web away');
@@ -81,7 +81,7 @@ describe('the status', () => {
 
   test('what is stopped on purpose is counted, not listed, unless asked for', () => {
     const stopped = report({ resources: [resource('web', { role: 'Stopped', nodes: [], flags: ['disabled'] })] });
-    expect(renderStatus(stopped, view)).toContain('1 stopped on purpose');
+    expect(renderStatus(stopped, view)).toContain('1 disabled');
     expect(renderStatus(stopped, { ...view, showsInactive: true })).toContain('web  Stopped');
   });
 });
@@ -92,7 +92,7 @@ describe('what was made so on purpose', () => {
     expect(troubles(standby)).toMatchObject([
       {
         level: 'note',
-        text: 'node n2 is in standby: nothing runs there',
+        text: 'node n2 is in standby: it runs no resources',
         cures: [{ label: 'Bring n2 back', command: 'systole node online n2' }],
       },
     ]);
@@ -102,12 +102,12 @@ describe('what was made so on purpose', () => {
   test('is an alarm where it leaves the whole cluster without recovery', () => {
     const maintained = report({ modes: ['maintenance'], resources: [resource('web', { flags: ['maintenance'] })] });
     expect(troubles(maintained).map(({ level }) => level)).toEqual(['warning']);
-    expect(simpleStatus(maintained)).toMatch(/^WARNING: the whole cluster is in maintenance/);
+    expect(simpleStatus(maintained)).toMatch(/^WARNING: the cluster is in maintenance/);
   });
 
   test('a resource that runs nowhere is none of that, unless it is disabled', () => {
     const stopped = { role: 'Stopped', nodes: [] };
-    expect(troubles(report({ resources: [resource('web', stopped)] }))[0]?.text).toBe('web runs nowhere');
+    expect(troubles(report({ resources: [resource('web', stopped)] }))[0]?.text).toBe('web is not running');
     expect(troubles(report({ resources: [resource('web', { ...stopped, flags: ['disabled'] })] }))).toEqual([]);
   });
 });

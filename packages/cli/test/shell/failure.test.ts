@@ -28,9 +28,9 @@ describe('failures', () => {
       { path: 'configuration.constraints[l1].score', expected: 100, found: 200 },
     ];
     const text = describeFailure(new SystoleError('conflict', 'changed', { details: { conflicts } }))?.text;
-    expect(text).toContain('1 when you began, 2 now');
-    expect(text).toContain('batch-limit in cib-bootstrap-options: not there when you began, "40" now');
-    expect(text).toContain('l1 score: 100 when you began, 200 now');
+    expect(text).toContain('was 1 when you started, is now 2');
+    expect(text).toContain('batch-limit in cib-bootstrap-options: was not set when you started, is now "40"');
+    expect(text).toContain('l1 score: was 100 when you started, is now 200');
   });
 
   test('a mistake of ours is not dressed up', () => {

@@ -22,7 +22,7 @@ describe('options', () => {
     const { options, words } = readOptions(['-c', 'trial', '-D', 'plain', 'configure', 'show']);
     expect(words).toEqual(['configure', 'show']);
     expect(options).toMatchObject({ cib: 'trial', display: 'plain' });
-    expect(() => readOptions(['-D', 'red'])).toThrow('--display is plain or color');
+    expect(() => readOptions(['-D', 'red'])).toThrow('--display must be plain or color');
   });
 
   test('that need a value and have none are wrong use', () => {

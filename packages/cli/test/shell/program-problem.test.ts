@@ -21,9 +21,9 @@ test('an alert whose program cannot be run is told of', () => {
   const found = lintAlerts(configuration, programProblem);
   expect(found.map(({ level, text }) => `${level}: ${text.replaceAll(folder, '')}`)).toEqual([
     'warning: alert private: /private is not executable by the cluster user on this machine, so this node cannot send the alert',
-    'warning: alert gone: /gone is not there on this machine, so this node cannot send the alert',
-    'warning: alert folder:  is no program on this machine, so this node cannot send the alert',
-    'error: alert part: bin/alert is not an absolute path, so no notifications are sent',
+    'warning: alert gone: /gone does not exist on this machine, so this node cannot send the alert',
+    'warning: alert folder:  is not a regular file on this machine, so this node cannot send the alert',
+    'error: alert part cannot send notifications: bin/alert is not an absolute path',
   ]);
 });
 
@@ -35,7 +35,7 @@ test('an alert that is built in needs recipients that it can tell', () => {
     alert chat systole:webhook to chat.example.com
     alert typo systole:webhok to https://chat.example.com/hook`);
   const found = lintAlerts(configuration, programProblem);
-  expect(found.map(({ text }) => text.replace(', so that nobody is told of anything', ''))).toEqual([
+  expect(found.map(({ text }) => text.replace(' cannot send notifications', ''))).toEqual([
     'alert post: "ops" is not a valid recipient for systole:mail',
     'alert none: no recipient is configured',
     'alert chat: "chat.example.com" is not a valid recipient for systole:webhook',

@@ -33,6 +33,6 @@ describe('a change whose answer never came', () => {
   });
 
   test('that is not in the history once all before has its place was not made', async () => {
-    await expect(played(false)).rejects.toThrow('the change was not made');
+    await expect(played(false)).rejects.toThrow('the change was not applied');
   });
 });

@@ -146,14 +146,14 @@ describe.concurrent('a command that waits', () => {
   test.each([
     ['--wait resource stop a', {}, 'a is Started on n1'],
     ['--wait resource stop g', { resources: blocked }, 'b is Started on n1; c is Started on n1'],
-    ['--wait resource start s', {}, 's runs nowhere'],
+    ['--wait resource start s', {}, 's is not running'],
     ['--wait resource demote ds', {}, 'd is Promoted on n1'],
     ['--wait resource move a n2', {}, 'a is on n1'],
     ['resource move a n2', {}, 'a is on n1'],
     ['resource move a', {}, 'a is on n1'],
     ['--wait resource ban a n1', {}, 'a is still on n1'],
-    ['--wait node standby n2', {}, 'd still runs on n2'],
-    ['--wait node standby n2 reboot', {}, 'd still runs on n2'],
+    ['--wait node standby n2', {}, 'd is still running on n2'],
+    ['--wait node standby n2 reboot', {}, 'd is still running on n2'],
     ['resource restart a', {}, 'a is Started on n1'],
     [
       '--wait resource cleanup c',
@@ -213,7 +213,7 @@ describe.concurrent('a restart', () => {
   test('fails where it does not start again', async () => {
     const { status, error } = await run('resource restart a', clusterOf({}, { resources: without('a') }));
     expect(status).toBe(1);
-    expect(error).toContain('a runs nowhere');
+    expect(error).toContain('a is not running');
   });
 
   test('that could not stop it leaves nothing behind', async () => {

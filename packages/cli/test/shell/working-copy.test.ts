@@ -123,7 +123,7 @@ describe('with a shadow copy in use', () => {
 
   test.each(refused)('%s is refused, with the way back', async (line) => {
     const { status, said } = await run(`--cib test ${line}`);
-    expect(said).toContain('you work on the shadow copy test: nothing was done. For the cluster itself: cib use live');
+    expect(said).toContain('you are working on the shadow copy test; nothing was done. To use the live cluster, run cib use live');
     expect(status).toBe(1);
     expect(readShadow('test').configuration).toEqual(configuration);
     expect(told).toEqual([]);
@@ -144,7 +144,7 @@ describe('the file that CIB_file names', () => {
   test('must be there', async () => {
     vi.stubEnv('CIB_file', join(folder, 'none.xml'));
     const { status, said } = await run('resource stop db');
-    expect(said).toContain('none.xml, which CIB_file names');
+    expect(said).toContain('none.xml (from CIB_file)');
     expect(status).toBe(3);
   });
 });

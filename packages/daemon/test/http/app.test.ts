@@ -49,14 +49,14 @@ describe('the interface', () => {
     await expect(client.enableMetrics({})).rejects.toMatchObject(refused);
   });
 
-  test('takes resources only in maintenance while Pacemaker has the services', async () => {
+  test('takes resources only in maintenance while Pacemaker still manages the services', async () => {
     one.isBesidePacemaker = true;
     const agent = { class: 'ocf', provider: 'systole', type: 'dummy' };
     const empty = { meta: [], parameters: [], operations: { list: [] }, utilization: [] };
     const web = { kind: 'primitive', id: 'web', agent, ...empty };
     const insert = { type: 'insert' as const, path: ['configuration', 'resources'], value: web };
     const { version: base } = await client.cib();
-    const refused = { code: 'refused', message: expect.stringContaining('two managers') as string };
+    const refused = { code: 'refused', message: expect.stringContaining('two cluster managers') as string };
     await expect(client.change({ base, edits: [insert] })).rejects.toMatchObject(refused);
     await client.change({ base, edits: [option('maintenance-mode', 'true'), insert] });
     const { configuration } = await client.cib();

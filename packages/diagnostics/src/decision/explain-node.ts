@@ -1,4 +1,4 @@
-/** Explains the scheduler's decision from the point of view of one node. */
+/** Explains the policy engine's decision from the point of view of one node. */
 import type { NodeAnswer } from '@systole/api';
 import { formatScore } from '@systole/cib';
 import type { Decision } from '@systole/pe';

@@ -1,5 +1,5 @@
 /**
- * Explains why an instance of a promotable clone is or is not promoted. The scheduler makes that choice in
+ * Explains why an instance of a promotable clone is or is not promoted. The policy engine makes that choice in
  * `placement/promotion.ts`.
  */
 import { formatScore } from '@systole/cib';

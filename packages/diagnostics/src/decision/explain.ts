@@ -1,4 +1,4 @@
-/** Explains why a resource runs where it does and not elsewhere, using the scheduler's own scores. */
+/** Explains why a resource runs where it does and not elsewhere, using the policy engine's own scores. */
 import { formatScore, INFINITY, type OperationRecord } from '@systole/cib';
 import { outcomeInWords } from '@systole/kernel';
 import type { InstanceAnswer, PlaceAnswer } from '@systole/api';

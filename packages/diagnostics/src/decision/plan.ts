@@ -5,7 +5,7 @@ import { fromConfiguration } from '@systole/language/items';
 import { readValue } from '@systole/language/values';
 import { diffItems } from './diff.ts';
 
-/** The time for which the scheduler plans. */
+/** The time for which the policy engine plans. */
 export interface Present {
   /** Unix time in milliseconds. */
   readonly now: number;
@@ -62,7 +62,7 @@ export function changeText(change: Change, cib?: Cib): string {
   return `${change.change} ${change.rsc ?? ''}${where}${blocked}${reason}`;
 }
 
-/** The scheduler only reports that no node is available. This finds the more useful underlying reason. */
+/** The policy engine only reports that no node is available. This finds the more useful underlying reason. */
 function whyStopped({ change, rsc }: Change, cib: Cib): string | undefined {
   if (change !== 'stop' || rsc === undefined) return undefined;
   const id = rsc.replace(/:\d+$/, '');

@@ -36,7 +36,7 @@ export const lintAlerts = (
 const error = (id: string, text: string, advice: string): Finding => ({
   level: 'error',
   id,
-  text: `alert ${id}: ${text}, so no notifications are sent`,
+  text: `alert ${id} cannot send notifications: ${text}`,
   advice,
 });
 

@@ -33,7 +33,7 @@ export function patternViolations({ constraints, fencingLevels }: Configuration)
 }
 
 /**
- * Finds constraints with missing attributes. The shell cannot express these, but XML and JSON can; the scheduler would
+ * Finds constraints with missing attributes. The shell cannot express these, but XML and JSON can; the policy engine would
  * ignore them.
  */
 export const incompleteConstraints = ({ constraints }: Configuration): readonly Violation[] =>

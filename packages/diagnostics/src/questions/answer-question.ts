@@ -1,5 +1,5 @@
 /**
- * Console queries that need the whole CIB and the scheduler. They run in a separate process, so that they do not slow
+ * Console queries that need the whole CIB and the policy engine. They run in a separate process, so that they do not slow
  * down the daemon.
  */
 import type { AgentForm, AgentNames, ConfigurationText, Draft, Why } from '@systole/api';

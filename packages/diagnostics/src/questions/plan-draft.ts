@@ -68,7 +68,7 @@ export function planDraft(draft: Draft, input: PlanInput): DraftPlan {
     { now: present.now, ...(agents === undefined ? {} : { agents: lookUpIn(agents) }) },
   );
   const refusal = refusalOf(admission);
-  // Never run the scheduler on an invalid configuration. Missing parameters are shown in the form instead.
+  // Never run the policy engine on an invalid configuration. Missing parameters are shown in the form instead.
   if (refusal !== undefined && admission.errors.some(({ parameter }) => parameter === undefined))
     throw new SystoleError(refusal.code, refusal.message, { details: refusal.details });
   const secrets = [...secretsIn(cib.configuration), ...secretsIn(configuration)];
@@ -264,7 +264,7 @@ function stepsOf(before: Cib, after: Cib, present: Present, isRestart: boolean):
   });
 }
 
-/** Presents a stop as a restart. The scheduler's reason is dropped, because the restart itself is the reason. */
+/** Presents a stop as a restart. The policy engine's reason is dropped, because the restart itself is the reason. */
 function asRestart({ reason: _reason, ...change }: PlannedChange): PlannedChange {
   return change.change === 'stop' && change.from !== undefined
     ? { ...change, change: 'restart', to: change.from }

@@ -1,5 +1,5 @@
 /**
- * Whether a resource can be reported as running. Its role in the status is what the scheduler assumes, which is not
+ * Whether a resource can be reported as running. Its role in the status is what the policy engine assumes, which is not
  * always confirmed.
  */
 import type { ResourceRow } from '@systole/api';

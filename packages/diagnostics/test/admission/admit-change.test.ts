@@ -58,8 +58,8 @@ const refused: readonly (readonly [script: string, message: string, override: Ov
   ['bundle b podman image=x replicas=5000', 'b: replicas=5000 exceeds the limit', 'import'],
   ['bundle b podman image=x replica=2', 'did you mean replicas?', 'import'],
   [`primitive a Dummy params x='${'€'.repeat(45_000)}'`, 'too large to pass to an agent', 'import'],
-  ['primitive a IPaddr2 params ipp=10.0.0.1', 'a: ocf:heartbeat:IPaddr2 cannot do without ip', 'force'],
-  ['primitive a IPaddr2 params ip=""', 'cannot do without ip', 'force'],
+  ['primitive a IPaddr2 params ipp=10.0.0.1', 'a: ocf:heartbeat:IPaddr2 requires the parameter ip', 'force'],
+  ['primitive a IPaddr2 params ip=""', 'requires the parameter ip', 'force'],
   [
     'primitive a Dummy op monitor intervall=10s',
     'intervall is not an operation attribute → did you mean interval?',
@@ -112,8 +112,8 @@ test.for([
   ['primitive a Dummy meta priority=1 meta priority=2', 'priority has different values in two sets'],
   ['property batch-limit=1\nproperty second: batch-limit=2', 'property: batch-limit has different values in two sets'],
   ['primitive a Dummy op stop timeout=20s op stop timeout=90s', 'has two stop operations'],
-  ['location l web 10: n3', 'names the node "n3"'],
-  ['location l web rule 10: #uname eq n3', 'names the node "n3"'],
+  ['location l web 10: n3', 'refers to the node "n3"'],
+  ['location l web rule 10: #uname eq n3', 'refers to the node "n3"'],
   ['property placement-strategy=balanced\nprimitive a Dummy utilization mem=1', 'did you mean memory?'],
   ['clone c web meta clone-max=900', 'above 80 % of the limit'],
 ])('%s is admitted with a warning', ([script = '', message = '']) => {
@@ -213,7 +213,7 @@ describe('size', () => {
 
 test('beside Pacemaker, resources are admitted only in maintenance mode, whatever the override', () => {
   const facts = { isBesidePacemaker: true, override: 'import' } as const;
-  expect(admit('primitive a Dummy', facts).errors).toContain('Pacemaker has the services');
+  expect(admit('primitive a Dummy', facts).errors).toContain('Pacemaker still manages the services');
   expect(admit('primitive a Dummy\nproperty maintenance-mode=true', facts)).toEqual(admitted);
 });
 

@@ -46,13 +46,13 @@ describe('an explanation of a promotable clone', () => {
 
   test('names the instance that came first', () => {
     const text = explained('dbs', { resources: clone(), constraints: role('n1', '51') + role('n2', '11') });
-    expect(text).toMatch(/will run on n1.*it is chosen for promotion, with the score 50/);
-    expect(text).toMatch(/will run on n2.*it is not promoted: its score for that is 10, and n1 with 50 came first/);
+    expect(text).toMatch(/will run on n1.*it is chosen for promotion with score 50/);
+    expect(text).toMatch(/will run on n2.*it is not promoted: its promotion score is 10, and n1 with 50 ranked higher/);
   });
 
   test('names a constraint or a target role that forbids it', () => {
     expect(explained('dbs', { resources: clone(), constraints: role('n1', '-INFINITY') })).toContain(
-      'it is not promoted: location on-n1 gives -INFINITY there',
+      'it is not promoted: location constraint on-n1 scores -INFINITY on that node',
     );
     const text = explained('dbs', { resources: clone('<nvpair id="t" name="target-role" value="Unpromoted"/>') });
     expect(text).toContain('it is not promoted: target-role does not allow promotion');
@@ -87,12 +87,12 @@ describe('an explanation', () => {
       options: '<nvpair id="s" name="stop-all-resources" value="true"/>',
     });
     expect(text).toContain('n1, n2: score 0');
-    expect(text).toContain('probe: it is not known whether it runs on n1, n2');
+    expect(text).toContain('probe: its state on n1, n2 is unknown');
   });
 
   test('says what should be done and cannot', () => {
     const text = explained('web', { resources: dummy('web'), cib: 'have-quorum="0"' });
-    expect(text).toContain('! it should start, and cannot: this partition has no quorum');
+    expect(text).toContain('! it needs to start but is blocked: this partition has no quorum');
   });
 
   test('names no quorum that nobody asks for', () => {
@@ -104,7 +104,7 @@ describe('an explanation', () => {
     const needs = dummy('web', '<utilization id="u"><nvpair id="u-c" name="cpu" value="1"/></utilization>');
     const options = '<nvpair id="p" name="placement-strategy" value="utilization"/>';
     expect(explained('web', { resources: needs, options })).toMatch(
-      /n1, n2: must not \(-INFINITY\)\n\s+-INFINITY {2}too little capacity is left there: cpu: 1 needed, 0 free/,
+      /n1, n2: banned \(-INFINITY\)\n\s+-INFINITY {2}insufficient capacity: cpu: 1 needed, 0 free/,
     );
   });
 

@@ -17,9 +17,9 @@ test('remote nodes that lead to one machine, to a member or to pacemaker-remoted
   for (const option of ['', 'property systole-remote-nodes=true']) {
     const found = connections(configured(`${remotes}\n    ${option}`));
     expect(found.map(({ level, id, text }) => `${level} ${id}: ${text}`)).toEqual([
-      expect.stringMatching(/^error n1: n1 is a member/),
+      expect.stringMatching(/^error n1: n1 is a cluster member/),
       expect.stringMatching(/^error r1: r1 and r2 have the same address/),
-      expect.stringMatching(/^warning r3: .* port 3121 pacemaker-remoted/),
+      expect.stringMatching(/^warning r3: .* port 3121 belongs to pacemaker-remoted/),
     ]);
   }
   const forbidden = connections(configured(`${remotes}\n    property systole-remote-nodes=false`));
@@ -36,7 +36,7 @@ const bundle = (replicas: number): string =>
 test.for([
   ['', []],
   ['primitive web-1 ocf:heartbeat:Dummy', ['needs the name web-1']],
-  [`${remote('r1')}location there web 100: r1`, ['runs only on members']],
+  [`${remote('r1')}location there web 100: r1`, ['can only run on cluster members']],
   ['property systole-bundles=false', ['will not start web']],
 ] as const)('of a bundle with a primitive inside is told what keeps it from running: %s', ([more, told]) => {
   expect(connections(configured(bundle(2) + more)).map(({ text }) => text)).toEqual(

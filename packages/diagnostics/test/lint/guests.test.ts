@@ -18,15 +18,15 @@ test('guest nodes that cannot be what they are meant to be are told, once the cl
   const asked = configured(`${guests}\n    property systole-guest-nodes=true`);
 
   expect(connections(asked).map(({ level, id, text }) => `${level} ${id}: ${text}`)).toEqual([
-    expect.stringMatching(/^error vm0: vm1 is to run on g0, but .* another guest node/),
-    expect.stringMatching(/^error vm0: power is to run on g0, but .* only members/),
-    expect.stringMatching(/^error vm1: n1 is a member/),
+    expect.stringMatching(/^error vm0: vm1 prefers g0, but .* another guest node/),
+    expect.stringMatching(/^error vm0: power prefers g0, but .* fence devices/),
+    expect.stringMatching(/^error vm1: n1 is a cluster member/),
     expect.stringMatching(/^error vm2: vm0 is a resource/),
-    expect.stringMatching(/^error vm3: vm3 and vm4 both call their guest node g3/),
-    expect.stringMatching(/^warning vm4: .* port 3121 pacemaker-remoted/),
+    expect.stringMatching(/^error vm3: vm3 and vm4 both define a guest node named g3/),
+    expect.stringMatching(/^warning vm4: .* port 3121 belongs to pacemaker-remoted/),
     expect.stringMatching(/^error vm5: vm5 is in a clone/),
   ]);
-  expect(connections(configured(guests)).every(({ text }) => text.includes('does not connect to guest nodes'))).toBe(
+  expect(connections(configured(guests)).every(({ text }) => text.includes('guest nodes are not enabled'))).toBe(
     true,
   );
 });

@@ -23,7 +23,7 @@ describe('verify', () => {
   });
 
   test.each([
-    ['no fencing', 'property fencing-enabled=false', 'fencing is off'],
+    ['no fencing', 'property fencing-enabled=false', 'fencing is disabled'],
     ['an option that is nearly one', 'property stonith-enbled=true', 'stonith-enbled is unknown'],
     ['an option that means nothing', 'property no-quorum-policy=frieze', 'no-quorum-policy=frieze is not'],
     [
@@ -37,7 +37,7 @@ describe('verify', () => {
       'alert mon /bin/a to { me meta enabeld=no }',
       'alert mon: enabeld is unknown',
     ],
-    ['a plugin that is not here', 'primitive s stonith:external/ipmi', 'external/ipmi is a plugin of cluster-glue'],
+    ['a plugin that is not here', 'primitive s stonith:external/ipmi', 'external/ipmi is a cluster-glue plugin'],
     [
       'a ticket that is taken over before its services have stopped',
       'property ticket-auto=T ticket-acquire-after=30s\nrsc_ticket r T: g\ngroup g a b',
@@ -48,7 +48,7 @@ describe('verify', () => {
       'property ticket-auto=T\nrsc_ticket r T: a loss-policy=freeze',
       'ticket-auto cannot move T',
     ],
-    ['a ticket that nothing asks for', 'property ticket-auto=U', 'ticket-auto names U, and nothing asks for'],
+    ['a ticket that nothing asks for', 'property ticket-auto=U', 'ticket-auto includes U, but no constraint uses'],
     ['a resource without a monitor', 'primitive x Dummy', 'x has no monitor'],
     [
       'a resource that may run nowhere',
@@ -63,7 +63,7 @@ describe('verify', () => {
     [
       'order against colocation',
       'colocation c1 inf: a b\norder o1 a b',
-      'o1 starts a before b, but c1 places a where b is',
+      'o1 starts a before b, but c1 makes the placement of a depend on b',
     ],
     [
       'orders in a circle',
@@ -71,26 +71,26 @@ describe('verify', () => {
       'order constraints form a cycle: a → b → a',
     ],
     ['a rule that has expired', 'location l a rule 5: #uname eq n1 and date lt 2026-01-01', 'l has expired'],
-    ['a node that does not exist', 'location l a 5: n9', 'l names the node "n9"'],
+    ['a node that does not exist', 'location l a 5: n9', 'l refers to the node "n9"'],
     ['what move left behind', 'location cli-prefer-a a inf: n1', 'cli-prefer-a is left over'],
     [
       'failures of stop that are ignored',
       'primitive x Dummy op monitor interval=1s op stop on-fail=ignore',
-      'it may then run on two nodes',
+      'it may end up running on two nodes',
     ],
     [
       'monitors of two roles with one interval',
       'primitive x Stateful op monitor interval=5s role=Promoted op monitor interval=5s role=Unpromoted\nclone c x meta promotable=true',
       'need different intervals',
     ],
-    ['an option that is no longer there', 'property default-resource-stickiness=100', 'has no effect any more'],
-    ['a parameter that is given twice', 'primitive x Dummy params a=1 a=2 op monitor interval=1s', 'a is given twice'],
+    ['an option that is no longer there', 'property default-resource-stickiness=100', 'no longer has any effect'],
+    ['a parameter that is set twice', 'primitive x Dummy params a=1 a=2 op monitor interval=1s', 'a is set twice'],
     [
       'days that are none',
       'location l a rule 5: #uname eq n1 and date spec weekdays=0-6',
       'part of it can never match',
     ],
-    ['quorum that is ignored', 'property no-quorum-policy=ignore', 'both halves'],
+    ['quorum that is ignored', 'property no-quorum-policy=ignore', 'both sides keep running'],
   ])('finds %s', (_, script, text) => {
     expect(found(script).filter((each) => each.includes(text))).toHaveLength(1);
   });

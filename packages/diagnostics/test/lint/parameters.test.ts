@@ -10,7 +10,7 @@ const description = parseDescription(`<resource-agent name="iface"><parameters>
 </parameters></resource-agent>`);
 const describeIface = () => (description.ok ? description.value : undefined);
 
-test('a parameter that an agent cannot do without is an error where it is lacking, and one that it does not know a warning', () => {
+test('a parameter that an agent requires the parameter is an error where it is lacking, and one that it does not know a warning', () => {
   const configuration = configured(`
     primitive bad ocf:heartbeat:iface params devise=eth0 name=m0
     primitive good ocf:heartbeat:iface params device=eth0
@@ -18,7 +18,7 @@ test('a parameter that an agent cannot do without is an error where it is lackin
     primitive made @net params name=m1
     primitive script lsb:iface`);
   expect(lintParameters(configuration, describeIface).map(({ level, text }) => `${level}: ${text}`)).toEqual([
-    'error: bad: ocf:heartbeat:iface cannot do without device',
+    'error: bad: ocf:heartbeat:iface requires the parameter device',
     'warning: bad: ocf:heartbeat:iface has no parameter devise; did you mean "device"?',
   ]);
   expect(lintParameters(configuration, () => undefined)).toEqual([]);
@@ -37,6 +37,6 @@ test('what only one resource may have is a warning where two have it, each with 
     primitive e IPaddr2 params rule #uname eq n1 ip=10.0.0.2
     primitive f IPaddr2 params nic=eth0`);
   expect(lintParameters(configuration, () => (address.ok ? address.value : undefined))).toMatchObject([
-    { level: 'warning', id: 'b', text: expect.stringMatching(/^a and b both have ip=10\.0\.0\.1, which only one/) },
+    { level: 'warning', id: 'b', text: expect.stringMatching(/^a and b both have ip=10\.0\.0\.1, which must be unique/) },
   ]);
 });

@@ -1,4 +1,4 @@
-/** Two nodes that lose sight of each other: what `verify` says of the settings, and that it is content with what it advises. */
+/** Two nodes that split brain of each other: what `verify` says of the settings, and that it is content with what it advises. */
 import { describe, expect, test } from 'vitest';
 import { lint } from '../../src/lint/lint.ts';
 import type { QuorumFacts } from '../../src/lint/split.ts';
@@ -12,23 +12,23 @@ const each = (first = '', second = ''): string =>
 
 function said(text: string, facts: QuorumFacts = { isTwoNode: true, hasDevice: false }): string {
   return lint(configured(nodes + text), 0, facts)
-    .filter((finding) => /sight of each other/.test(finding.text))
+    .filter((finding) => /in a split brain/.test(finding.text))
     .map(({ text: what, advice }) => `${what} → ${advice}`)
     .join('\n');
 }
 
-describe('two nodes that lose sight of each other', () => {
+describe('a two-node split brain', () => {
   test.for([
-    ['no delay', one(), /at the same time, and both are off/],
-    ['one delay for both', one('pcmk_delay_base=5s'), /wait 5 s for one as for the other/],
-    ['the same delay at each device', each('pcmk_delay_base=5s', 'pcmk_delay_base=5s'), /for one as for the other/],
-    ['chance', one('pcmk_delay_max=10s'), /chance decides/],
-    ['a delay that is too short', each('pcmk_delay_base=1s'), /one 1 s after the other/],
-    ['no priorities', `${one()}property priority-fencing-delay=15s`, /protects no node.*set priority 10/],
+    ['no delay', one(), /at the same time, and both are powered off/],
+    ['one delay for both', one('pcmk_delay_base=5s'), /same delay of 5 s for each/],
+    ['the same delay at each device', each('pcmk_delay_base=5s', 'pcmk_delay_base=5s'), /same delay/],
+    ['chance', one('pcmk_delay_max=10s'), /chosen at random/],
+    ['a delay that is too short', each('pcmk_delay_base=1s'), /differ by only 1 s/],
+    ['no priorities', `${one()}property priority-fencing-delay=15s`, /has no effect.*set priority 10/],
     [
       'two that matter alike',
       `${one()}property priority-fencing-delay=15s\nprimitive a ocf:systole:dummy meta priority=5\nprimitive b ocf:systole:dummy meta priority=5\n`,
-      /both run something of priority 5.*"n1:5s;n2:0s"/,
+      /both nodes run a resource with priority 5.*"n1:5s;n2:0s"/,
     ],
   ] as const)('with %s are told to be at risk', ([, text, expected]) => {
     expect(said(text)).toMatch(expected);
@@ -39,7 +39,7 @@ describe('two nodes that lose sight of each other', () => {
     expect(said(each('pcmk_delay_base=15s'))).toBe('');
     const important = 'primitive main ocf:systole:dummy meta priority=10 op monitor interval=10s\n';
     expect(said(`${one()}${important}property priority-fencing-delay=15`)).toBe('');
-    expect(said(`${one()}${important}property priority-fencing-delay=1s`)).toMatch(/must be longer/);
+    expect(said(`${one()}${important}property priority-fencing-delay=1s`)).toMatch(/must exceed/);
     expect(said(`${one()}${important}`)).toMatch(/priority-fencing-delay=15s/);
   });
 

@@ -13,9 +13,9 @@ const containing = (texts: readonly string[]): unknown =>
 test.for([
   [`${dlm}${mount('gfs2')}property no-quorum-policy=freeze`, []],
   [mount('ext4'), []],
-  [mount('gfs2'), ['gfs2 needs a lock manager']],
+  [mount('gfs2'), ['gfs2 requires a lock manager']],
   [mount('ocfs2'), ['o2cb']],
-  [`${dlm}property stonith-enabled=false`, ['while fencing is off', 'without quorum']],
+  [`${dlm}property stonith-enabled=false`, ['while fencing is disabled', 'loss of quorum']],
 ] as const)('shared locks in %j: %j', ([script, texts]) => {
   const found = lint(configured(script), 0).filter(({ id }) => id !== undefined);
   expect(found.map(({ text }) => ({ text }))).toEqual(containing(texts));
@@ -28,7 +28,7 @@ const section = (options: Readonly<Record<string, string>>): string =>
 
 test.for([
   [8, {}, []],
-  [9, {}, ['handler of DRBD 8']],
+  [9, {}, ['handler for DRBD 8']],
   [8, { fencing: 'dont-care' }, ['neither fencing nor quorum']],
   [8, { fencing: 'dont-care', quorum: 'majority' }, []],
   [8, { 'allow-two-primaries': 'yes' }, ['two primaries']],

@@ -29,10 +29,10 @@ const unclean = { nodes: [node('n1'), node('n2', { state: 'offline', unclean: tr
 describe('the status', () => {
   test('says that a node is being fenced only where it is, by whom, why and when', () => {
     expect(said({ ...unclean, fencing: [fencing({ actsFrom: now })] })).toMatch(
-      /n2 is unclean.*being fenced \(reboot\), asked by the cluster on n1 at .*, because the stop of db failed: timed out; the device waits until/,
+      /n2 is unclean.*fencing \(reboot\) is in progress, requested by the cluster on n1 at .*, because the stop of db failed: timed out; delayed until/,
     );
-    expect(said({ ...unclean })).toMatch(/no node is fencing it at present.*clearstate n2/);
-    expect(said({ ...unclean, quorate: false })).toMatch(/without quorum no node may fence it/);
+    expect(said({ ...unclean })).toMatch(/no fencing is in progress.*clearstate n2/);
+    expect(said({ ...unclean, quorate: false })).toMatch(/it cannot be fenced without quorum/);
     expect(said({ ...unclean, modes: ['maintenance'] })).toMatch(/in maintenance the cluster fences nobody/);
     // Devices that all fail are tried again and again: only a person can end that.
     const again = [fencing(), fencing({ id: 'f0', state: 'failed', reason: 'no answer' })];
@@ -46,7 +46,7 @@ describe('the status', () => {
       troubles(away, now, { ...noFacts, departures: new Map([['n2', departure]]) })
         .map(troubleInWords)
         .join('\n');
-    expect(told({ at: now, text: 'it was lost', isLost: true })).toMatch(/fencing is off.*may run there still/);
+    expect(told({ at: now, text: 'it was lost', isLost: true })).toMatch(/fencing is disabled.*may be running both there and on other nodes/);
     expect(told({ at: now, text: 'it was fenced' })).not.toMatch(/fencing is off/);
   });
 
@@ -71,7 +71,7 @@ describe('the status', () => {
     const failures = ['n1', 'n2'].map((name) => ({ ...failure, node: name, reason: 'timed out (connection refused)' }));
     const guest = node('g1', { kind: 'guest', machine: 'vm', state: 'offline' });
     expect(said({ nodes: [node('n1'), node('n2'), guest], failures })).toMatch(
-      /error: the guest node g1 was not reached on n1, n2, and its machine vm was stopped there.*connection refused.*systole resource cleanup g1/,
+      /error: the guest node g1 was unreachable on n1, n2, so its virtual machine vm was stopped there.*connection refused.*systole resource cleanup g1/,
     );
     expect(said({ nodes: [node('n1'), node('n2'), guest] })).toBe('');
   });
@@ -87,14 +87,14 @@ describe('the status', () => {
     expect(said({ resources, failures }).split('\n')).toEqual([
       expect.stringMatching(/start of web-podman-0 failed on n2.*resource cleanup web-podman-0 n2/),
       expect.stringMatching(/start of www failed on web-0.*resource cleanup www web-0/),
-      expect.stringMatching(/www does not run in web-0.*explain web$/),
+      expect.stringMatching(/www is not running in web-0.*explain web$/),
     ]);
   });
 
   test('says that copies of a DRBD device are behind', () => {
     const outdatedCopies = [{ resource: 'copies', current: ['n1'], constraint: 'drbd-fence-by-handler-db-copies' }];
     expect(said({ outdatedCopies })).toMatch(
-      /warning: DRBD lets copies be promoted only on n1.*drbd-fence-by-handler-db/,
+      /warning: DRBD allows copies to be promoted only on n1.*drbd-fence-by-handler-db/,
     );
   });
 
@@ -102,7 +102,7 @@ describe('the status', () => {
     const waits = (what: 'proof' | 'quorum', ...nodes: readonly string[]): string =>
       said({ lockspaces: [{ name: 'fs1', members: ['n1', 'n2'], waitsFor: { what, nodes, forMs: 4000 } }] });
     expect(waits('proof', 'n2')).toMatch(
-      /error: locks of fs1 have waited for 4.0s: for the proof that n2 is off, or back/,
+      /error: lockspace fs1 has been blocked for 4.0s: waiting until n2 is fenced or back online/,
     );
     expect(waits('quorum')).toMatch(/for quorum/);
   });
@@ -152,14 +152,14 @@ describe('the status', () => {
 
   test('names an arbiter that gives no vote, a setting that does harm, and what the cluster waits for', () => {
     const quorum = { state: 'held', reason: '', device: { kind: 'arbiter', hasVoted: false } } as const;
-    expect(said({ quorum })).toMatch(/the arbiter gives no vote.*systole-arbiter runs/);
+    expect(said({ quorum })).toMatch(/the arbiter is not voting.*systole-arbiter is running/);
     expect(said({ quorum: { ...quorum, device: { kind: 'disk', hasVoted: false } } })).toBe('');
     expect(said({ quorum: { state: 'held', reason: '', warnings: ['two_node without wait_for_all'] } })).toMatch(
       /warning: two_node without wait_for_all/,
     );
     const waitsFor = { reason: 'n2 may still be booting', until: now };
     expect(said({ transition: { state: 'busy', controller: 'dc.integrating', waitsFor } })).toMatch(
-      /note: nothing is begun before .*: n2 may still be booting/,
+      /note: no actions will start before .*: n2 may still be booting/,
     );
   });
 
@@ -180,15 +180,15 @@ describe('the status', () => {
         { ...failure, node: 'n2', last: 2, reason: 'no socket' },
       ],
     });
-    expect(text).toMatch(/db has failed on n1: monitor failed: no space.*mend the cause on n1/);
-    expect(text).toMatch(/db has failed on n2: monitor failed: no socket.*mend the cause on n2/);
+    expect(text).toMatch(/db has failed on n1: monitor failed: no space.*fix the cause on n1/);
+    expect(text).toMatch(/db has failed on n2: monitor failed: no socket.*fix the cause on n2/);
   });
 
   test('says that a promotable clone has no promoted instance, unless none is wanted', () => {
     const db = (role: string, flags: readonly string[] = []) =>
       ({ id: 'db', rsc: 'db', within: 'dbs', role, nodes: ['n1'], flags, managed: true, failed: false }) as const;
     expect(said({ resources: [db('Unpromoted'), db('Unpromoted')] })).toMatch(
-      /warning: dbs runs, but is promoted nowhere/,
+      /warning: dbs is running but has no promoted instance/,
     );
     expect(said({ resources: [db('Unpromoted'), db('Promoted')] })).toBe('');
     expect(said({ resources: [db('Unpromoted', ['target-unpromoted'])] })).toBe('');
@@ -198,18 +198,18 @@ describe('the status', () => {
   test('tells a node that is kept out that the others run, and advises nobody to call them off', () => {
     const others = ['n2', 'n3'].map((name) => node(name, { state: 'offline', unclean: true, keepsOut: true }));
     const text = said({ quorate: false, nodes: [node('n1'), ...others] });
-    expect(text).toMatch(/goes on with quorum on n2.* n3, and does not let n1 in.*systole node readmit n1/);
+    expect(text).toMatch(/has quorum on n2.* n3 and is not admitting n1.*systole node readmit n1/);
     expect(text).not.toMatch(/unclean|clearstate|missing/);
   });
 
   test('tells a node that is kept out from one that is off, and of a machine that has its name', () => {
     const kept = node('n2', { state: 'offline', keptOutMs: 25_000 });
-    expect(said({ nodes: [node('n1'), kept] })).toMatch(/n2 runs, but was lost too often.*25s.*node readmit n2/);
+    expect(said({ nodes: [node('n1'), kept] })).toMatch(/n2 is running but is quarantined.*25s.*node readmit n2/);
     expect(said({ nodes: [node('n1'), node('n2', { state: 'offline', release: 'earlier' })] })).toMatch(
-      /n2 runs, but is not let in: its release is an earlier one.*install this release on n2/,
+      /n2 is running but cannot join: its older release.*install this release on n2/,
     );
     expect(said({ nodes: [node('n1'), node('n2', { claimedFrom: '10.0.0.4' })] })).toMatch(
-      /another machine, 10.0.0.4, calls itself n2, and has to wait/,
+      /another machine, 10.0.0.4, is using the node name n2 and cannot join/,
     );
   });
 });

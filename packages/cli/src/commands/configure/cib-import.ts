@@ -14,7 +14,7 @@ import { saveShadow } from '../history/transition.ts';
 
 /**
  * Given a CIB in Pacemaker XML, replaces the live configuration but keeps the cluster's own status and nodes. Given a
- * scheduler input, or a CIB and a name, creates a shadow copy, as crmsh does.
+ * policy engine input, or a CIB and a name, creates a shadow copy, as crmsh does.
  */
 export async function importCopy(context: Context, args: readonly string[]): Promise<number | void> {
   if (args.includes('--adopt')) return await importAdopted(context, args);
@@ -72,7 +72,7 @@ async function takeOver(context: Context, file: string, cib: Cib): Promise<void>
 
 /** Builds the CIB that the import would produce. Returns undefined if the user declines the confirmation. */
 export async function configurationAfter(context: Context, cib: Cib): Promise<After | undefined> {
-  const configuration = withoutFacts(cib.configuration); // a saved scheduler input also contains runtime facts
+  const configuration = withoutFacts(cib.configuration); // a saved policy engine input also contains runtime facts
   const live = await liveCib(context);
   const known = new Set(configuration.nodes.map((node) => node.name));
   const nodes = [...configuration.nodes, ...live.configuration.nodes.filter((node) => !known.has(node.name))];

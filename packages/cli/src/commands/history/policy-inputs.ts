@@ -1,5 +1,5 @@
 /**
- * Lists the scheduler inputs that the nodes have stored (`systole history peinputs`), and loads one by transition or
+ * Lists the policy engine inputs that the nodes have stored (`systole history peinputs`), and loads one by transition or
  * file.
  */
 import { existsSync } from 'node:fs';
@@ -21,7 +21,7 @@ import { readPacked } from '../../shell/compressed-file.ts';
 import { readSince } from './since.ts';
 import { timeline } from './timeline.ts';
 
-/** A scheduler input and the node that stores it. */
+/** A policy engine input and the node that stores it. */
 export interface KeptInput extends InputRow {
   readonly node: string;
 }
@@ -59,7 +59,7 @@ export async function peinputs(context: Context, args: readonly string[]): Promi
   const facts = rows.map((row) => ({ ...row, ...whyOf(told, row) }));
   context.answer(facts, () =>
     rows.length === 0
-      ? 'no stored scheduler inputs match'
+      ? 'no stored policy engine inputs match'
       : table(facts.map((row) => [...inputCells(row), ...(isVerbose ? [row.outcome ?? '', row.cause ?? ''] : [])])),
   );
 }
@@ -119,7 +119,7 @@ const toldOf = ({ transition, number, node, at }: KeptInput): TransitionTold => 
   cause: 'no longer known',
 });
 
-/** Fetches a transition's scheduler input. If no member has it, prints the reason and returns undefined. */
+/** Fetches a transition's policy engine input. If no member has it, prints the reason and returns undefined. */
 export async function inputOf(
   context: Context,
   { id, number, leader }: TransitionTold,
@@ -129,22 +129,22 @@ export async function inputOf(
   if (found !== undefined) return await readStoredInput(found, `the input of ${id}`);
   const problems = parts.flatMap(({ node, problem }) => (problem === undefined ? [] : [`${node}: ${problem}`]));
   const why = [...problems, ...missing.map((node) => `no response from ${node}`)];
-  const text = `no member has the scheduler input of transition ${number} (DC: ${leader})`;
+  const text = `no member has the policy engine input of transition ${number} (DC: ${leader})`;
   context.remark(why.length === 0 ? text : `${text}: ${why.join('; ')}`);
   return undefined;
 }
 
-/** Loads a scheduler input by transition or file name. @throws SystoleError `notFound` */
+/** Loads a policy engine input by transition or file name. @throws SystoleError `notFound` */
 export async function decidedFrom(context: Context, wanted: string | undefined): Promise<StoredDecision> {
   if (wanted !== undefined && !namesTransition(wanted)) return await inputFile(context, wanted);
   const told = await findTransition(context, wanted);
   const input = await inputOf(context, told);
   if (input === undefined)
-    throw new SystoleError('notFound', `the scheduler input of transition ${told.number} is not available`);
+    throw new SystoleError('notFound', `the policy engine input of transition ${told.number} is not available`);
   return input;
 }
 
-/** Reads a scheduler input from a file, or from standard input for `-`. @throws SystoleError `notFound` */
+/** Reads a policy engine input from a file, or from standard input for `-`. @throws SystoleError `notFound` */
 export async function inputFile(context: Context, path: string): Promise<StoredDecision> {
   if (path !== '-' && !existsSync(path))
     throw new SystoleError('notFound', `there is no transition or file named "${path}"`);

@@ -1,4 +1,4 @@
-/** Collects the most recent scheduler inputs for `systole report`. Each file can be inspected and replayed. */
+/** Collects the most recent policy engine inputs for `systole report`. Each file can be inspected and replayed. */
 import { basename, join } from 'node:path';
 import type { StoredInput } from '@systole/api';
 import { maskSecrets } from '@systole/cib';

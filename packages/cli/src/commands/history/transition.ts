@@ -1,6 +1,6 @@
 /**
- * `systole history transition`: inspects one transition. The command fetches the stored scheduler input and runs the
- * scheduler again locally, which yields complete reasons, unlike the log.
+ * `systole history transition`: inspects one transition. The command fetches the stored policy engine input and runs the
+ * policy engine again locally, which yields complete reasons, unlike the log.
  */
 import { gzipSync } from 'node:zlib';
 import { type Cib, diff, exportCib, formatPath, formatVersion, withoutFacts } from '@systole/cib';
@@ -108,12 +108,12 @@ async function show(context: Context, words: readonly string[]): Promise<void> {
 }
 
 /**
- * Shows an input on which the scheduler failed. Runs the scheduler again, because this release may have fixed the bug.
+ * Shows an input on which the policy engine failed. Runs the policy engine again, because this release may have fixed the bug.
  */
 function showFailure(context: Context, input: StoredDecision, failure: string): void {
   const [facts, text] = decidedNow(input);
   context.answer({ ...input.origin, ...facts }, () =>
-    [originOf(input), `nothing was planned because the scheduler failed: ${failure}`, text].join('\n'),
+    [originOf(input), `nothing was planned because the policy engine failed: ${failure}`, text].join('\n'),
   );
 }
 
@@ -205,7 +205,7 @@ async function tags(context: Context, words: readonly string[]): Promise<void> {
   context.answer(found, found.join(' '));
 }
 
-/** Rejects a file name: a file contains the scheduler input but no events. */
+/** Rejects a file name: a file contains the policy engine input but no events. */
 function transitionOnly(action: Action, wanted: string | undefined): string | undefined {
   if (wanted === undefined || namesTransition(wanted)) return wanted;
   throw new SystoleError(
@@ -318,7 +318,7 @@ async function pairOf(context: Context, [first, second]: readonly string[]): Pro
   if (earlier === undefined) {
     const text =
       at < 0
-        ? `no member has the scheduler input of transition ${number}`
+        ? `no member has the policy engine input of transition ${number}`
         : `no input before transition ${number} is stored`;
     throw new SystoleError('notFound', `there is nothing to compare: ${text}`);
   }

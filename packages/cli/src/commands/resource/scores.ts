@@ -1,4 +1,4 @@
-/** `systole resource scores`: shows the scheduler's placement scores. */
+/** `systole resource scores`: shows the policy engine's placement scores. */
 import { formatScore, withClusterFacts } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { schedule } from '@systole/pe';

@@ -70,7 +70,7 @@ const noteFinding = ({ kind, line, element, message }: Imported['notes'][number]
   cure: kind === 'ignored' ? 'check whether anything relies on it' : 'no action required',
 });
 
-/** Runs both schedulers on the same scenarios and reports the differences. */
+/** Runs both policy engines on the same scenarios and reports the differences. */
 async function engineFindings(context: Context, xml: string, cib: Cib): Promise<readonly TakeoverFinding[]> {
   const now = Date.now();
   const engine = await PacemakersEngine.open(xml);
@@ -85,7 +85,7 @@ async function engineFindings(context: Context, xml: string, cib: Cib): Promise<
     await engine.close();
   }
   const count = answers.length;
-  if (!context.isJson) context.remark(`compared both schedulers on ${count} scenario${count === 1 ? '' : 's'}`);
+  if (!context.isJson) context.remark(`compared both policy engines on ${count} scenario${count === 1 ? '' : 's'}`);
   return told(answers);
 }
 
@@ -96,7 +96,7 @@ function told(answers: readonly Answers[]): readonly TakeoverFinding[] {
 
 const unasked = (problem: string): TakeoverFinding => ({
   head: 'known',
-  text: `cannot compare with Pacemaker's scheduler: ${problem}`,
+  text: `cannot compare with Pacemaker's policy engine: ${problem}`,
   cure: 'run the check on a cluster node that has crm_simulate (pacemaker-cli-utils)',
 });
 

@@ -27,7 +27,7 @@ test('a machine joins by the token with the same key and network, and only once'
     expect(second).toEqual({ ...first, node: 'n2', key: join(folder, 'n2', 'key') });
     expect(systole('n2', `cluster join ${token}`)).toMatchObject({
       status: 1,
-      stderr: expect.stringContaining('is a node already') as string,
+      stderr: expect.stringContaining('is already a cluster node') as string,
     });
   } finally {
     rmSync(folder, { recursive: true, force: true });
@@ -49,7 +49,7 @@ test('nodes that speak through Corosync need no address, and the token says so',
     expect(file).not.toHaveProperty('links');
     expect(systole('n3', `cluster join ${token} --address 127.0.0.1`)).toMatchObject({
       status: 2,
-      stderr: expect.stringContaining('no use for --address') as string,
+      stderr: expect.stringContaining('--address cannot be used with Corosync') as string,
     });
   } finally {
     rmSync(folder, { recursive: true, force: true });

@@ -80,10 +80,10 @@ describe('net', () => {
 
   test('says what it does not understand', async () => {
     const { context } = played();
-    await expect(removeLink(context, ['1'])).rejects.toThrow('there is no link 1; there are 0, 2');
-    await expect(updateLink(context, ['x', 'n1=1'])).rejects.toThrow('"x" is no link');
-    await expect(addLink(context, ['n1'])).rejects.toThrow('neither NODE=ADDRESS');
-    await expect(getValue(context, ['colour'])).rejects.toThrow('there is no value colour');
+    await expect(removeLink(context, ['1'])).rejects.toThrow('link 1 does not exist; configured links: 0, 2');
+    await expect(updateLink(context, ['x', 'n1=1'])).rejects.toThrow('invalid link "x"');
+    await expect(addLink(context, ['n1'])).rejects.toThrow('expected NODE=ADDRESS');
+    await expect(getValue(context, ['colour'])).rejects.toThrow('unknown setting "colour"');
   });
 });
 
@@ -94,7 +94,7 @@ describe('key', () => {
     const { context, said, asked } = played([ring(0, { rotation }), ring(1, { rotation }), ring(1)]);
     await rotateKey(context, ['--without', 'n3,n4']);
     expect(asked).toEqual([['n3', 'n4']]);
-    expect(said.at(-1)).toContain('key 1 now, on all members\nCopy the key file to n3, n4');
+    expect(said.at(-1)).toContain('all members now use key 1\nCopy the key file to n3, n4');
   });
 
   test('rotate says when the change was lost with its view', async () => {
@@ -111,14 +111,14 @@ describe('key', () => {
       ring(0, { rotation, members, waiting: 'the members are applying the next step' }),
     ]);
     await keyStatus(context);
-    expect(said[0]).toMatch(/changing to key 1: the members/);
+    expect(said[0]).toMatch(/rotating to key 1: the members/);
     expect(said[0]).toMatch(/n2 {2}accepts the new key/);
   });
 
   test('a token gets the key that is used, and none while it is being changed', () => {
     const hex = 'ab'.repeat(32);
     expect(tokenKey(`# spring\n4:${hex}\n3:${'cd'.repeat(32)}\n`)).toBe(`4:${hex}`);
-    expect(() => tokenKey(`#systole rotation to=4\n3:${hex}\n4:${hex}\n`)).toThrow('being changed');
+    expect(() => tokenKey(`#systole rotation to=4\n3:${hex}\n4:${hex}\n`)).toThrow('rotation is in progress');
     expect([hex, `65535:${hex}`, `x:${hex}`, hex.slice(1)].map(isKeyLine)).toEqual([true, true, false, false]);
   });
 });

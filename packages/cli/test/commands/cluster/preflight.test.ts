@@ -10,7 +10,7 @@ test('a port that somebody has is told, with the way to find out who', async () 
   const { port } = socket.address();
   try {
     expect(await networkPreflight({ ...plan, port })).toEqual(
-      expect.arrayContaining([expect.stringMatching(new RegExp(`UDP port ${port} of 127.0.0.1 is in use.*ss -ulpn`))]),
+      expect.arrayContaining([expect.stringMatching(new RegExp(`UDP port ${port} on 127.0.0.1 is already in use.*ss -ulpn`))]),
     );
   } finally {
     socket.close();
@@ -20,12 +20,12 @@ test('a port that somebody has is told, with the way to find out who', async () 
 
 test('a name that leads back to the machine itself, or nowhere, is told', async () => {
   const found = await networkPreflight({ ...plan, nodes: ['no-such-host.invalid'], port: 0 });
-  expect(found.join('\n')).toMatch(/localhost resolves to (?:127\.0\.0\.1|::1) here/);
-  expect(found.join('\n')).toMatch(/no-such-host\.invalid does not resolve here/);
+  expect(found.join('\n')).toMatch(/localhost resolves to the loopback address (?:127\.0\.0\.1|::1)/);
+  expect(found.join('\n')).toMatch(/cannot resolve host name no-such-host\.invalid/);
 });
 
 test('an address that is not here is told', async () => {
   expect((await networkPreflight({ ...plan, address: '192.0.2.1', port: 5999 })).join()).toMatch(
-    /192\.0\.2\.1 cannot be used/,
+    /cannot use UDP port 5999 on 192\.0\.2\.1/,
   );
 });

@@ -29,9 +29,9 @@ test(
   'a disk gets slots and a place in the node’s file, and nothing is overwritten unasked',
   { timeout: 180_000 }, // a dozen programs, one after the other
   () => {
-    expect(systole('sbd', 'device', 'add', disk).text).toContain('Nobody is there to ask');
+    expect(systole('sbd', 'device', 'add', disk).text).toContain('Cannot prompt for confirmation');
     expect(systole('--force', 'sbd', 'device', 'add', disk, 'watchdog-timeout=3')).toMatchObject({ code: 0 });
-    expect(systole('sbd', 'device', 'add', disk).text).toContain('has slots already');
+    expect(systole('sbd', 'device', 'add', disk).text).toContain('is already initialized');
     expect(systole('sbd', 'status').text).toContain(`disk ${disk}: watchdog 3 s, msgwait 6 s`);
     expect(systole('sbd', 'message', 'n1', 'test')).toMatchObject({ code: 1 });
     expect(systole('sbd', 'configure', 'watchdog-device=/dev/watchdog', 'start=clean')).toMatchObject({ code: 0 });
@@ -40,7 +40,7 @@ test(
     const text = readFileSync(file, 'utf8');
     expect(text).toContain('# by hand');
     expect(text).toContain('start: clean');
-    expect(systole('sbd', 'device', 'remove', '/dev/other').text).toContain('is not one of');
+    expect(systole('sbd', 'device', 'remove', '/dev/other').text).toContain('is not a configured disk');
     expect(systole('sbd', 'device', 'remove', disk)).toMatchObject({ code: 0 });
     expect(readFileSync(file, 'utf8')).not.toContain('disks');
     expect(systole('--force', 'sbd', 'purge')).toMatchObject({ code: 0 });

@@ -59,7 +59,7 @@ test('an import asks whether what ran on a remote node is stopped there, before 
   const yes = terminal({ answer: 'yes' });
   await importCopy(yes.context, [file]);
   expect(yes.asked).toEqual([
-    'web may be running on r1 and will also be started on a member, because the cluster cannot see them without systole-remote. Is it stopped there?',
+    'web may be running on r1 and will also be started on a member, because the cluster cannot probe that node without systole-remote. Is it stopped there?',
   ]);
   expect(yes.changes).toHaveLength(1);
 
@@ -94,7 +94,7 @@ test('without a terminal such an import is refused, unless it is forced', async 
 test('verify says what is not done for nodes that are no members', () => {
   const texts = (script: string): readonly string[] =>
     lint(configured(script), Date.now()).flatMap(({ text }) =>
-      /this cluster (?:cannot|does not)/.test(text) ? [text] : [],
+      /The cluster (?:runs|will not)/.test(text) ? [text] : [],
     );
   expect(texts('primitive r1 ocf:pacemaker:remote')).toEqual([]);
   expect(texts('primitive vm ocf:heartbeat:VirtualDomain meta remote-node=g1')).toEqual([

@@ -48,10 +48,10 @@ describe('simulate', () => {
   });
 
   test('refuses two inputs, and what is none', async () => {
-    expect(await simulated('--transition', '2', '--live')).toMatch(/^2\n.*give one of/);
+    expect(await simulated('--transition', '2', '--live')).toMatch(/^2\n.*specify only one of/);
     await expect(simulated('--transition', '99')).rejects.toMatchObject({ code: 'notFound' });
     writeFileSync(file, gzipSync(JSON.stringify(inputs[1])).subarray(0, 50));
-    expect(await simulated('--xml', file)).toMatch(/^1\n.*is damaged/);
+    expect(await simulated('--xml', file)).toMatch(/^1\n.*is corrupt/);
     expect(await simulated('--xml', '/nowhere')).toMatch(/^1\n.*cannot read \/nowhere/);
   });
 });
@@ -107,7 +107,7 @@ test('history show and diff take the id of a transition, or a file, in place of 
   expect(await answerOf(showConfiguration, 'tr_1')).not.toContain('systole-facts');
   expect(await answerOf(compare, 'tr_1', file)).toMatch(/- location l web 100: n2\n\+ location l web inf: n2/);
   expect(await answerOf(compare, 'tr_1')).toMatch(/\+ location l web 7: n2/);
-  await expect(answerOf(compare, 'nonsense')).rejects.toThrow('not the number of a configuration');
+  await expect(answerOf(compare, 'nonsense')).rejects.toThrow('not a configuration number');
   await expect(answerOf(compare, 'tr_9')).rejects.toMatchObject({ code: 'notFound' });
 });
 
@@ -137,7 +137,7 @@ describe('what a report has of decisions', () => {
     const { context: other, said, remarks } = played();
     await transition(other, [masked]);
     expect(said.join('')).toMatch(/start +web +n2/);
-    expect(remarks.join('')).toContain('secrets were taken out');
+    expect(remarks.join('')).toContain('secrets were redacted');
   });
 
   test('names what could not be had', async () => {

@@ -44,10 +44,10 @@ describe('history peinputs', () => {
     expect((await listed('2:3')).split('\n')).toHaveLength(3);
     expect((await listed('1', '3')).match(/tr_\d/g)).toEqual(['tr_1', 'tr_3']);
     expect(await listed('2', 'v')).toMatch(/complete +the weather/);
-    expect(await listed('9')).toBe('no stored scheduler inputs match\n');
+    expect(await listed('9')).toBe('no stored policy engine inputs match\n');
     expect(await listed('2020-01-01', '2')).toContain('tr_2');
-    expect(await listed('1h')).toBe('no stored scheduler inputs match\n');
-    await expect(listed('soon')).rejects.toThrow('neither a number nor a range');
+    expect(await listed('1h')).toBe('no stored policy engine inputs match\n');
+    await expect(listed('soon')).rejects.toThrow('expected a number or a range');
   });
 
   test('lists only inputs of the chosen period', async () => {
@@ -61,11 +61,11 @@ describe('history peinputs', () => {
 describe('history transition', () => {
   test('show tells what was decided, from what, and what went wrong; log tells all that happened', async () => {
     const shown = await answerTo('2');
-    expect(shown).toMatch(/^transition 2 \(tr_2\) led by n1, because of: the weather\n.*complete, 1 done/);
+    expect(shown).toMatch(/^transition 2 \(tr_2\), DC n1, cause: the weather\n.*complete, 1 done/);
     expect(shown).toContain('calculated from CIB 0.5.3 at 2026-01-01T00:02:00.000Z by n1 (systole 0.1.0)');
     expect(shown).toMatch(/Changes:\n +start +web +n2/);
     expect(shown).toMatch(/Steps:\n +1\. +start +web +on n2/);
-    expect(shown).toMatch(/What went wrong:\n.*start of web on n2 failed with 2/);
+    expect(shown).toMatch(/Warnings and errors:\n.*start of web on n2 failed with 2/);
     expect(shown).not.toContain('transition.started');
 
     const log = await answerTo('log', '2');
@@ -90,31 +90,31 @@ describe('history transition', () => {
   test('shows scores on demand, and refuses what it has no use for', async () => {
     expect(await answerTo('2', 'scores')).toMatch(/Scores:\n(?:.*\n)* +\S+ +web +n2 +INFINITY/);
     expect(await answerTo('2')).not.toContain('Scores:');
-    await expect(answerTo('2', '3')).rejects.toThrow('no use for "3"');
+    await expect(answerTo('2', '3')).rejects.toThrow('unexpected argument "3"');
     await expect(answerTo('99')).rejects.toMatchObject({ code: 'notFound' });
-    await expect(answerTo('log', '2', '3')).rejects.toThrow('no use for "3"');
+    await expect(answerTo('log', '2', '3')).rejects.toThrow('unexpected argument "3"');
   });
 
   test('says so where nobody keeps the input, and tells what is remembered', async () => {
     const { context, said, remarks } = played(inputs.slice(0, 2));
     await transition(context, ['3']);
-    expect(said.join('')).toContain('transition 3 (tr_3) led by n1');
+    expect(said.join('')).toContain('transition 3 (tr_3), DC n1');
     expect(said.join('')).not.toContain('Changes:');
-    expect(remarks.join('')).toContain('no member has the scheduler input of transition 3');
+    expect(remarks.join('')).toContain('no member has the policy engine input of transition 3');
     await expect(transition(context, ['graph', '3'])).rejects.toMatchObject({ code: 'notFound' });
   });
 
-  test('says so where this program decides otherwise, or secrets were taken out', async () => {
+  test('says so where this program decides otherwise, or secrets were redacted', async () => {
     const [first, second, third] = inputs as [StoredInput, StoredInput, StoredInput];
     const { context, remarks } = played([{ ...first, decision: 'other', release: '0.0.9' }, second, third]);
     await transition(context, ['2']);
     expect(remarks).toEqual([]);
     await transition(context, ['1']);
-    expect(remarks.join('')).toContain('decides otherwise than the one that decided then (systole 0.0.9)');
+    expect(remarks.join('')).toContain('calculates a different result than the original (systole 0.0.9)');
 
     const masked = played([{ ...first, isMasked: true }]);
     await transition(masked.context, ['1']);
-    expect(masked.remarks.join('')).toContain('secrets were taken out');
+    expect(masked.remarks.join('')).toContain('secrets were redacted');
   });
 
   test('of a decision that could not be made shows what failed, and what this program makes of it', async () => {
@@ -130,7 +130,7 @@ describe('history transition', () => {
     await transition(now.context, ['tr_failed']);
     expect(now.said.join('')).toMatch(/^failed +\S+ \S+ +n1 +tr_failed/m);
     expect(now.said.join('')).toMatch(
-      /failed: TypeError: x is missing\nthis program .* decides:\n(?:.*\n)*.*start +web +n2/,
+      /failed: TypeError: x is missing\nresult of replaying the input with this release:\n(?:.*\n)*.*start +web +n2/,
     );
 
     const resources = [{ kind: 'nonsense' }];
@@ -139,7 +139,7 @@ describe('history transition', () => {
       configuration: { ...rest.cib.configuration, resources },
     } as unknown as StoredInput['cib'];
     expect(() => replayDecision({ cib: broken, at: begin, timeZone: 'UTC', mayBeMasked: false, origin: rest })).toThrow(
-      'the policy engine fails here as it did then',
+      'the policy engine still fails on this input',
     );
   });
 
@@ -161,7 +161,7 @@ describe('history transition', () => {
   });
 
   test('save makes a shadow copy of the configuration, without what the cluster added', async () => {
-    expect(await answerTo('save', '1')).toContain('saved as the shadow copy transition-1');
+    expect(await answerTo('save', '1')).toContain('saved as shadow copy transition-1');
     const { configuration } = readShadow('transition-1');
     expect(configuration.constraints).toMatchObject([{ id: 'l' }]);
     expect(configuration.options.map(({ id }) => id)).toEqual(['o']);
@@ -197,19 +197,19 @@ describe('history transition', () => {
     writeFileSync(`${xml}.bz2`, spawnSync('bzip2', ['-c', `${xml}.xml`]).stdout);
     expect(await answerTo(`${xml}.bz2`)).toMatch(/start +web +n2/);
     writeFileSync(`${xml}.bz2`, 'BZh9 and nothing more');
-    await expect(answerTo(`${xml}.bz2`)).rejects.toThrow('cannot be unpacked by bzip2');
+    await expect(answerTo(`${xml}.bz2`)).rejects.toThrow('with bzip2');
   });
 
   test('of a file that is none says what is wrong', async () => {
     await expect(answerTo('/nowhere/x')).rejects.toMatchObject({ code: 'notFound' });
     const file = join(folder, 'bad.json');
     writeFileSync(file, JSON.stringify({ ...inputs[0], format: 'systole-input/9' }));
-    await expect(answerTo(file)).rejects.toThrow('not the input of a decision in a format that this release knows');
+    await expect(answerTo(file)).rejects.toThrow('not a policy engine input in a format that this release supports');
     writeFileSync(file, JSON.stringify({ ...inputs[0], cib: { configuration: 3 } }));
     await expect(answerTo(file)).rejects.toMatchObject({ code: 'invalid' });
     writeFileSync(file, gzipSync('x'.repeat(1000)).subarray(0, 20));
-    await expect(answerTo(file)).rejects.toThrow('is damaged');
-    await expect(answerTo('log', file)).rejects.toThrow('no transition');
+    await expect(answerTo(file)).rejects.toThrow('is corrupt');
+    await expect(answerTo('log', file)).rejects.toThrow('requires a transition number');
   });
 
   test('diff compares with the one before, with another, or with the live configuration', async () => {
@@ -220,7 +220,7 @@ describe('history transition', () => {
     expect(await answerTo('3', 'diff', 'live')).toMatch(/\+ location l web 7: n2/);
     expect(await answerTo('diff', '1', '3')).toMatch(/\+ location l web -inf: n2/);
     expect(await answerTo('diff', '2', '2')).toContain('the configuration is unchanged');
-    expect(await answerTo('diff', '3')).toMatch(/the status differs in [1-9]\d* places; add the word status/);
+    expect(await answerTo('diff', '3')).toMatch(/the status differs in [1-9]\d* places; append "status"/);
     expect(await answerTo('diff', '3', 'status')).toMatch(/^~ +status\.\S*web\S*exitCode +7 → 0$/m);
     await expect(answerTo('diff', '1')).rejects.toThrow('no input before transition 1 is stored');
     const { context } = played();

@@ -79,7 +79,7 @@ describe('a secret', () => {
   test('is not relied on while other nodes may lack it', async () => {
     await run('db set passwd s3cret', { nodes: ['n1', 'n2'] });
     expect(passwd()).toBe('open');
-    expect(said.join('')).toContain('n2 must have this secret too');
+    expect(said.join('')).toContain('n2 must also have this secret');
     await run('db set passwd s3cret --force', { nodes: ['n1', 'n2'] });
     expect(passwd()).toBe('lrm://');
   });
