@@ -173,7 +173,7 @@ describe.skipIf(areMissing || notHere !== undefined).for(ways)(
     flow('says why a service runs nowhere, and takes the ban back', async () => {
       await root.follow('Now');
       for (const node of nodes) await cluster.lab.systole('n1', 'resource', 'ban', 'www', node);
-      await root.sees('www runs nowhere');
+      await root.sees('www is not running');
       await root.follow('Why? www');
       await root.sees(/www will not run: .*cli-ban-www-on-n1/);
       await isAccessible('resource');
@@ -189,7 +189,7 @@ describe.skipIf(areMissing || notHere !== undefined).for(ways)(
       await isAccessible('configuration');
       await root.follow('Change db');
       await root.type('delay', 'soon');
-      await root.sees('delay is "soon", and ocf:systole:dummy expects a number');
+      await root.sees('delay is "soon", but ocf:systole:dummy expects a number');
       await isAccessible('form');
       await root.type('delay', '0');
       await root.type('monitor interval', '7s');

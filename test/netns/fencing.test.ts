@@ -53,7 +53,7 @@ describe.skipIf(notHere !== undefined)('a cluster whose fence devices cannot be 
       await lab.network.unblock();
       await lab.settled(nodes, 120_000);
       // Of two requests for the same one is carried out; the other stands there as well.
-      const done = history.split('\n').find((line) => !line.includes(' not done '));
+      const done = history.split('\n').find((line) => !line.includes(' skipped '));
       return { first, resets, history: done ?? '', status };
     };
 

@@ -42,7 +42,7 @@ async function startPrometheus({ lab }: TestCluster): Promise<Monitoring> {
   const folder = join(lab.folder, 'prometheus');
   await mkdir(folder);
   const printed = (await lab.systole('n1', 'metrics', 'enable')).replaceAll('/etc/prometheus', folder);
-  const [, paste = '', yaml = ''] = /as root:\n([^]*)\nand in \S+:\n([^]*)$/.exec(printed) ?? [];
+  const [, paste = '', yaml = ''] = /as root:\n([^]*)\nThen add to \S+:\n([^]*)$/.exec(printed) ?? [];
   await lab.client.run('sh', '-c', paste);
   await lab.client.run('cp', join(root, 'packaging', 'monitoring', 'alerts.yaml'), join(folder, 'systole-alerts.yaml'));
   const file = await lab.file('prometheus/prometheus.yml', `global: { scrape_interval: 1s }\n${yaml}`);

@@ -113,7 +113,7 @@ describe.skipIf(notHere !== undefined)('an operator', () => {
     await lab.signalDaemon('n1', 'SIGCONT');
     await lab.until('it comes out', async () => (await told()).ranTwice?.length === 1, 30_000);
     await lab.settled(['n1', 'n2', 'n3']);
-    expect(await lab.systole('n2', 'status')).toMatch(/ERROR +a ran on n1 and n\d at once/);
+    expect(await lab.systole('n2', 'status')).toMatch(/ERROR +a ran on n1 and n\d at the same time/);
     expect(await lab.systole('n3', 'history', 'resource', 'a')).toContain('resource.twice');
     await lab.systole('n3', 'resource', 'cleanup', 'a');
     expect((await told()).ranTwice).toEqual([]);

@@ -73,10 +73,12 @@ test.skipIf(notHere !== undefined)('sites lend a ticket among themselves, and wh
 
     expect(await systole('north', 'site', 'ticket', 'move', 'T', 'south')).toMatchObject({ code: 0 });
     await moved('south');
-    expect((await systole('south', 'site', 'ticket')).stdout).toMatch(/T +granted +since .* leased among the sites, expires/);
+    expect((await systole('south', 'site', 'ticket')).stdout).toMatch(
+      /T +granted +since .* leased among the sites, expires/,
+    );
 
     const waiting = await systole('north', 'status');
-    expect(waiting.stdout).toMatch(/waits? for ticket T/);
+    expect(waiting.stdout).toMatch(/waiting for ticket T/);
     expect(waiting.stdout).not.toContain('nowhere');
 
     // An update of the holder outlasts the lease.

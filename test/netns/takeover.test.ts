@@ -204,7 +204,10 @@ describe.skipIf(reason !== undefined)('services that Pacemaker runs', () => {
     const switched = await systole('n2', '--force', 'takeover', 'switch');
     expect(switched).toMatchObject({ code: 0, stdout: expect.stringContaining('were found unchanged') as string });
     const finished = await systole('n2', 'takeover', 'finish');
-    expect(finished).toMatchObject({ code: 0, stdout: expect.stringContaining('Systole is now managing the services') as string });
+    expect(finished).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('Systole is now managing the services') as string,
+    });
     await lab.settled(nodes);
     expect(await doneToServices()).toEqual([]);
     // Monitoring and hooks run Pacemaker's commands by their absolute paths.
@@ -218,7 +221,10 @@ describe.skipIf(reason !== undefined)('services that Pacemaker runs', () => {
     expect(forgotten).toMatchObject({ code: 0, stdout: expect.stringContaining('n3: rm -r') as string });
 
     const back = await systole('n3', '--force', 'takeover', 'back');
-    expect(back).toMatchObject({ code: 0, stdout: expect.stringContaining('Pacemaker is managing the services again') as string });
+    expect(back).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('Pacemaker is managing the services again') as string,
+    });
     await old.idle();
     expect(await doneToServices()).toEqual([]);
     expect((await lab.status('n1'))?.resources).toEqual([]);

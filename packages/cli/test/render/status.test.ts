@@ -41,7 +41,10 @@ describe('the status', () => {
 
   test('tells of a resource that ran twice until somebody has seen it', () => {
     const [found] = troubles(report({ ranTwice: [{ resource: 'web', nodes: ['n1', 'n2'], at: 0 }] }));
-    expect(found).toMatchObject({ level: 'error', text: expect.stringMatching(/^web ran on n1 and n2 at the same time/) });
+    expect(found).toMatchObject({
+      level: 'error',
+      text: expect.stringMatching(/^web ran on n1 and n2 at the same time/),
+    });
     expect(found?.advice).toContain('systole resource cleanup web');
   });
 

@@ -123,7 +123,9 @@ describe('with a shadow copy in use', () => {
 
   test.each(refused)('%s is refused, with the way back', async (line) => {
     const { status, said } = await run(`--cib test ${line}`);
-    expect(said).toContain('you are working on the shadow copy test; nothing was done. To use the live cluster, run cib use live');
+    expect(said).toContain(
+      'you are working on the shadow copy test; nothing was done. To use the live cluster, run cib use live',
+    );
     expect(status).toBe(1);
     expect(readShadow('test').configuration).toEqual(configuration);
     expect(told).toEqual([]);

@@ -26,7 +26,5 @@ test('guest nodes that cannot be what they are meant to be are told, once the cl
     expect.stringMatching(/^warning vm4: .* port 3121 belongs to pacemaker-remoted/),
     expect.stringMatching(/^error vm5: vm5 is in a clone/),
   ]);
-  expect(connections(configured(guests)).every(({ text }) => text.includes('guest nodes are not enabled'))).toBe(
-    true,
-  );
+  expect(connections(configured(guests)).every(({ text }) => text.includes('guest nodes are not enabled'))).toBe(true);
 });

@@ -37,6 +37,10 @@ test('what only one resource may have is a warning where two have it, each with 
     primitive e IPaddr2 params rule #uname eq n1 ip=10.0.0.2
     primitive f IPaddr2 params nic=eth0`);
   expect(lintParameters(configuration, () => (address.ok ? address.value : undefined))).toMatchObject([
-    { level: 'warning', id: 'b', text: expect.stringMatching(/^a and b both have ip=10\.0\.0\.1, which must be unique/) },
+    {
+      level: 'warning',
+      id: 'b',
+      text: expect.stringMatching(/^a and b both have ip=10\.0\.0\.1, which must be unique/),
+    },
   ]);
 });

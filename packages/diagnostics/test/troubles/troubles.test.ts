@@ -46,7 +46,9 @@ describe('the status', () => {
       troubles(away, now, { ...noFacts, departures: new Map([['n2', departure]]) })
         .map(troubleInWords)
         .join('\n');
-    expect(told({ at: now, text: 'it was lost', isLost: true })).toMatch(/fencing is disabled.*may be running both there and on other nodes/);
+    expect(told({ at: now, text: 'it was lost', isLost: true })).toMatch(
+      /fencing is disabled.*may be running both there and on other nodes/,
+    );
     expect(told({ at: now, text: 'it was fenced' })).not.toMatch(/fencing is off/);
   });
 

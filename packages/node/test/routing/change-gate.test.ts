@@ -48,7 +48,9 @@ test('a change is checked against the metadata of its agent, and a refusal chang
     message: expect.stringContaining('did you mean "ip"?') as string,
   });
   expect(nodes.node('n1').cib.version.epoch).toBe(before);
-  expect(nodes.reports).toContain('n1 change.refused: refused a change by root: a: ocf:test:vip requires the parameter ip');
+  expect(nodes.reports).toContain(
+    'n1 change.refused: refused a change by root: a: ocf:test:vip requires the parameter ip',
+  );
 });
 
 test('a forced change is answered with its warnings', () => {

@@ -10,7 +10,9 @@ test('a port that somebody has is told, with the way to find out who', async () 
   const { port } = socket.address();
   try {
     expect(await networkPreflight({ ...plan, port })).toEqual(
-      expect.arrayContaining([expect.stringMatching(new RegExp(`UDP port ${port} on 127.0.0.1 is already in use.*ss -ulpn`))]),
+      expect.arrayContaining([
+        expect.stringMatching(new RegExp(`UDP port ${port} on 127.0.0.1 is already in use.*ss -ulpn`)),
+      ]),
     );
   } finally {
     socket.close();
