@@ -64,8 +64,8 @@ export const variants: readonly Variant[] = [
   },
   {
     name: 'a DC rests after it has cleared failures',
-    file: 'crm/src/controller.ts',
-    find: 'this.#loop.planAgainAfterwards(clearedCauses.failures);',
+    file: 'crm/src/message-applier.ts',
+    find: 'this.#deps.loop.planAgainAfterwards(clearedCauses.failures);',
     replace: 'break;',
     seeds: 1000,
     took: 254,
@@ -295,9 +295,9 @@ export const variants: readonly Variant[] = [
   },
   {
     name: 'a result is entered for the node that hears of it',
-    file: 'crm/src/controller.ts',
+    file: 'crm/src/message-applier.ts',
     find: 'applyMessage(before, from, message, ',
-    replace: "applyMessage(before, message.type === 'result' ? this.#options.self : from, message, ",
+    replace: "applyMessage(before, message.type === 'result' ? this.#deps.options.self : from, message, ",
     seeds: 30,
     took: 1,
   },

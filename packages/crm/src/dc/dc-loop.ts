@@ -184,7 +184,7 @@ export class DcLoop {
     }
   }
 
-  /** Sends `ready` to the machine if nothing blocks planning. Otherwise a timer or a later input repeats the check. */
+  /** Sends `fit` to the machine if nothing blocks planning. Otherwise a timer or a later input repeats the check. */
   checkReadiness(): void {
     if (this.state !== 'dc.integrating') return;
     const { dc, readiness, quorum, view, context } = this.#parts;

@@ -7,10 +7,12 @@ import {
   changesMissingIn,
   earlierConfigurationsMax,
   invertChange,
+  isEqual,
+  type Json,
   type ReplicaState,
   touchesConfiguration,
 } from '@systole/cib';
-import { type ChangeMessage, type ControllerMessage } from '../context/messages.ts';
+import type { ChangeMessage, ControllerMessage } from '../context/messages.ts';
 
 /** `resend` means that the request was not applied, or that applying it twice is harmless. */
 export type RequestOutcome = 'applied' | 'resend' | 'unknown';
@@ -20,10 +22,11 @@ export function outcomeIn(theirs: ReplicaState, ours: ReplicaState, message: Con
   if (message.type === 'cleaned' || message.type === 'markFailed') return 'unknown'; // they leave no record
   if (message.type !== 'change' || message.change.edits.length === 0) return 'resend';
   if (!touchesConfiguration(message.change))
-    return isEqual(theirs.cib.status.tickets, ours.cib.status.tickets) ? 'resend' : 'unknown';
+    return isEqual(asJson(theirs.cib.status.tickets), asJson(ours.cib.status.tickets)) ? 'resend' : 'unknown';
   if (isRecorded(theirs, ours, message)) return 'applied';
   const oldest = theirs.records.length < earlierConfigurationsMax ? undefined : theirs.records[0];
-  const isHistoryComplete = oldest === undefined || ours.records.some((record) => isEqual(record, oldest));
+  const isHistoryComplete =
+    oldest === undefined || ours.records.some((record) => isEqual(asJson(record), asJson(oldest)));
   return isHistoryComplete ? 'resend' : 'unknown';
 }
 
@@ -35,5 +38,5 @@ function isRecorded(theirs: ReplicaState, ours: ReplicaState, { change, user, at
   );
 }
 
-/** Both come from the same messages, so their fields are in the same order. */
-const isEqual = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
+/** The model is plain JSON; its interfaces only lack an index signature. */
+const asJson = (value: object): Json => value as Json;

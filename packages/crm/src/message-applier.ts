@@ -1,0 +1,379 @@
+/**
+ * Applies delivered messages to the local replica of the CIB, and triggers their side effects: local operations,
+ * responses to clients, alerts, and replanning on the DC.
+ *
+ * All members apply the same messages in the same order. A message's effect on the CIB must therefore depend only on the
+ * message and on replicated state, never on the local clock or on which node applies it; otherwise the replicas diverge.
+ */
+import type { Cib, Replica } from '@systole/cib';
+import { type Epoch, outcomeInWords, unreachable } from '@systole/kernel';
+import type { CrmInput, CrmOptions, Report } from './context/contract.ts';
+import type { CrmContext } from './context/crm-context.ts';
+import { holdsRemoteNodes } from './context/feature-set.ts';
+import { checkMessage, clusterAuthor, type ControllerMessage, type Position } from './context/messages.ts';
+import {
+  configurationChanged,
+  nodeFenced,
+  operationEnded,
+  operationName,
+  ranTwice,
+  report,
+} from './context/reports.ts';
+import type { DcLoop } from './dc/dc-loop.ts';
+import { clearedCauses, type DcTransitions } from './dc/dc-transitions.ts';
+import type { OutageWatch } from './dc/outage-watch.ts';
+import type { PlanningReadiness } from './dc/planning-readiness.ts';
+import { isTicketRenewal } from './dc/ticket-expiry.ts';
+import type { ClientRequests } from './member/client-requests.ts';
+import type { GracefulLeave } from './member/graceful-leave.ts';
+import type { LocalExecutor } from './member/local-executor.ts';
+import type { LocalNodeState } from './member/local-node-state.ts';
+import type { RemoteConnections } from './member/remote-connections.ts';
+import type { Agreement, Delivered } from './replication/agreement.ts';
+import { type Applied, applyDepartures, applyMessage, newsOf, withNewNodes } from './replication/apply-message.ts';
+import { keepGaveWay } from './replication/gave-way.ts';
+import type { MessageQueue } from './replication/message-queue.ts';
+import { alertEvents } from './status/alert-events.ts';
+import { hasKeptRules } from './status/begun-alone.ts';
+import { fencingWithheld } from './status/fencing-failures.ts';
+import { nodeState } from './status/node-state.ts';
+import type { Arrival } from './status/open-migrations.ts';
+import { withNewRemoteNodes } from './status/remote-nodes.ts';
+import { noteOf, secondCopies } from './status/second-copies.ts';
+
+interface Dependencies {
+  readonly options: CrmOptions;
+  readonly replica: Replica;
+  readonly messageQueue: MessageQueue;
+  readonly agreement: Agreement;
+  readonly dc: DcTransitions;
+  readonly loop: DcLoop;
+  readonly readiness: PlanningReadiness;
+  readonly outages: OutageWatch;
+  readonly requests: ClientRequests;
+  readonly localState: LocalNodeState;
+  readonly gracefulLeave: GracefulLeave;
+  readonly executor: LocalExecutor;
+  readonly remotes: RemoteConnections;
+}
+
+export class MessageApplier {
+  readonly #context: CrmContext;
+  readonly #deps: Dependencies;
+  #position: Position = { view: 0, sequence: 0 };
+  /** The position of the last message that may require a new plan. */
+  #lastChange: Position = { view: 0, sequence: 0 };
+  /** The position up to which the DC has declared the cluster idle. */
+  #settledAsOf: Position | undefined;
+
+  constructor(context: CrmContext, deps: Dependencies) {
+    this.#context = context;
+    this.#deps = deps;
+  }
+
+  get #cib(): Cib {
+    return this.#deps.replica.cib;
+  }
+
+  /** The position of the last delivered message. */
+  get position(): Position {
+    return this.#position;
+  }
+
+  /** Whether the DC has declared the cluster idle in this view, and nothing has changed since. */
+  get isSettled(): boolean {
+    const asOf = this.#settledAsOf;
+    const { view } = this.#deps.agreement;
+    return (
+      view?.agreedAt !== undefined &&
+      asOf !== undefined &&
+      asOf.view === view.number &&
+      asOf.sequence >= this.#lastChange.sequence
+    );
+  }
+
+  viewInstalled(number: number): void {
+    this.#settledAsOf = undefined;
+    this.#position = { view: number, sequence: 0 };
+    this.#lastChange = this.#position;
+  }
+
+  /** Records departed members in the CIB. Every survivor makes the same update, so no message is needed. */
+  applyDepartures(departed: Parameters<typeof applyDepartures>[1]): void {
+    const applied = applyDepartures(this.#cib, departed, this.#deps.agreement.commonFeatureSet);
+    this.#replace(applied.cib);
+    this.#forget(applied);
+  }
+
+  delivered(input: Extract<CrmInput, { type: 'delivered' }>): void {
+    const { from, position, isTransitional, messageId } = input;
+    if (messageId !== undefined) this.#deps.messageQueue.delivered(messageId);
+    const checked = checkMessage(input.message);
+    if (!checked.ok) {
+      this.#report('error', 'message.refused', `ignored an invalid message from ${from}: ${checked.error}`, { from });
+      return;
+    }
+    const message = checked.value;
+    this.#position = position;
+    if (message.type === 'hello') {
+      if (!isTransitional) this.#deps.agreement.helloDelivered(from, message);
+    } else if (message.type === 'state') {
+      if (!isTransitional) this.#deps.agreement.stateDelivered(from, message);
+    } else if (message.type === 'statePart') {
+      if (!isTransitional) this.#deps.agreement.statePartDelivered(from, message);
+    } else {
+      const delivered = { from, position, isTransitional, message, ...(messageId === undefined ? {} : { messageId }) };
+      if (this.#deps.agreement.isReached) this.apply(delivered);
+      else this.#deps.agreement.hold(delivered);
+      // Only the DC can declare the cluster idle again, so every change that ends the idle state must make it plan.
+      if (this.#lastChange === position && this.#deps.loop.state === 'dc.idle') this.#deps.loop.news('a CIB change');
+    }
+  }
+
+  /** Applies a message to the CIB. The view must be agreed. */
+  apply(delivered: Delivered): void {
+    const { from, message, messageId, position, isTransitional } = delivered;
+    const before = this.#cib;
+    if (message.type === 'change' && message.change.edits.length > 0) {
+      this.#applyChange(delivered);
+      return;
+    }
+    if (message.type === 'gaveWay') {
+      if (!keepGaveWay(this.#deps.replica, message)) return;
+      this.#lastChange = position;
+      this.#context.emit({ type: 'cibChanged', before, after: this.#cib, isConfiguration: true, isWhole: false });
+      return;
+    }
+    const messages: readonly Delivered[] =
+      message.type === 'relayed'
+        ? newsOf(before, from, message).map((inner) => ({ ...delivered, from: message.node, message: inner }))
+        : [delivered];
+    for (const { from: node, message: inner } of messages) {
+      if (inner.type !== 'join') continue;
+      const { incarnation, begunAlone = [] } = inner;
+      const isHealthy = hasKeptRules(before, node, begunAlone);
+      this.#context.emit({ type: 'memberJoined', node, incarnation, hasKeptRules: isHealthy });
+    }
+    const applied = applyMessage(before, from, message, this.#deps.agreement.commonFeatureSet, position);
+    const after = applied.ok ? applied.value.cib : before;
+    this.#replace(after);
+    const isPrivate = message.type === 'attributes' && message.isPrivate === true;
+    if (after !== before && !isPrivate) this.#lastChange = position;
+    // This must precede reporting the action's end to the transition, which could otherwise proceed to a start
+    // elsewhere.
+    if (applied.ok) this.#forget(applied.value);
+    if (messageId !== undefined) this.#deps.requests.delivered(messageId, { isTransitional });
+    this.#deps.remotes.cibChanged(before, after);
+    for (const event of alertEvents(messages, before, after)) this.#context.emit({ type: 'alert', event });
+    for (const one of messages) this.#follow(one, after !== before);
+    if (message.type === 'relayed' && from === this.#deps.options.self && message.number !== undefined)
+      this.#context.emit({ type: 'acknowledge', node: message.node, number: message.number });
+  }
+
+  #applyChange({ from, message, messageId, position, isTransitional }: Delivered): void {
+    if (message.type !== 'change') return;
+    const before = this.#cib;
+    const isOfEpoch = message.ifEpoch === undefined || message.ifEpoch === before.version.epoch;
+    const author = {
+      at: message.at as Epoch,
+      user: message.user,
+      ...(message.command === undefined ? {} : { command: message.command }),
+    };
+    const accepted = isOfEpoch
+      ? this.#deps.replica.accept(message.change, author)
+      : ({
+          ok: false,
+          error: [{ path: 'version.epoch', expected: message.ifEpoch, found: before.version.epoch }],
+        } as const);
+    if (accepted.ok && !isTransitional) this.#deps.agreement.changeCommitted();
+    // Use the sender's clock, so that all members reach the same result.
+    const isRenewal = accepted.ok && isTicketRenewal(before, accepted.value, message.at);
+    if (accepted.ok && accepted.value !== before) {
+      if (!isRenewal) this.#lastChange = position;
+      this.#context.emit({ type: 'cibChanged', before, after: accepted.value, isConfiguration: true, isWhole: false });
+      this.#context.emit(configurationChanged(from, message, accepted.value, isRenewal));
+    }
+    if (messageId !== undefined) {
+      const conflict = accepted.ok ? undefined : accepted.error;
+      this.#deps.requests.delivered(messageId, { isTransitional, ...(conflict === undefined ? {} : { conflict }) });
+    }
+    if (!accepted.ok || message.user === clusterAuthor) this.#deps.readiness.registrationEnded();
+    if (accepted.ok && message.user !== clusterAuthor) {
+      const withMembers = withNewNodes(this.#cib, before);
+      const knowsRemotes = this.#deps.agreement.commonFeatureSet >= holdsRemoteNodes;
+      this.#replace(knowsRemotes ? withNewRemoteNodes(withMembers, before) : withMembers);
+    }
+    if (
+      accepted.ok &&
+      !(isRenewal && isTicketRenewal(before, accepted.value, Math.floor(this.#deps.options.wallClock() / 1000)))
+    ) {
+      this.#deps.dc.resetAttempts();
+      const reason = message.command ?? 'a configuration change';
+      if (this.#cib.status.nodes === before.status.nodes) this.#deps.loop.newsOfSettings(reason);
+      else this.#deps.loop.news(reason);
+    }
+  }
+
+  /**
+   * Handles the consequences of a message other than its effect on the CIB: local actions, and replanning on the DC.
+   */
+  #follow({ from, message, position }: Delivered, hasChanged: boolean): void {
+    switch (message.type) {
+      case 'join':
+        this.#report(
+          'info',
+          'node.joined',
+          `${from} is ${nodeState(this.#cib, from)?.isRemote === true ? 'connected' : 'a member'}`,
+          { node: from },
+        );
+        this.#noteSecondCopies(from);
+        this.#deps.executor.repeatMigrations(from);
+        this.#deps.dc.resetAttempts();
+        if (from === this.#deps.options.self) {
+          this.#deps.localState.joined();
+          this.#deps.gracefulLeave.ask();
+        }
+        this.#deps.loop.news(`${from} joined`);
+        this.#deps.loop.checkReadiness();
+        break;
+      case 'perform':
+        this.#deps.executor.perform(message);
+        break;
+      case 'migrating':
+        this.#deps.executor.expectArrival({ ...message, type: 'perform' });
+        break;
+      case 'result':
+        this.#resultDelivered(from, message, hasChanged);
+        break;
+      case 'refused':
+        this.#report(
+          'warn',
+          'operation.refused',
+          `${from} refused operation ${message.operationId}: ${message.reason}`,
+          {
+            node: from,
+          },
+        );
+        this.#deps.dc.actionEnded(message.operationId, false, undefined);
+        break;
+      case 'cancelled':
+      case 'forgotten': {
+        // An awaited result will never arrive, so whatever the transition was missing must be planned again.
+        if (this.#deps.dc.awaitsResult(message.operationId))
+          this.#deps.loop.news(`an operation of ${message.resource} on ${from} was cancelled`);
+        // During a transition these result from its own stops. Otherwise an operator requested them.
+        const wasOurs = this.#deps.dc.actionEnded(message.operationId, true, undefined);
+        if (hasChanged && !wasOurs && this.#deps.dc.progress === undefined)
+          this.#deps.loop.news(`history of ${message.resource} on ${from}`);
+        // A resource whose history was deleted must be probed, which only the next transition can do.
+        if (hasChanged && wasOurs && message.type === 'forgotten')
+          this.#deps.loop.planAgainAfterwards(clearedCauses.history);
+        break;
+      }
+      case 'attributes': {
+        const { operationId = '' } = message;
+        const wasOurs = this.#deps.dc.actionEnded(operationId, true, undefined);
+        if (hasChanged && !wasOurs && message.isPrivate !== true)
+          this.#deps.loop.newsOfSettings(`attributes of ${message.node}: ${Object.keys(message.values).join(' ')}`);
+        // The transition that cleared the failures was planned with them, so only the next one can start what they
+        // blocked.
+        if (hasChanged && wasOurs && message.failuresOf !== undefined)
+          this.#deps.loop.planAgainAfterwards(clearedCauses.failures);
+        break;
+      }
+      case 'cleaned':
+        this.#deps.dc.resetAttempts();
+        this.#deps.loop.news(`cleanup of ${message.resource ?? 'all resources'}`);
+        break;
+      case 'markFailed':
+        this.#deps.executor.run(message.node, { type: 'markFailed', resource: message.resource });
+        break;
+      case 'readmit':
+        this.#report('info', 'node.readmitted', `${message.node} may rejoin immediately`, { node: message.node });
+        this.#context.emit(message);
+        break;
+      case 'fenced': {
+        this.#context.emit(nodeFenced(message));
+        if (message.action !== 'on' && nodeState(this.#cib, message.target)?.isRemote === true)
+          this.#context.emit({ type: 'releaseRemotes', node: message.target, reason: 'it was fenced' });
+        if (!this.#deps.dc.fenced(message)) this.#deps.loop.news(`${message.target} was fenced`);
+        break;
+      }
+      case 'alerted':
+        this.#context.emit(message);
+        break;
+      case 'waiting':
+        this.#deps.loop.waitingDelivered(from, message);
+        break;
+      case 'settled':
+        this.#deps.loop.waitingDelivered(from);
+        if (position.view === this.#deps.agreement.view?.number) this.#settledAsOf = message.asOf;
+        if (this.isSettled) this.#report('info', 'cluster.settled', 'the cluster is idle');
+        if (this.isSettled) this.#deps.outages.idle();
+        break;
+      case 'outages':
+        this.#deps.outages.delivered(message);
+        break;
+      case 'hello':
+      case 'state':
+      case 'statePart':
+      case 'change':
+      case 'gaveWay':
+      case 'relayed': // the messages that it contains are handled individually
+      case 'maintained':
+      case 'newRemotes':
+        break;
+      default:
+        unreachable(message);
+    }
+  }
+
+  #resultDelivered(from: string, message: Extract<ControllerMessage, { type: 'result' }>, hasChanged: boolean): void {
+    const { operationId, record, hasSucceeded } = message;
+    this.#context.emit(operationEnded(from, message));
+    const withheld = hasSucceeded ? undefined : fencingWithheld(this.#cib, from, message);
+    if (withheld !== undefined) this.#context.emit(withheld);
+    if (record.operation === 'monitor' && record.intervalMs === 0) this.#noteSecondCopies(from, message.resource);
+    const isAwaited = this.#deps.dc.isAwaited(operationId);
+    this.#deps.dc.actionEnded(operationId, hasSucceeded, record.exitCode);
+    if (!isAwaited && hasChanged) this.#deps.loop.news(`${operationName(from, message)}: ${outcomeInWords(record)}`);
+  }
+
+  /** Every member logs a resource that is running twice, and the DC records it in the status. */
+  #noteSecondCopies(node: string, resource?: string): void {
+    for (const copy of secondCopies(this.#cib, node, resource)) {
+      this.#context.emit(ranTwice(copy));
+      if (this.#deps.loop.dcName !== this.#deps.options.self) continue;
+      const values = noteOf(copy, Math.floor(this.#deps.options.wallClock() / 1000));
+      for (const { name } of this.#deps.agreement.view?.members ?? [])
+        this.#context.post({ type: 'attributes', node: name, values, isPrivate: true });
+    }
+  }
+
+  /**
+   * Clears the local history that a message has invalidated, and reports resources that must be probed after a lost
+   * migration.
+   */
+  #forget({ forgotten, arrivals }: Applied): void {
+    for (const { node, ...history } of forgotten) this.#deps.executor.run(node, { type: 'forget', ...history });
+    for (const arrival of arrivals) this.#arrivalUnknown(arrival);
+  }
+
+  #arrivalUnknown({ resource, node }: Arrival): void {
+    const text = `the outcome of the migration of ${resource} to ${node} is unknown: probing it there before any start`;
+    this.#report('warn', 'migration.lost', text, { resource, node });
+    this.#deps.loop.news(`${resource} may be on ${node}`);
+  }
+
+  #replace(after: Cib): void {
+    const before = this.#cib;
+    if (after === before) return;
+    this.#deps.replica.install({ cib: after, records: this.#deps.replica.state.records }, { force: true });
+    const isConfiguration = after.configuration !== before.configuration;
+    this.#context.emit({ type: 'cibChanged', before, after, isConfiguration, isWhole: false });
+  }
+
+  #report(level: Report['level'], event: string, text: string, fields: Readonly<Record<string, unknown>> = {}): void {
+    this.#context.emit(report(level, event, text, fields));
+  }
+}
