@@ -5,8 +5,8 @@
 import type { NetworkChange } from '@systole/api';
 import { invariant } from '@systole/kernel';
 import { type ArbiterReport, ArbiterServer, decodeReport, decodeVerdict, initialBase } from '@systole/quorum';
-import type { FencerMessage } from '../../packages/stonith/src/context/message.ts';
-import type { ControllerMessage } from '../../packages/crm/src/context/messages.ts';
+import type { FencerMessage } from '../../packages/stonith/src/contract/message.ts';
+import type { ControllerMessage } from '../../packages/crm/src/contract/messages.ts';
 import { action, Bus, transition } from '../../packages/crm/test/bus.ts';
 import { changed } from '../../packages/daemon/src/configuration/node-file.ts';
 import { preparedLinks } from '../../packages/daemon/src/host/messaging/links.ts';

@@ -7,7 +7,7 @@ import { decodeReport, decodeVerdict } from '@systole/quorum';
 import { readKeyMessage } from '../../packages/messaging/src/keys/key-messages.ts';
 import { ClusterQueries, readClusterQuery } from '../../packages/node/src/routing/cluster-query.ts';
 import { readEnvelope } from '../../packages/node/src/routing/submissions.ts';
-import { checkMessage as checkFencerMessage } from '../../packages/stonith/src/context/check-message.ts';
+import { checkMessage as checkFencerMessage } from '../../packages/stonith/src/contract/check-message.ts';
 import { expect, test } from 'vitest';
 import { expectKept, recorded } from './compare.ts';
 import { arbiter, messages, queries, records } from './examples.ts';

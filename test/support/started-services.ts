@@ -10,9 +10,9 @@ import { LocalResourceManager, type LrmEffect, type LrmInput, type SavedResource
 import { schedule, type TransitionAction } from '@systole/pe';
 import { standardPlaces } from '@systole/ra';
 import { applyDepartures, applyMessage } from '../../packages/crm/src/replication/apply-message.ts';
-import type { ControllerMessage, Perform } from '../../packages/crm/src/context/messages.ts';
+import type { ControllerMessage, Perform } from '../../packages/crm/src/contract/messages.ts';
 import { readOrder } from '../../packages/crm/src/member/read-order.ts';
-import { historyName } from '../../packages/crm/src/context/transition-action.ts';
+import { historyName } from '../../packages/crm/src/contract/transition-action.ts';
 import { failureAttributes } from '../../packages/crm/src/status/operations.ts';
 
 const description = `<resource-agent name="x"><version>1.1</version><parameters><parameter name="p" unique="1"/>

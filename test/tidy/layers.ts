@@ -47,7 +47,7 @@ export const folders: Readonly<Record<string, readonly string[]>> = {
     'render',
   ],
   compat: ['.', 'simulate', 'monitor', 'call'],
-  crm: ['.', 'dc', 'replication', 'member', 'status', 'context'],
+  crm: ['.', 'dc', 'replication', 'member', 'status', 'contract'],
   daemon: [
     '.',
     'startup',
@@ -102,7 +102,7 @@ export const folders: Readonly<Record<string, readonly string[]>> = {
     'plan',
     'determinism',
   ],
-  stonith: ['.', 'disk fencing', 'devices', 'context'],
+  stonith: ['.', 'disk fencing', 'devices', 'contract'],
 };
 
 /** Packages, and folders of packages, that may use Node's modules. */

@@ -15,6 +15,7 @@ export {
   formatPath,
   invertChange,
   isEqual,
+  type Json,
   touchesConfiguration,
 } from './changes/change.ts';
 export { changedElements } from './changes/changed-elements.ts';

@@ -9,11 +9,11 @@
  */
 import { type Cib, clusterOption, copiedMachineAttribute, Replica } from '@systole/cib';
 import { type QueueUsage, type Instant, StepContext, type Subsystem, unreachable } from '@systole/kernel';
-import type { CrmEffect, CrmInput, CrmOptions, LastCommit, Report, ViewMember } from './context/contract.ts';
-import type { CrmContext, QuorumState } from './context/crm-context.ts';
-import { knowsBundles, reportsOutages, sharesAlerts, supportsFencingGrace } from './context/feature-set.ts';
-import type { ControllerMessage, WaitingActions } from './context/messages.ts';
-import { memberDeparted, report } from './context/reports.ts';
+import type { CrmEffect, CrmInput, CrmOptions, LastCommit, Report, ViewMember } from './contract/contract.ts';
+import type { CrmContext, QuorumState } from './contract/crm-context.ts';
+import { knowsBundles, reportsOutages, sharesAlerts, supportsFencingGrace } from './contract/feature-set.ts';
+import type { ControllerMessage, WaitingActions } from './contract/messages.ts';
+import { memberDeparted, report } from './contract/reports.ts';
 import { DcLoop, type PlanningWait } from './dc/dc-loop.ts';
 import { DcTransitions } from './dc/dc-transitions.ts';
 import { OutageWatch } from './dc/outage-watch.ts';

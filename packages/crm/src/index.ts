@@ -1,5 +1,5 @@
 /** The cluster resource manager: replicates the CIB to all members, selects the DC, and runs the DC's control loop. */
-export type { AlertEvent } from './context/alert-event.ts';
+export type { AlertEvent } from './contract/alert-event.ts';
 export type {
   Answer,
   ClientRequest,
@@ -12,8 +12,8 @@ export type {
   Report,
   ScheduleOutcome,
   ViewMember,
-} from './context/contract.ts';
-export { checkMessage, type ControllerMessage, type Perform, type Relayed } from './context/messages.ts';
+} from './contract/contract.ts';
+export { checkMessage, type ControllerMessage, type Perform, type Relayed } from './contract/messages.ts';
 export { Controller } from './controller.ts';
 export { movingResources } from './dc/moving-resources.ts';
 export { keepGaveWay, unseenGaveWay } from './replication/gave-way.ts';

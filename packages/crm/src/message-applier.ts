@@ -7,10 +7,10 @@
  */
 import type { Cib, Replica } from '@systole/cib';
 import { type Epoch, outcomeInWords, unreachable } from '@systole/kernel';
-import type { CrmInput, CrmOptions, Report } from './context/contract.ts';
-import type { CrmContext } from './context/crm-context.ts';
-import { holdsRemoteNodes } from './context/feature-set.ts';
-import { checkMessage, clusterAuthor, type ControllerMessage, type Position } from './context/messages.ts';
+import type { CrmInput, CrmOptions, Report } from './contract/contract.ts';
+import type { CrmContext } from './contract/crm-context.ts';
+import { holdsRemoteNodes } from './contract/feature-set.ts';
+import { checkMessage, clusterAuthor, type ControllerMessage, type Position } from './contract/messages.ts';
 import {
   configurationChanged,
   nodeFenced,
@@ -18,7 +18,7 @@ import {
   operationName,
   ranTwice,
   report,
-} from './context/reports.ts';
+} from './contract/reports.ts';
 import type { DcLoop } from './dc/dc-loop.ts';
 import { clearedCauses, type DcTransitions } from './dc/dc-transitions.ts';
 import type { OutageWatch } from './dc/outage-watch.ts';

@@ -13,7 +13,7 @@ import {
   type DepartedMember,
   type Report,
 } from '../src/index.ts';
-import type { ControllerMessage } from '../src/context/messages.ts';
+import type { ControllerMessage } from '../src/contract/messages.ts';
 
 export type Effect<Type extends CrmEffect['type']> = Extract<CrmEffect, { type: Type }>;
 

@@ -2,7 +2,7 @@ import { type Cib, importCib, type OperationRecord, withClusterFacts, withQuorum
 import { schedule, type TransitionAction } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
 import { applyDepartures, applyMessage, type Applied } from '../src/replication/apply-message.ts';
-import type { ControllerMessage } from '../src/context/messages.ts';
+import type { ControllerMessage } from '../src/contract/messages.ts';
 import { movingResources } from '../src/dc/moving-resources.ts';
 import { nodeState } from '../src/status/node-state.ts';
 import { mayReceive } from '../src/status/open-migrations.ts';

@@ -1,7 +1,7 @@
 import { type AttributeSet, type Cib, emptyCib } from '@systole/cib';
 import { expect, test } from 'vitest';
-import { sharesOptionReader } from '../src/context/feature-set.ts';
-import { replicatedOption } from '../src/context/replicated-options.ts';
+import { sharesOptionReader } from '../src/contract/feature-set.ts';
+import { replicatedOption } from '../src/contract/replicated-options.ts';
 
 const set = (id: string, name: string, value: string, score = 0): AttributeSet => ({
   id,

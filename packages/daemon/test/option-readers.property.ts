@@ -19,8 +19,8 @@ import {
 import { readClusterState } from '@systole/pe';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { featureSet } from '../../crm/src/context/feature-set.ts';
-import { replicatedOption } from '../../crm/src/context/replicated-options.ts';
+import { featureSet } from '../../crm/src/contract/feature-set.ts';
+import { replicatedOption } from '../../crm/src/contract/replicated-options.ts';
 import { fencerOptions } from '../../node/src/routing/fencer-settings.ts';
 import { ticketTimes } from '../../node/src/sites/cib-tickets.ts';
 

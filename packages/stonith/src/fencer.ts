@@ -10,19 +10,21 @@
  */
 import type { FencingLevel } from '@systole/cib';
 import { type Instant, type Subsystem, unreachable } from '@systole/kernel';
-import { FencerContext } from './context/fencer-context.ts';
-import { checkMessage } from './context/check-message.ts';
+import { FencerContext } from './contract/fencer-context.ts';
+import { checkMessage } from './contract/check-message.ts';
 import { watchdogDevice } from './fencing/choose-device.ts';
-import type { MemberJoined, MembersChanged, StonithEffect, StonithInput, StonithOptions } from './context/contract.ts';
-import type { FencingEvent } from './context/fencing-event.ts';
-import type { OfferedDevice } from './context/message.ts';
+import type { MemberJoined, MembersChanged, StonithEffect, StonithInput, StonithOptions } from './contract/contract.ts';
+import type { FencingEvent } from './contract/fencing-event.ts';
+import type { OfferedDevice } from './contract/message.ts';
 import { LeftAtWork } from './devices/left-at-work.ts';
 import { Provider } from './devices/provider.ts';
+import { CancellationTracker } from './fencing/cancellation.ts';
 import { PowerWatch } from './fencing/power-watch.ts';
 import { Requests } from './fencing/requests.ts';
 import { levelIndexMax } from './fencing/topology.ts';
 
 export class Fencer implements Subsystem<StonithInput, StonithEffect> {
+  readonly #cancellations = new CancellationTracker();
   readonly #context: FencerContext;
   readonly #requests: Requests;
   readonly #provider: Provider;
@@ -30,7 +32,7 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
   readonly #leftAtWork = new LeftAtWork();
 
   constructor(options: StonithOptions) {
-    this.#context = new FencerContext(options);
+    this.#context = new FencerContext(options, this.#cancellations);
     const requests = new Requests(this.#context, () => this.#provider);
     this.#requests = requests;
     this.#powerWatch = new PowerWatch(
@@ -60,7 +62,7 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
         this.#membersChanged(input);
         break;
       case 'cibAgreed':
-        this.#context.calledOff.cibAgreed();
+        this.#cancellations.cibAgreed();
         break;
       case 'memberJoined':
         this.#memberJoined(input);
@@ -202,7 +204,7 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
     this.#context.proofs.quorumChanged(isQuorate, this.#context.now);
     this.#provider.membersChanged();
     const joined = members.filter((name) => !before.includes(name) && name !== self);
-    this.#context.calledOff.membersChanged(members, joined, this.#context.now);
+    this.#cancellations.membersChanged(members, joined, this.#context.now);
     this.#requests.membersChanged(members, joined);
     // Both sides send their history when they meet, so neither needs to request it.
     for (const peer of joined)
@@ -210,7 +212,7 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
   }
 
   #memberJoined({ node, incarnation, hasKeptRules }: MemberJoined): void {
-    const calledOff = this.#context.calledOff.joined(node, incarnation, hasKeptRules);
+    const calledOff = this.#cancellations.joined(node, incarnation, hasKeptRules);
     if (hasKeptRules)
       for (const id of this.#leftAtWork.takeAgainst(node))
         this.#context.emit({ type: 'killProcess', id, signal: 'SIGKILL' });

@@ -1,12 +1,12 @@
 /** The fencer: uses the configured fence devices to stop a node from acting, and confirms the result. */
 export { checkFenceAgent, type FenceTrial } from './devices/compliance.ts';
-export * from './context/contract.ts';
+export * from './contract/contract.ts';
 export { targetOf } from './devices/left-at-work.ts';
 export * from './disk.ts';
 export { Fencer } from './fencer.ts';
-export { announcedFencing } from './context/check-message.ts';
-export type * from './context/fencing-event.ts';
-export type * from './context/message.ts';
-export { historyLengthMax } from './context/fencing-history.ts';
+export { announcedFencing } from './contract/check-message.ts';
+export type * from './contract/fencing-event.ts';
+export type * from './contract/message.ts';
+export { historyLengthMax } from './contract/fencing-history.ts';
 export { watchdogDevice } from './fencing/choose-device.ts';
 export { levelsFor } from './fencing/topology.ts';

@@ -1,8 +1,8 @@
 /** What a lost DC has had fenced counts for the next one, as long as the target can have begun nothing. */
 import type { Epoch } from '@systole/kernel';
 import { expect, test } from 'vitest';
-import type { FencingEvent } from '../src/context/fencing-event.ts';
-import { Proofs } from '../src/context/proofs.ts';
+import type { FencingEvent } from '../src/contract/fencing-event.ts';
+import { Proofs } from '../src/contract/proofs.ts';
 
 const fenced: FencingEvent = {
   id: 'fence_1',

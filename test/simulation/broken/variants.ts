@@ -125,7 +125,7 @@ export const variants: readonly Variant[] = [
   },
   {
     name: 'a node that is back is fenced all the same',
-    file: 'stonith/src/context/called-off.ts',
+    file: 'stonith/src/fencing/cancellation.ts',
     find: 'return hasKeptRules ? against.map(([id]) => id) : [];',
     replace: 'return [];',
     seeds: 300,

@@ -4,18 +4,18 @@
  */
 import type { TransitionAction } from '@systole/pe';
 import { elapsed, type Instant, later, start, stateName, step, unreachable } from '@systole/kernel';
-import type { CrmInput, CrmOptions } from '../context/contract.ts';
+import type { CrmInput, CrmOptions } from '../contract/contract.ts';
 import { type ControllerEvent, controllerMachine } from './controller.machine.ts';
-import type { CrmContext } from '../context/crm-context.ts';
+import type { CrmContext } from '../contract/crm-context.ts';
 import type { DcTransitions } from './dc-transitions.ts';
 import { TransitionDelay } from './transition-delay.ts';
 import { noWaitingActions, waitingActions } from './waiting-actions.ts';
 import type { PlanningReadiness } from './planning-readiness.ts';
-import { report } from '../context/reports.ts';
+import { report } from '../contract/reports.ts';
 import type { FencingGrace } from '../member/fencing-grace.ts';
 import type { LocalQuorum } from '../member/local-quorum.ts';
 import type { View } from '../replication/view.ts';
-import type { Position, WaitingActions } from '../context/messages.ts';
+import type { Position, WaitingActions } from '../contract/messages.ts';
 
 /** Retry delay after a policy engine failure, if nothing changes sooner. Its thread may have been restarted by then. */
 const planRetryMs = 10_000;

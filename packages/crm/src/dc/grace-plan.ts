@@ -8,7 +8,7 @@
  */
 import { allPrimitives, type Cib, clusterOption, INFINITY, type Location, type NodeState } from '@systole/cib';
 import type { Transition, TransitionAction } from '@systole/pe';
-import { agentName, historyName } from '../context/transition-action.ts';
+import { agentName, historyName } from '../contract/transition-action.ts';
 import { type GracePeriod, unreachableMark } from '../member/fencing-grace.ts';
 import { isPending, mayRun, newestOf, runsNothing } from '../status/may-run.ts';
 import { editNodeState, nodeState, transientAttributes, withAttributes } from '../status/node-state.ts';

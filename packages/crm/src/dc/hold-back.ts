@@ -4,7 +4,7 @@
  */
 import type { Cib } from '@systole/cib';
 import type { Transition, TransitionAction } from '@systole/pe';
-import { historyName } from '../context/transition-action.ts';
+import { historyName } from '../contract/transition-action.ts';
 import { nodeState } from '../status/node-state.ts';
 import { affectsOthers, type InFlight, isMigration } from './in-flight.ts';
 import { withoutPremature } from './premature-actions.ts';

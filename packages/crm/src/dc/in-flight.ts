@@ -1,7 +1,7 @@
 /** Operations in flight: those that this DC has requested, and those that the status records as pending. */
 import { type Cib, parseBoolean } from '@systole/cib';
 import type { TransitionAction } from '@systole/pe';
-import { historyName } from '../context/transition-action.ts';
+import { historyName } from '../contract/transition-action.ts';
 import { isPending } from '../status/may-run.ts';
 import { changesState, pendingOperationOf, withPendingRecord } from '../status/operations.ts';
 

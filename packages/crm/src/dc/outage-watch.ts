@@ -3,9 +3,9 @@
  * so that a successful failover raises no alert, and periodically while busy, so that a long operation does not delay
  * one. A check reads the whole CIB, so it is skipped if no alert is configured.
  */
-import type { CrmOptions } from '../context/contract.ts';
-import type { CrmContext } from '../context/crm-context.ts';
-import type { Outages } from '../context/messages.ts';
+import type { CrmOptions } from '../contract/contract.ts';
+import type { CrmContext } from '../contract/crm-context.ts';
+import type { Outages } from '../contract/messages.ts';
 import { outagesIn } from '../status/outages.ts';
 
 const timer = 'crm.outages';

@@ -4,8 +4,8 @@
  */
 import type { Cib } from '@systole/cib';
 import type { Transition } from '@systole/pe';
-import type { CrmContext } from '../context/crm-context.ts';
-import { report } from '../context/reports.ts';
+import type { CrmContext } from '../contract/crm-context.ts';
+import { report } from '../contract/reports.ts';
 import { type HeldAction, holdBack } from './hold-back.ts';
 import {
   affectsOthers,

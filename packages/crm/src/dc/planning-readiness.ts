@@ -7,9 +7,9 @@
  */
 import { type Change, type Cib, clusterOption, diff, fencingGraceMs, withDefaultGrace } from '@systole/cib';
 import { elapsed, type Instant } from '@systole/kernel';
-import type { CrmOptions } from '../context/contract.ts';
-import { clusterAuthor, type ControllerMessage } from '../context/messages.ts';
-import type { QuorumState } from '../context/crm-context.ts';
+import type { CrmOptions } from '../contract/contract.ts';
+import { clusterAuthor, type ControllerMessage } from '../contract/messages.ts';
+import type { QuorumState } from '../contract/crm-context.ts';
 import type { QuorumWait } from '../member/fencing-grace.ts';
 import { isJoined, nodeState } from '../status/node-state.ts';
 import { type StoppingTime, stoppingTime } from '../status/stopping-time.ts';

@@ -1,7 +1,7 @@
 /** When part of a plan has to wait, the actions that only prepare that part wait too. */
 import type { Cib } from '@systole/cib';
 import type { Transition, TransitionAction } from '@systole/pe';
-import { historyName } from '../context/transition-action.ts';
+import { historyName } from '../contract/transition-action.ts';
 import { nodeState, transientAttributes } from '../status/node-state.ts';
 import { lastFailureId, mayActivate } from '../status/operations.ts';
 import { withoutActions } from './without-actions.ts';

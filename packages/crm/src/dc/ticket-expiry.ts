@@ -4,7 +4,7 @@
  */
 import { type Cib, isTicketHeld, ticketExpiry, type TicketState } from '@systole/cib';
 import type { Epoch } from '@systole/kernel';
-import type { CrmContext } from '../context/crm-context.ts';
+import type { CrmContext } from '../contract/crm-context.ts';
 
 const timer = 'crm.tickets';
 const timerMaxMs = 2 ** 31 - 1;

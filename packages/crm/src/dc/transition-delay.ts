@@ -6,8 +6,8 @@
 import { type Cib, clusterOption, isRemoteAgent, isTicketHeld } from '@systole/cib';
 import { elapsed, type Epoch, type Instant, later } from '@systole/kernel';
 import type { Transition, TransitionAction } from '@systole/pe';
-import type { CrmContext } from '../context/crm-context.ts';
-import { agentName } from '../context/transition-action.ts';
+import type { CrmContext } from '../contract/crm-context.ts';
+import { agentName } from '../contract/transition-action.ts';
 
 export class TransitionDelay {
   readonly #context: CrmContext;

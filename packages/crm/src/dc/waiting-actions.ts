@@ -1,8 +1,8 @@
 /** Builds the list that `status` shows of actions that have not started, and what each is waiting for. */
 import type { TransitionAction } from '@systole/pe';
 import type { BlockedAction } from '@systole/te';
-import type { NamedOperation, WaitingAction, WaitingActions } from '../context/messages.ts';
-import { historyName } from '../context/transition-action.ts';
+import type { NamedOperation, WaitingAction, WaitingActions } from '../contract/messages.ts';
+import { historyName } from '../contract/transition-action.ts';
 import type { HeldAction } from './hold-back.ts';
 
 /** Limits the list, which is sent to all members. */

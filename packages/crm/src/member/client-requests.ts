@@ -9,9 +9,9 @@
  */
 import { type Conflict, formatVersion, type ReplicaState } from '@systole/cib';
 import { unreachable } from '@systole/kernel';
-import type { Answer, ClientRequest, CrmInput, CrmOptions } from '../context/contract.ts';
-import { type ChangeMessage, clusterAuthor, type ControllerMessage } from '../context/messages.ts';
-import type { CrmContext } from '../context/crm-context.ts';
+import type { Answer, ClientRequest, CrmInput, CrmOptions } from '../contract/contract.ts';
+import { type ChangeMessage, clusterAuthor, type ControllerMessage } from '../contract/messages.ts';
+import type { CrmContext } from '../contract/crm-context.ts';
 import { targetIncarnation, nodeState } from '../status/node-state.ts';
 import { outcomeIn } from './request-outcome.ts';
 

@@ -8,9 +8,9 @@
  */
 import { type Cib, clusterOption, fencingGraceMs, machineName, type NodeState, watchdogTimeoutMs } from '@systole/cib';
 import { elapsed, type Instant, later } from '@systole/kernel';
-import type { CrmOptions } from '../context/contract.ts';
-import type { CrmContext } from '../context/crm-context.ts';
-import { report } from '../context/reports.ts';
+import type { CrmOptions } from '../contract/contract.ts';
+import type { CrmContext } from '../contract/crm-context.ts';
+import { report } from '../contract/reports.ts';
 import { isLost, nodeState, toldWatchdogMs, transientAttributes } from '../status/node-state.ts';
 
 /** This timer needs no handler, because deadlines are checked at the end of every step. */

@@ -6,9 +6,9 @@
  * leave cleanly only if it runs no cluster resources, or if the DC has seen them stop and instructed it to leave.
  */
 import { clusterOption } from '@systole/cib';
-import type { CrmOptions } from '../context/contract.ts';
-import type { CrmContext } from '../context/crm-context.ts';
-import { report } from '../context/reports.ts';
+import type { CrmOptions } from '../contract/contract.ts';
+import type { CrmContext } from '../contract/crm-context.ts';
+import { report } from '../contract/reports.ts';
 import type { LocalNodeState } from './local-node-state.ts';
 import { nodeState, transientAttributes } from '../status/node-state.ts';
 

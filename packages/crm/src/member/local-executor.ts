@@ -4,10 +4,10 @@
  * A node that was paused may still believe that it has quorum after another partition has taken over. An operation that
  * can activate a resource therefore starts only if quorum is held at that instant, and is refused otherwise.
  */
-import type { CrmOptions, RemoteOrder } from '../context/contract.ts';
-import type { CrmContext } from '../context/crm-context.ts';
-import { tellsMigrations } from '../context/feature-set.ts';
-import type { Perform } from '../context/messages.ts';
+import type { CrmOptions, RemoteOrder } from '../contract/contract.ts';
+import type { CrmContext } from '../contract/crm-context.ts';
+import { tellsMigrations } from '../contract/feature-set.ts';
+import type { Perform } from '../contract/messages.ts';
 import { isAnyoneLost } from '../status/begun-alone.ts';
 import { nodeState } from '../status/node-state.ts';
 import { mayActivate } from '../status/operations.ts';

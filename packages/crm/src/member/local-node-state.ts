@@ -6,7 +6,7 @@
  * for it.
  */
 import type { Cib, ResourceHistory } from '@systole/cib';
-import type { Join, Begun } from '../context/messages.ts';
+import type { Join, Begun } from '../contract/messages.ts';
 import { isJoined, nodeState, transientAttributes } from '../status/node-state.ts';
 
 export class LocalNodeState {

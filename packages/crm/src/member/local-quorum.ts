@@ -4,8 +4,8 @@
  */
 import { type Cib, clusterOption } from '@systole/cib';
 import { type Instant, later } from '@systole/kernel';
-import type { CrmInput, CrmOptions } from '../context/contract.ts';
-import type { QuorumState } from '../context/crm-context.ts';
+import type { CrmInput, CrmOptions } from '../contract/contract.ts';
+import type { QuorumState } from '../contract/crm-context.ts';
 
 export class LocalQuorum {
   readonly #options: Pick<CrmOptions, 'isQuorumHeldNow'>;

@@ -5,7 +5,7 @@
  * again when it joins.
  */
 import type { Cib } from '@systole/cib';
-import type { Perform } from '../context/messages.ts';
+import type { Perform } from '../contract/messages.ts';
 import { isOpenMigration } from '../status/open-migrations.ts';
 
 export class MigrationOrders {

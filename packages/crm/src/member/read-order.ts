@@ -1,8 +1,8 @@
 /** Translates a DC's command into the local action to take, or a refusal. */
 import { executorMeta } from '@systole/pe';
-import { agentName, cancelled, historyName } from '../context/transition-action.ts';
-import type { CrmEffect } from '../context/contract.ts';
-import type { Perform, Refused } from '../context/messages.ts';
+import { agentName, cancelled, historyName } from '../contract/transition-action.ts';
+import type { CrmEffect } from '../contract/contract.ts';
+import type { Perform, Refused } from '../contract/messages.ts';
 
 /** The Pacemaker feature set whose environment is presented to agents. */
 const agentFeatureSet = '3.20.0';

@@ -1,9 +1,9 @@
 /** Handles changes to the connections of remote nodes. Their replicated state is in `status/remote-nodes.ts`. */
 import type { Cib } from '@systole/cib';
-import type { CrmInput, CrmOptions } from '../context/contract.ts';
-import type { CrmContext } from '../context/crm-context.ts';
-import { connectsRemoteNodes } from '../context/feature-set.ts';
-import { report } from '../context/reports.ts';
+import type { CrmInput, CrmOptions } from '../contract/contract.ts';
+import type { CrmContext } from '../contract/crm-context.ts';
+import { connectsRemoteNodes } from '../contract/feature-set.ts';
+import { report } from '../contract/reports.ts';
 import { nodeState, transientAttributes } from '../status/node-state.ts';
 import { nodesLetGo, unknownRemotes } from '../status/remote-nodes.ts';
 

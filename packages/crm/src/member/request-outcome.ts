@@ -12,7 +12,7 @@ import {
   type ReplicaState,
   touchesConfiguration,
 } from '@systole/cib';
-import type { ChangeMessage, ControllerMessage } from '../context/messages.ts';
+import type { ChangeMessage, ControllerMessage } from '../contract/messages.ts';
 
 /** `resend` means that the request was not applied, or that applying it twice is harmless. */
 export type RequestOutcome = 'applied' | 'resend' | 'unknown';

@@ -14,11 +14,11 @@
 import { type CibVersion, compareVersions, formatVersion, type Replica, type ReplicaState } from '@systole/cib';
 import type { QueueUsage } from '@systole/kernel';
 import { reconciled } from './apply-message.ts';
-import type { CrmInput, CrmOptions, LastCommit } from '../context/contract.ts';
-import type { CrmContext } from '../context/crm-context.ts';
-import type { ControllerMessage, Hello, Position, GaveWay, StatePart } from '../context/messages.ts';
-import { report } from '../context/reports.ts';
-import { featureSet, keepsWhatGaveWay, sendsStateInParts } from '../context/feature-set.ts';
+import type { CrmInput, CrmOptions, LastCommit } from '../contract/contract.ts';
+import type { CrmContext } from '../contract/crm-context.ts';
+import type { ControllerMessage, Hello, Position, GaveWay, StatePart } from '../contract/messages.ts';
+import { report } from '../contract/reports.ts';
+import { featureSet, keepsWhatGaveWay, sendsStateInParts } from '../contract/feature-set.ts';
 import { gaveWay, wasInterrupted } from './gave-way.ts';
 import type { MessageQueue } from './message-queue.ts';
 import type { LocalNodeState } from '../member/local-node-state.ts';

@@ -5,7 +5,7 @@
  */
 import { afterStatusChange, applyChange, type Cib, type Conflict, isRemoteAgent } from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
-import type { Attributes, Cleaned, ControllerMessage, Perform, Position, Relayed } from '../context/messages.ts';
+import type { Attributes, Cleaned, ControllerMessage, Perform, Position, Relayed } from '../contract/messages.ts';
 import {
   featureSet,
   keepsMigrationsOpen,
@@ -16,7 +16,7 @@ import {
   recordsPendingStops,
   tellsMigrations,
   tellsWatchdogs,
-} from '../context/feature-set.ts';
+} from '../contract/feature-set.ts';
 import { withFencingFailure, withJoinedFailures } from '../status/fencing-failures.ts';
 import { mayRun } from '../status/may-run.ts';
 import { notesOn } from '../status/second-copies.ts';
@@ -66,7 +66,7 @@ import {
   withPending,
   withResult,
 } from '../status/operations.ts';
-import type { DepartedMember, ViewMember } from '../context/contract.ts';
+import type { DepartedMember, ViewMember } from '../contract/contract.ts';
 import { withShutdownLocks } from '../status/shutdown-locks.ts';
 
 interface Forgettable {

@@ -6,8 +6,8 @@
  */
 import { changesMissingIn, type Replica, type ReplicaState } from '@systole/cib';
 import type { Epoch } from '@systole/kernel';
-import type { LastCommit } from '../context/contract.ts';
-import { clusterAuthor, type GaveWay } from '../context/messages.ts';
+import type { LastCommit } from '../contract/contract.ts';
+import { clusterAuthor, type GaveWay } from '../contract/messages.ts';
 
 /** Maximum length of a quoted command. Some commands contain a whole configuration. */
 const commandMax = 200;

@@ -6,9 +6,9 @@
  * so its rejections can arrive after the next view is already in use; nothing waits for them.
  */
 import type { StepContext } from '@systole/kernel';
-import type { CrmEffect } from '../context/contract.ts';
-import type { ControllerMessage } from '../context/messages.ts';
-import { report } from '../context/reports.ts';
+import type { CrmEffect } from '../contract/contract.ts';
+import type { ControllerMessage } from '../contract/messages.ts';
+import { report } from '../contract/reports.ts';
 
 type Send = Extract<CrmEffect, { type: 'send' }>;
 

@@ -10,7 +10,7 @@
  * is not acted on.
  */
 import { type CibVersion, compareVersions } from '@systole/cib';
-import type { CibAge } from '../context/messages.ts';
+import type { CibAge } from '../contract/messages.ts';
 
 export interface Candidate {
   readonly name: string;

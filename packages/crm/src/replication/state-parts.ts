@@ -4,7 +4,7 @@
  */
 import type { ReplicaState } from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
-import { checkMessage, type StatePart } from '../context/messages.ts';
+import { checkMessage, type StatePart } from '../contract/messages.ts';
 
 /** A character takes at most three bytes as JSON in UTF-8, so a part fits the smallest `message_max`, 64 KiB. */
 const partLength = 20_000;

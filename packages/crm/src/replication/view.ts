@@ -1,7 +1,7 @@
 /** The controller's state for a view: its members, and their progress towards agreeing on one CIB. */
 import type { Instant } from '@systole/kernel';
-import type { ViewMember } from '../context/contract.ts';
-import type { Hello } from '../context/messages.ts';
+import type { ViewMember } from '../contract/contract.ts';
+import type { Hello } from '../contract/messages.ts';
 
 export interface View {
   readonly number: number;

@@ -1,9 +1,9 @@
 /** Derives alert events from a delivered message and the CIB changes that it caused. */
 import { type Cib, fencingFailuresAttribute } from '@systole/cib';
-import type { AlertEvent } from '../context/alert-event.ts';
-import type { DepartedMember } from '../context/contract.ts';
-import type { ControllerMessage, Position } from '../context/messages.ts';
-import { causeOfLoss } from '../context/reports.ts';
+import type { AlertEvent } from '../contract/alert-event.ts';
+import type { DepartedMember } from '../contract/contract.ts';
+import type { ControllerMessage, Position } from '../contract/messages.ts';
+import { causeOfLoss } from '../contract/reports.ts';
 import { diskHealthAttribute } from './disk-health.ts';
 import { resilienceAttribute } from './resilience-attribute.ts';
 import { nodeState, transientAttributes } from './node-state.ts';

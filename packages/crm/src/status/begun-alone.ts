@@ -5,7 +5,7 @@
  * the same.
  */
 import type { Cib } from '@systole/cib';
-import type { Begun } from '../context/messages.ts';
+import type { Begun } from '../contract/messages.ts';
 import { mayRun } from './may-run.ts';
 import { isLost } from './node-state.ts';
 import { isSingle } from './second-copies.ts';

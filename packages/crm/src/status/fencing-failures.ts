@@ -18,8 +18,8 @@ import {
   startCallsName,
   whyNotFenced,
 } from '@systole/cib';
-import type { Report } from '../context/contract.ts';
-import { report } from '../context/reports.ts';
+import type { Report } from '../contract/contract.ts';
+import { report } from '../contract/reports.ts';
 import { nodeState, targetIncarnation, withAttributes } from './node-state.ts';
 import { lastFailureId, type ResultOnNode, tellsState } from './operations.ts';
 

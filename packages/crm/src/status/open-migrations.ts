@@ -14,8 +14,8 @@
  * at any moment. A cleanup does not remove the migration either.
  */
 import type { Cib, NodeState, OperationRecord, ResourceHistory } from '@systole/cib';
-import { notesArrivals } from '../context/feature-set.ts';
-import { replicatedOption } from '../context/replicated-options.ts';
+import { notesArrivals } from '../contract/feature-set.ts';
+import { replicatedOption } from '../contract/replicated-options.ts';
 import { isPending, mayRun, newestOf, runsNothing } from './may-run.ts';
 import { editNodeState, isLost, nodeState } from './node-state.ts';
 import { withoutRecords } from './operations.ts';

@@ -8,10 +8,10 @@
  */
 import type { AgentName, Cib, OperationRecord, OperationResult, ResourceHistory } from '@systole/cib';
 import { formatScore, INFINITY, operationDigest, parseScore } from '@systole/cib';
-import { featureSet, keepsMigrationsOpen } from '../context/feature-set.ts';
-import { replicatedOption } from '../context/replicated-options.ts';
+import { featureSet, keepsMigrationsOpen } from '../contract/feature-set.ts';
+import { replicatedOption } from '../contract/replicated-options.ts';
 import type { TransitionAction } from '@systole/pe';
-import { agentName, historyName } from '../context/transition-action.ts';
+import { agentName, historyName } from '../contract/transition-action.ts';
 import { editNodeState, nodeState, transientAttributes, withAttributes } from './node-state.ts';
 
 const makesActive = new Set(['start', 'promote', 'migrate_to', 'migrate_from']);

@@ -5,8 +5,8 @@
 import { type Cib, withClusterFacts, withQuorum } from '@systole/cib';
 import type { Epoch } from '@systole/kernel';
 import { readClusterState, resourceRows } from '@systole/pe';
-import type { AlertEvent } from '../context/alert-event.ts';
-import type { Outages } from '../context/messages.ts';
+import type { AlertEvent } from '../contract/alert-event.ts';
+import type { Outages } from '../contract/messages.ts';
 import { type ObservedRow, observedRows } from './observed-rows.ts';
 
 /** `unknown` means that the resource may be running, or is unmanaged. Its last reported state then stands. */

@@ -15,8 +15,8 @@
  */
 import { type Cib, connectedNodes, isRemoteAgent, machineName, type NodeState, obeyedTerm } from '@systole/cib';
 import type { TransitionAction } from '@systole/pe';
-import type { Position, Relayed } from '../context/messages.ts';
-import { agentName, historyName } from '../context/transition-action.ts';
+import type { Position, Relayed } from '../contract/messages.ts';
+import { agentName, historyName } from '../contract/transition-action.ts';
 import { editNodeState, fenced, isKnownRun, nodeState, transientAttributes } from './node-state.ts';
 
 const notes = {

@@ -6,8 +6,8 @@
  * resource. The policy engine ignores a lock that is older than `shutdown-lock-limit`.
  */
 import type { Cib, NodeState, ResourceHistory } from '@systole/cib';
-import type { ControllerMessage } from '../context/messages.ts';
-import { historyName } from '../context/transition-action.ts';
+import type { ControllerMessage } from '../contract/messages.ts';
+import { historyName } from '../contract/transition-action.ts';
 import { mayRun } from './may-run.ts';
 import { editNodeState, nodeState, transientAttributes } from './node-state.ts';
 

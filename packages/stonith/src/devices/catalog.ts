@@ -13,8 +13,8 @@ import {
   locateAgent,
   parseDescription,
 } from '@systole/ra';
-import type { FenceDevice } from '../context/contract.ts';
-import type { FenceAction } from '../context/fencing-event.ts';
+import type { FenceDevice } from '../contract/contract.ts';
+import type { FenceAction } from '../contract/fencing-event.ts';
 import {
   agentAction,
   delayBounds,
@@ -30,7 +30,7 @@ import {
   supports,
   targetArgument,
 } from './device.ts';
-import type { OfferedDevice } from '../context/message.ts';
+import type { OfferedDevice } from '../contract/message.ts';
 
 const describeTimeoutMs = 30_000;
 const describeOutputLimitBytes = 1024 * 1024;

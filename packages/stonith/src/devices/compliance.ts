@@ -19,7 +19,7 @@ import {
   type LocatedAgent,
   parseDescription,
 } from '@systole/ra';
-import type { FenceDevice } from '../context/contract.ts';
+import type { FenceDevice } from '../contract/contract.ts';
 import { listedTargets, portOf, targetArgument } from './device.ts';
 
 export interface FenceTrial {

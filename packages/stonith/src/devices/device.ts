@@ -16,8 +16,8 @@ import {
 } from '@systole/cib';
 import { sameName } from '@systole/kernel';
 import type { AgentDescription, LocatedAgent } from '@systole/ra';
-import type { FenceDevice } from '../context/contract.ts';
-import type { FenceAction } from '../context/fencing-event.ts';
+import type { FenceDevice } from '../contract/contract.ts';
+import type { FenceAction } from '../contract/fencing-event.ts';
 
 /** The agent actions, as named in the configuration. */
 export type DeviceAction = FenceAction | 'list' | 'status' | 'monitor';

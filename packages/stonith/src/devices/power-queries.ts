@@ -1,6 +1,6 @@
 /** Runs the `status` action of this node's devices for a fencer that watches the power of a node (`fencing/power-watch.ts`). */
-import type { FencerContext } from '../context/fencer-context.ts';
-import type { PowerAnswer, PowerQuery, PowerState } from '../context/message.ts';
+import type { FencerContext } from '../contract/fencer-context.ts';
+import type { PowerAnswer, PowerQuery, PowerState } from '../contract/message.ts';
 import type { Catalog } from './catalog.ts';
 import { actionLimit, isUnfencing, ownTimeoutMs, supports } from './device.ts';
 import type { JobResult, Jobs } from './jobs.ts';

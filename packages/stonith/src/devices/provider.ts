@@ -3,9 +3,9 @@
  * target, runs fencing actions on them, and runs their monitor, list and status actions.
  */
 import { type ProcessEnded, sameName } from '@systole/kernel';
-import type { FencerContext } from '../context/fencer-context.ts';
+import type { FencerContext } from '../contract/fencer-context.ts';
 import { Catalog } from './catalog.ts';
-import type { AskDevice, FindDevices } from '../context/contract.ts';
+import type { AskDevice, FindDevices } from '../contract/contract.ts';
 import {
   actionLimit,
   delayBounds,
@@ -18,7 +18,7 @@ import {
 } from './device.ts';
 import { type JobResult, Jobs } from './jobs.ts';
 import { fencingJob } from './left-at-work.ts';
-import type { OfferedDevice, Perform, PowerAnswer, Query } from '../context/message.ts';
+import type { OfferedDevice, Perform, PowerAnswer, Query } from '../contract/message.ts';
 import { PowerQueries } from './power-queries.ts';
 import { ProxyReports } from './proxy-reports.ts';
 import { statusCodes, type TargetQueryResult, TargetQueries } from './target-queries.ts';
@@ -108,7 +108,7 @@ export class Provider {
       this.#performed(from, message, 'failed', doubt);
       return;
     }
-    if (action !== 'on' && this.#context.calledOff.isCalledOff(operation)) {
+    if (action !== 'on' && this.#context.cancellations.isCancelled(operation)) {
       this.#performed(from, message, 'failed', `cancelled: ${target} has rejoined`);
       return;
     }
@@ -126,7 +126,7 @@ export class Provider {
         delayMs: this.#delayMs(device, message),
         tries: tries(device.config, action),
         goodCodes: [0],
-        isHeld: () => this.#context.calledOff.isAwaited(operation, this.#context.now),
+        isHeld: () => this.#context.cancellations.isAwaited(operation, this.#context.now),
       },
       this.#context.now,
     );

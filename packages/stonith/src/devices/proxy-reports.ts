@@ -4,9 +4,9 @@
  * responds.
  */
 import { sameName } from '@systole/kernel';
-import type { FencerContext } from '../context/fencer-context.ts';
-import type { FencingEvent } from '../context/fencing-event.ts';
-import type { Perform } from '../context/message.ts';
+import type { FencerContext } from '../contract/fencer-context.ts';
+import type { FencingEvent } from '../contract/fencing-event.ts';
+import type { Perform } from '../contract/message.ts';
 
 const prefix = 'stonith/behalf/';
 

@@ -4,7 +4,7 @@
  */
 import type { Instant } from '@systole/kernel';
 import type { Catalog } from './catalog.ts';
-import type { FenceAction } from '../context/fencing-event.ts';
+import type { FenceAction } from '../contract/fencing-event.ts';
 import { type DeviceState, hostCheck, listedTargets, ownTimeoutMs, tries } from './device.ts';
 import type { JobResult, Jobs } from './jobs.ts';
 

@@ -10,8 +10,8 @@
  * The semantics follow Pacemaker's fencer.
  */
 import { sameName } from '@systole/kernel';
-import type { FenceAction } from '../context/fencing-event.ts';
-import type { OfferedDevice } from '../context/message.ts';
+import type { FenceAction } from '../contract/fencing-event.ts';
+import type { OfferedDevice } from '../contract/message.ts';
 
 /** The pseudo-device that represents the target's own watchdog in a fencing level. */
 export const watchdogDevice = 'watchdog';

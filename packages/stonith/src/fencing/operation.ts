@@ -21,8 +21,8 @@ import {
   type Step,
   watchdogDevice,
 } from './choose-device.ts';
-import type { FenceAction, FenceOutcome } from '../context/fencing-event.ts';
-import { cutOffReason, type OfferedDevice, type Perform, type Query } from '../context/message.ts';
+import type { FenceAction, FenceOutcome } from '../contract/fencing-event.ts';
+import { cutOffReason, type OfferedDevice, type Perform, type Query } from '../contract/message.ts';
 
 /** Factor added to device timeouts to allow for messaging and scheduling delays. */
 const allowance = 1.2;

@@ -7,8 +7,8 @@
  */
 import type { FencingLevel } from '@systole/cib';
 import { idMaker, sameName } from '@systole/kernel';
-import type { FencerContext } from '../context/fencer-context.ts';
-import type { OfferedDevice, PowerAnswer, PowerState } from '../context/message.ts';
+import type { FencerContext } from '../contract/fencer-context.ts';
+import type { OfferedDevice, PowerAnswer, PowerState } from '../contract/message.ts';
 import type { Provider } from '../devices/provider.ts';
 import { watchdogDevice } from './choose-device.ts';
 import { levelsFor } from './topology.ts';

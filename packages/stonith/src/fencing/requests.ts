@@ -9,10 +9,10 @@
  */
 import type { FencingLevel } from '@systole/cib';
 import { idMaker, sameName, unreachable } from '@systole/kernel';
-import type { FencerContext } from '../context/fencer-context.ts';
-import type { ConfirmDown, Fence } from '../context/contract.ts';
-import type { FenceAction, FencingEvent } from '../context/fencing-event.ts';
-import type { OfferedDevice } from '../context/message.ts';
+import type { FencerContext } from '../contract/fencer-context.ts';
+import type { ConfirmDown, Fence } from '../contract/contract.ts';
+import type { FenceAction, FencingEvent } from '../contract/fencing-event.ts';
+import type { OfferedDevice } from '../contract/message.ts';
 import { type FencingResult, FencingOperation, type OperationEffect, operationTimers, timerOf } from './operation.ts';
 import type { Provider } from '../devices/provider.ts';
 import { levelsFor } from './topology.ts';
@@ -89,7 +89,7 @@ export class Requests {
     }
     if (!this.#context.fencer.isConcurrent && this.#operations.size > 0) {
       this.#queue = [...this.#queue, input];
-      this.#context.calledOff.heardOf({ id: requestId, target, action, client: input.client ?? '' });
+      this.#context.cancellations.track({ id: requestId, target, action, client: input.client ?? '' });
       return;
     }
     this.#begin(input);

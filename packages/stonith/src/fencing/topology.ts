@@ -2,7 +2,7 @@
 import type { FencingLevel, FencingTarget } from '@systole/cib';
 import { byNumber, sameName } from '@systole/kernel';
 import { compilePosixRegex } from '@systole/kernel/posix-regex';
-import type { FencerNode } from '../context/contract.ts';
+import type { FencerNode } from '../contract/contract.ts';
 
 export const levelIndexMax = 9;
 

@@ -12,25 +12,26 @@
  * originator is lost.
  */
 import { sameName } from '@systole/kernel';
-import type { FencingEvent } from './fencing-event.ts';
+import type { Cancellations } from '../contract/fencer-context.ts';
+import type { FencingEvent } from '../contract/fencing-event.ts';
 
 /** The client name of a DC's transition engine. Requests from any other client are manual. */
 const automaticClient = 'te';
 
 /** Maximum time to wait for a returning member to report its resources. */
-const toldWithinMs = 3000;
+const reportTimeoutMs = 3000;
 
 /** Maximum number of requests tracked. Older ones, which finished long ago, are dropped. */
-const ordersMax = 500;
+const requestsMax = 500;
 
-interface Order {
+interface TrackedRequest {
   readonly target: string;
   /** The target's incarnation, if it was a full member when the request was seen. */
   memberSince: number | undefined;
-  isCalledOff: boolean;
+  isCancelled: boolean;
 }
 
-export class CalledOffFencings {
+export class CancellationTracker implements Cancellations {
   /** The incarnation of each full member. */
   readonly #joined = new Map<string, number>();
   /** When each node last rejoined the membership. */
@@ -39,13 +40,13 @@ export class CalledOffFencings {
    * Automatic fencing requests by id. Includes those that the originator considers finished, because a device may still
    * be acting for a lost originator.
    */
-  readonly #orders = new Map<string, Order>();
+  readonly #requests = new Map<string, TrackedRequest>();
 
-  heardOf({ id, target, action, client }: Pick<FencingEvent, 'id' | 'target' | 'action' | 'client'>): void {
-    if (client !== automaticClient || action === 'on' || this.#orders.has(id)) return;
-    this.#orders.set(id, { target, memberSince: this.#joined.get(target.toLowerCase()), isCalledOff: false });
-    const [oldest] = this.#orders.keys();
-    if (this.#orders.size > ordersMax && oldest !== undefined) this.#orders.delete(oldest);
+  track({ id, target, action, client }: Pick<FencingEvent, 'id' | 'target' | 'action' | 'client'>): void {
+    if (client !== automaticClient || action === 'on' || this.#requests.has(id)) return;
+    this.#requests.set(id, { target, memberSince: this.#joined.get(target.toLowerCase()), isCancelled: false });
+    const [oldest] = this.#requests.keys();
+    if (this.#requests.size > requestsMax && oldest !== undefined) this.#requests.delete(oldest);
   }
 
   membersChanged(members: readonly string[], returned: readonly string[], now: number): void {
@@ -67,26 +68,25 @@ export class CalledOffFencings {
   joined(node: string, incarnation: number, hasKeptRules: boolean): readonly string[] {
     const name = node.toLowerCase();
     this.#joined.set(name, incarnation);
-    const against = [...this.#orders].filter(
-      ([, { target, memberSince, isCalledOff }]) =>
-        sameName(target, node) && memberSince !== incarnation && !isCalledOff,
+    const pending = [...this.#requests].filter(
+      ([, { target, memberSince, isCancelled }]) =>
+        sameName(target, node) && memberSince !== incarnation && !isCancelled,
     );
-    for (const [, order] of against) {
-      if (hasKeptRules) order.isCalledOff = true;
-      else order.memberSince = incarnation;
+    for (const [, request] of pending) {
+      if (hasKeptRules) request.isCancelled = true;
+      else request.memberSince = incarnation;
     }
-    return hasKeptRules ? against.map(([id]) => id) : [];
+    return hasKeptRules ? pending.map(([id]) => id) : [];
   }
 
-  isCalledOff(operation: string): boolean {
-    return this.#orders.get(operation)?.isCalledOff === true;
+  isCancelled(operation: string): boolean {
+    return this.#requests.get(operation)?.isCancelled === true;
   }
 
-  /** Whether the target has rejoined but not yet reported its resources. No device acts until it has. */
   isAwaited(operation: string, now: number): boolean {
-    const order = this.#orders.get(operation);
-    if (order === undefined || order.memberSince !== undefined) return false;
-    const name = order.target.toLowerCase();
-    return !this.#joined.has(name) && now - (this.#returnedAt.get(name) ?? Number.NEGATIVE_INFINITY) < toldWithinMs;
+    const request = this.#requests.get(operation);
+    if (request === undefined || request.memberSince !== undefined) return false;
+    const name = request.target.toLowerCase();
+    return !this.#joined.has(name) && now - (this.#returnedAt.get(name) ?? Number.NEGATIVE_INFINITY) < reportTimeoutMs;
   }
 }

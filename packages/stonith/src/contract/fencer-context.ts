@@ -4,7 +4,6 @@ import type { FencerNode, FencerOptions, StonithEffect, StonithOptions } from '.
 import type { FencingEvent } from './fencing-event.ts';
 import { FencingHistory } from './fencing-history.ts';
 import { cutOffReason, type FencerMessage } from './message.ts';
-import { CalledOffFencings } from './called-off.ts';
 import { Proofs } from './proofs.ts';
 
 const defaultGoneTimeoutMs = 10_000;
@@ -15,10 +14,18 @@ const targetTimer = 'stonith/target';
 
 const defaultOptions: FencerOptions = { watchdogTimeoutMs: 0, isConcurrent: true };
 
+/** Tracks which automatic fencing requests are cancelled. Implemented in `fencing/cancellation.ts`. */
+export interface Cancellations {
+  track(request: Pick<FencingEvent, 'id' | 'target' | 'action' | 'client'>): void;
+  isCancelled(operation: string): boolean;
+  /** Whether the target has rejoined but not yet reported its resources. No device acts until it has. */
+  isAwaited(operation: string, now: number): boolean;
+}
+
 export class FencerContext extends StepContext<StonithEffect> {
   readonly options: StonithOptions;
   readonly history = new FencingHistory();
-  readonly calledOff = new CalledOffFencings();
+  readonly cancellations: Cancellations;
   readonly proofs = new Proofs();
   fencer: FencerOptions = defaultOptions;
   members: readonly string[];
@@ -36,9 +43,10 @@ export class FencerContext extends StepContext<StonithEffect> {
    */
   readonly #silentSince = new Map<string, Instant>();
 
-  constructor(options: StonithOptions) {
+  constructor(options: StonithOptions, cancellations: Cancellations) {
     super(0 as Instant);
     this.options = options;
+    this.cancellations = cancellations;
     this.members = [options.node];
   }
 
@@ -133,7 +141,7 @@ export class FencerContext extends StepContext<StonithEffect> {
   /** Handles a fencing event learned from an announcement or from another node's history. */
   heardOf(event: FencingEvent): void {
     const { state, target, action } = event;
-    this.calledOff.heardOf(event);
+    this.cancellations.track(event);
     if (state !== 'pending' || action === 'on' || !sameName(target, this.self)) return;
     this.isTarget = true;
     this.emit({ type: 'startTimer', id: targetTimer, delayMs: targetMs });
