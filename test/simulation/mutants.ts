@@ -4,7 +4,7 @@
  */
 import { createNode, type NodeEffect, type NodeInput, type NodeStart } from '@systole/node';
 import { later, nodeIdOf } from '@systole/kernel';
-import type { RemoteOrder } from '@systole/crm';
+import type { RemoteCommand } from '@systole/crm';
 import type { QuorumPolicy } from '@systole/messaging';
 import { quorumOptions, quorumPolicy } from '@systole/quorum';
 import { type MakeNode, type MakeRemote, shipped, shippedRemote, type SimNode, type Subject } from '@systole/simulator';
@@ -121,7 +121,7 @@ const connectsOnce: MakeNode = (start) => {
 
 /** What Pacemaker's controller would hand to the executor of the remote node is run on the member. */
 const runsHere = around((effect) => {
-  const { order } = effect.type === 'sendRemote' ? (effect.message as { readonly order?: RemoteOrder }) : {};
+  const { order } = effect.type === 'sendRemote' ? (effect.message as { readonly order?: RemoteCommand }) : {};
   if (order?.type !== 'execute') return asItIs(effect);
   const { operationId, operation, resource, parameters, timeoutMs } = order;
   const environment = {

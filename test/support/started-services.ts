@@ -11,7 +11,7 @@ import { schedule, type TransitionAction } from '@systole/pe';
 import { standardPlaces } from '@systole/ra';
 import { applyDepartures, applyMessage } from '../../packages/crm/src/replication/apply-message.ts';
 import type { ControllerMessage, Perform } from '../../packages/crm/src/contract/messages.ts';
-import { readOrder } from '../../packages/crm/src/member/read-order.ts';
+import { parseCommand } from '../../packages/crm/src/member/parse-command.ts';
 import { historyName } from '../../packages/crm/src/contract/transition-action.ts';
 import { failureAttributes } from '../../packages/crm/src/status/operations.ts';
 
@@ -278,7 +278,7 @@ export class StartedServices {
     const transitionKey = `${index}:${this.#transitions}:${action.expectedExitCode ?? 0}:t`;
     const message: Perform = { type: 'perform', to: node, operationId, transitionKey, action };
     this.apply(node, message);
-    const order = readOrder(message, undefined);
+    const order = parseCommand(message, undefined);
     if (order.type === 'leave' || order.type === 'refused') throw new Error(`${order.type} ${action.key}`);
     this.machine(node).give(order.type === 'forget' ? { ...order, looksAfterwards: true } : order);
     const hasSucceeded = this.ended.get(operationId);

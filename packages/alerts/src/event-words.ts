@@ -1,6 +1,6 @@
 /** Describes an event in one short line, for logs and notifications. */
 import { diskHealthAttribute, parseDiskHealth, resilienceAttribute } from '@systole/crm';
-import { outcomeInWords } from '@systole/kernel';
+import { describeOutcome } from '@systole/kernel';
 import { maskValue } from '@systole/cib';
 import type { TellableEvent } from './tellable-event.ts';
 
@@ -18,7 +18,7 @@ export function eventInWords(event: TellableEvent): string {
     case 'resource': {
       const { operation, intervalMs } = event.record;
       const every = intervalMs > 0 ? ` (every ${intervalMs / 1000} s)` : '';
-      return `${operation}${every} of ${event.resource} on ${node}: ${outcomeInWords(event.record)}`;
+      return `${operation}${every} of ${event.resource} on ${node}: ${describeOutcome(event.record)}`;
     }
     case 'outage':
       return event.isOver

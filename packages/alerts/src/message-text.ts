@@ -5,7 +5,7 @@
 import { diskHealthAttribute, resilienceAttribute } from '@systole/crm';
 import { type Cib, fencingFailures, whyNotFenced } from '@systole/cib';
 import { leadsToFencing, notedCause } from '@systole/crm';
-import { outcomeInWords, printable, sh } from '@systole/kernel';
+import { describeOutcome, printable, sh } from '@systole/kernel';
 import { eventInWords } from './event-words.ts';
 import type { TellableEvent } from './tellable-event.ts';
 
@@ -172,14 +172,14 @@ function lineOf(event: TellableEvent, { cib, hasQuorum }: MessageContext): Line 
       if (withheld !== undefined && leadsToFencing(record)) {
         return {
           level: 'error',
-          text: `${resource} is blocked on ${node}: its ${record.operation} failed: ${outcomeInWords(record)}; ${node} is not fenced, because ${withheld}`,
+          text: `${resource} is blocked on ${node}: its ${record.operation} failed: ${describeOutcome(record)}; ${node} is not fenced, because ${withheld}`,
           advice: `fix its configuration or stop it manually, then run: ${sh`systole resource cleanup ${resource} ${node}`}`,
         };
       }
       const isFatal = record.operation === 'stop';
       return {
         level: isFatal ? 'error' : 'warning',
-        text: `${record.operation} of ${resource} on ${node} failed: ${outcomeInWords(record)}`,
+        text: `${record.operation} of ${resource} on ${node} failed: ${describeOutcome(record)}`,
         advice: `for details: ${sh`systole explain ${resource}`}; after fixing the cause: ${sh`systole resource cleanup ${resource} ${node}`}`,
       };
     }

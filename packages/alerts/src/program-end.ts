@@ -1,5 +1,5 @@
 /** Explains why a delivery program failed. Returns undefined if it succeeded. */
-import { type ProcessEnded, stuckInWords } from '@systole/kernel';
+import { type ProcessEnded, describeStuck } from '@systole/kernel';
 
 export function problemOf(ended: ProcessEnded, timeoutMs: number): string | undefined {
   const { outcome, stdout, stderr } = ended;
@@ -11,7 +11,7 @@ export function problemOf(ended: ProcessEnded, timeoutMs: number): string | unde
     case 'signalled':
       return `the program was killed by ${outcome.signal}${last}`;
     case 'timedOut':
-      return `the program timed out after ${timeoutMs / 1000} s${last}${stuckInWords(ended)}`;
+      return `the program timed out after ${timeoutMs / 1000} s${last}${describeStuck(ended)}`;
     case 'notStarted':
       return outcome.message;
   }

@@ -360,7 +360,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     this.#report('info', 'dc.elected', text, { dc, members, view: view.number });
     for (const { name: node, incarnation } of view.members) {
       if (isJoined(this.cib, node, incarnation))
-        this.#context.emit({ type: 'memberJoined', node, incarnation, hasKeptRules: true });
+        this.#context.emit({ type: 'memberJoined', node, incarnation, isConflictFree: true });
     }
     if (dc !== this.#options.self) this.#dc.stepDown();
     // The join must precede the queued results. It carries older history, and would otherwise overwrite a failure that
@@ -434,7 +434,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     else this.#requests.interrupted(messageId);
     if (message?.type === 'state' && reason === 'tooLarge') this.#agreement.stateTooLarge();
     if (message?.type === 'join') this.#localState.joinRejected();
-    if (message?.type === 'perform') this.#dc.orderRejected(messageId);
+    if (message?.type === 'perform') this.#dc.commandRejected(messageId);
   }
 
   #post(message: ControllerMessage): number {

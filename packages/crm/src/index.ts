@@ -8,7 +8,7 @@ export type {
   DepartedMember,
   KeepInput,
   LastCommit,
-  RemoteOrder,
+  RemoteCommand,
   Report,
   ScheduleOutcome,
   ViewMember,
@@ -16,7 +16,7 @@ export type {
 export { checkMessage, type ControllerMessage, type Perform, type Relayed } from './contract/messages.ts';
 export { Controller } from './controller.ts';
 export { movingResources } from './dc/moving-resources.ts';
-export { keepGaveWay, unseenGaveWay } from './replication/gave-way.ts';
+export { recordSuperseded, lastSuperseded } from './replication/superseded.ts';
 export { mayRun } from './status/may-run.ts';
 export { mayReceive } from './status/open-migrations.ts';
 export { leadsToFencing } from './status/fencing-failures.ts';
@@ -26,13 +26,13 @@ export {
   isJoined,
   nodesGoneDown,
   nodeState,
-  toldWatchdogMs,
+  reportedWatchdogMs,
   transientAttributes,
 } from './status/node-state.ts';
 export { observedRows } from './status/observed-rows.ts';
 export { lastFailureId } from './status/operations.ts';
 export { holderOf, type RemoteTerm, remoteTerm } from './status/remote-nodes.ts';
 export { notedCopies } from './status/second-copies.ts';
-export { isUnguarded, mayLeaveServices, nodesAtRest } from './status/unguarded.ts';
+export { isUnguarded, mayLeaveServices, persistentNodeStates } from './status/unguarded.ts';
 export { type DiskHealth, diskHealthAttribute, formatDiskHealth, parseDiskHealth } from './status/disk-health.ts';
 export { resilienceAttribute } from './status/resilience-attribute.ts';

@@ -6,7 +6,7 @@
  * message and on replicated state, never on the local clock or on which node applies it; otherwise the replicas diverge.
  */
 import type { Cib, Replica } from '@systole/cib';
-import { type Epoch, outcomeInWords, unreachable } from '@systole/kernel';
+import { type Epoch, describeOutcome, unreachable } from '@systole/kernel';
 import type { CrmInput, CrmOptions, Report } from './contract/contract.ts';
 import type { CrmContext } from './contract/crm-context.ts';
 import { holdsRemoteNodes } from './contract/feature-set.ts';
@@ -30,11 +30,17 @@ import type { LocalExecutor } from './member/local-executor.ts';
 import type { LocalNodeState } from './member/local-node-state.ts';
 import type { RemoteConnections } from './member/remote-connections.ts';
 import type { Agreement, Delivered } from './replication/agreement.ts';
-import { type Applied, applyDepartures, applyMessage, newsOf, withNewNodes } from './replication/apply-message.ts';
-import { keepGaveWay } from './replication/gave-way.ts';
+import {
+  type Applied,
+  applyDepartures,
+  applyMessage,
+  unappliedMessages,
+  withNewNodes,
+} from './replication/apply-message.ts';
+import { recordSuperseded } from './replication/superseded.ts';
 import type { MessageQueue } from './replication/message-queue.ts';
 import { alertEvents } from './status/alert-events.ts';
-import { hasKeptRules } from './status/begun-alone.ts';
+import { isConflictFree } from './status/conflicting-starts.ts';
 import { fencingWithheld } from './status/fencing-failures.ts';
 import { nodeState } from './status/node-state.ts';
 import type { Arrival } from './status/open-migrations.ts';
@@ -139,20 +145,24 @@ export class MessageApplier {
       return;
     }
     if (message.type === 'gaveWay') {
-      if (!keepGaveWay(this.#deps.replica, message)) return;
+      if (!recordSuperseded(this.#deps.replica, message)) return;
       this.#lastChange = position;
       this.#context.emit({ type: 'cibChanged', before, after: this.#cib, isConfiguration: true, isWhole: false });
       return;
     }
     const messages: readonly Delivered[] =
       message.type === 'relayed'
-        ? newsOf(before, from, message).map((inner) => ({ ...delivered, from: message.node, message: inner }))
+        ? unappliedMessages(before, from, message).map((inner) => ({
+            ...delivered,
+            from: message.node,
+            message: inner,
+          }))
         : [delivered];
     for (const { from: node, message: inner } of messages) {
       if (inner.type !== 'join') continue;
       const { incarnation, begunAlone = [] } = inner;
-      const isHealthy = hasKeptRules(before, node, begunAlone);
-      this.#context.emit({ type: 'memberJoined', node, incarnation, hasKeptRules: isHealthy });
+      const isHealthy = isConflictFree(before, node, begunAlone);
+      this.#context.emit({ type: 'memberJoined', node, incarnation, isConflictFree: isHealthy });
     }
     const applied = applyMessage(before, from, message, this.#deps.agreement.commonFeatureSet, position);
     const after = applied.ok ? applied.value.cib : before;
@@ -209,7 +219,7 @@ export class MessageApplier {
     ) {
       this.#deps.dc.resetAttempts();
       const reason = message.command ?? 'a configuration change';
-      if (this.#cib.status.nodes === before.status.nodes) this.#deps.loop.newsOfSettings(reason);
+      if (this.#cib.status.nodes === before.status.nodes) this.#deps.loop.settingsChanged(reason);
       else this.#deps.loop.news(reason);
     }
   }
@@ -267,18 +277,18 @@ export class MessageApplier {
           this.#deps.loop.news(`history of ${message.resource} on ${from}`);
         // A resource whose history was deleted must be probed, which only the next transition can do.
         if (hasChanged && wasOurs && message.type === 'forgotten')
-          this.#deps.loop.planAgainAfterwards(clearedCauses.history);
+          this.#deps.loop.replanAfterTransition(clearedCauses.history);
         break;
       }
       case 'attributes': {
         const { operationId = '' } = message;
         const wasOurs = this.#deps.dc.actionEnded(operationId, true, undefined);
         if (hasChanged && !wasOurs && message.isPrivate !== true)
-          this.#deps.loop.newsOfSettings(`attributes of ${message.node}: ${Object.keys(message.values).join(' ')}`);
+          this.#deps.loop.settingsChanged(`attributes of ${message.node}: ${Object.keys(message.values).join(' ')}`);
         // The transition that cleared the failures was planned with them, so only the next one can start what they
         // blocked.
         if (hasChanged && wasOurs && message.failuresOf !== undefined)
-          this.#deps.loop.planAgainAfterwards(clearedCauses.failures);
+          this.#deps.loop.replanAfterTransition(clearedCauses.failures);
         break;
       }
       case 'cleaned':
@@ -336,7 +346,7 @@ export class MessageApplier {
     if (record.operation === 'monitor' && record.intervalMs === 0) this.#noteSecondCopies(from, message.resource);
     const isAwaited = this.#deps.dc.isAwaited(operationId);
     this.#deps.dc.actionEnded(operationId, hasSucceeded, record.exitCode);
-    if (!isAwaited && hasChanged) this.#deps.loop.news(`${operationName(from, message)}: ${outcomeInWords(record)}`);
+    if (!isAwaited && hasChanged) this.#deps.loop.news(`${operationName(from, message)}: ${describeOutcome(record)}`);
   }
 
   /** Every member logs a resource that is running twice, and the DC records it in the status. */

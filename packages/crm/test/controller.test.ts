@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { type Cib, connectionsFact, diff, emptyCib, factOf } from '@systole/cib';
-import { isJoined, nodeState, toldWatchdogMs, transientAttributes } from '../src/index.ts';
+import { isJoined, nodeState, reportedWatchdogMs, transientAttributes } from '../src/index.ts';
 import { applyDepartures, applyMessage } from '../src/replication/apply-message.ts';
 import { action, Bus, type Effect, transition } from './bus.ts';
 
@@ -207,7 +207,7 @@ describe('a member that goes', () => {
         ? applyDepartures(applied.value.cib, [{ name: 'gamma', incarnation: 3, cause: 'lost' }])
         : undefined;
       const state = lost && nodeState(lost.cib, 'gamma');
-      return state && toldWatchdogMs(state);
+      return state && reportedWatchdogMs(state);
     };
     expect([told(5), told(6)]).toEqual([undefined, 0]);
   });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { clusterOption, diff, earlierConfigurationsMax } from '@systole/cib';
-import { nodeState, transientAttributes, unseenGaveWay } from '../src/index.ts';
+import { nodeState, transientAttributes, lastSuperseded } from '../src/index.ts';
 import { Bus } from './bus.ts';
 
 const three = ['alpha', 'beta', 'gamma'];
@@ -115,7 +115,7 @@ describe('a change whose sender is cut off', () => {
     bus.view(three);
     expect(bus.reports('gamma', 'cib.gaveWay')).toEqual([]);
     expect(bus.reports('gamma', 'cib.rolledBack')).toHaveLength(1);
-    expect(unseenGaveWay(bus.node('alpha').controller.replica.state)).toBeUndefined();
+    expect(lastSuperseded(bus.node('alpha').controller.replica.state)).toBeUndefined();
   });
 
   test('is kept in the history if it was acknowledged and the others lack it', () => {
@@ -145,7 +145,7 @@ describe('the cluster is idle again', () => {
     const configuration = { ...bus.cib('beta').configuration, tags: [{ id: 'other', members: [] }] };
     bus.say('beta', { type: 'gaveWay', configuration, what: 'a change', at: 1 });
     bus.run();
-    expect(unseenGaveWay(bus.node('beta').controller.replica.state)).toBeDefined();
+    expect(lastSuperseded(bus.node('beta').controller.replica.state)).toBeDefined();
     expect(bus.node('beta').controller.state.isSettled).toBe(true);
   });
 });

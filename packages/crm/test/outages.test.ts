@@ -1,7 +1,7 @@
 import { type Cib, importCib } from '@systole/cib';
 import { epoch } from '@systole/kernel';
 import { describe, expect, test } from 'vitest';
-import { absenceCause, nodesAtRest } from '../src/index.ts';
+import { absenceCause, persistentNodeStates } from '../src/index.ts';
 import { leftCleanly, lost } from '../src/status/node-state.ts';
 import { outagesIn } from '../src/status/outages.ts';
 import { action, Bus, transition } from './bus.ts';
@@ -99,7 +99,7 @@ describe('an outage', () => {
 
 test('only a node that was seen to vanish is said to be lost', () => {
   const cib = cibWith({ history: started, settings: meta('is-managed', 'false') });
-  const restarted = { ...cib, status: { ...cib.status, nodes: nodesAtRest(cib) } };
+  const restarted = { ...cib, status: { ...cib.status, nodes: persistentNodeStates(cib) } };
   expect(absenceCause(lost(cib, 'n1'), 'n1')).toContain('lost without shutting down');
   expect(absenceCause(leftCleanly(cib, 'n1'), 'n1')).toContain('shut down gracefully');
   expect(absenceCause(restarted, 'n1')).toContain('not been seen since the cluster started');

@@ -2,7 +2,7 @@ import { type Cib, emptyCib, type NodeState, type Primitive } from '@systole/cib
 import { epoch, instant } from '@systole/kernel';
 import { describe, expect, test } from 'vitest';
 import { type PlanningBarrier, PlanningReadiness } from '../src/dc/planning-readiness.ts';
-import { isUnguarded, nodesAtRest } from '../src/index.ts';
+import { isUnguarded, persistentNodeStates } from '../src/index.ts';
 
 const service: NodeState['history'] = [{ id: 'db', agent: { class: 'lsb', type: 'db' }, operations: [] }];
 const member: NodeState = {
@@ -41,7 +41,7 @@ describe('a node whose silence proves nothing', () => {
   });
 
   test('is remembered when the whole cluster has stopped', () => {
-    expect(nodesAtRest(cibWith([left, member], {}))).toEqual([left]);
+    expect(persistentNodeStates(cibWith([left, member], {}))).toEqual([left]);
   });
 
   test.for([
@@ -52,16 +52,20 @@ describe('a node whose silence proves nothing', () => {
       nodes: [{ id: '1', name: 'n1', utilization: [], attributes: [{ pairs: [{ name: 'maintenance', value: '1' }] }] }],
     },
   ])('may be any member, once nobody is left to see it go (%#)', ({ 'maintenance-mode': mode = 'false', ...more }) => {
-    const atRest = nodesAtRest(cibWith([member], { 'maintenance-mode': mode }, more));
+    const atRest = persistentNodeStates(cibWith([member], { 'maintenance-mode': mode }, more));
 
     expect(atRest).toMatchObject([{ name: 'n1', history: [] }]);
     expect(atRest.every(isUnguarded)).toBe(true);
-    expect(nodesAtRest(cibWith(atRest, {}))).toEqual(atRest);
+    expect(persistentNodeStates(cibWith(atRest, {}))).toEqual(atRest);
   });
 
   test('is none where all is managed, or where absent nodes count as down by the operator’s word', () => {
-    expect(nodesAtRest(cibWith([member], { 'maintenance-mode': 'false' }, { resources: [database({})] }))).toEqual([]);
-    expect(nodesAtRest(cibWith([member], { 'maintenance-mode': 'true', 'startup-fencing': 'false' }))).toEqual([]);
+    expect(
+      persistentNodeStates(cibWith([member], { 'maintenance-mode': 'false' }, { resources: [database({})] })),
+    ).toEqual([]);
+    expect(persistentNodeStates(cibWith([member], { 'maintenance-mode': 'true', 'startup-fencing': 'false' }))).toEqual(
+      [],
+    );
   });
 });
 
@@ -70,7 +74,7 @@ test('after a cold start, a node that is known only by its mark gets dc-deadtime
   const stopped = cibWith([member], {}, { nodes, resources: [database({ 'is-managed': 'false' })] });
   const barrier = (now: number): PlanningBarrier =>
     new PlanningReadiness({ self: 'n1', expectedNodes: [], wallClock: () => epoch(0) }).barrier({
-      cib: { ...stopped, status: { nodes: nodesAtRest(stopped), tickets: [] } },
+      cib: { ...stopped, status: { nodes: persistentNodeStates(stopped), tickets: [] } },
       view: { number: 1, members: [], isActive: true, hellos: new Map(), agreedAt: instant(1000) },
       quorum: 'held',
       firstQuorateAt: instant(1000),
@@ -78,7 +82,7 @@ test('after a cold start, a node that is known only by its mark gets dc-deadtime
       backoffLeftMs: 0,
       now: instant(now),
     });
-  expect(nodesAtRest(stopped)).toHaveLength(1);
+  expect(persistentNodeStates(stopped)).toHaveLength(1);
   expect(barrier(5000)).toMatchObject({ type: 'wait', delayMs: 16_000 });
   expect(barrier(21_000)).toEqual({ type: 'clear' });
 });

@@ -4,7 +4,7 @@
  * error. Standard output then has `retry-after-ms=N` if the receiver asked for a delay.
  */
 import { sendEmail } from './host/alert-sender/email.ts';
-import { type Order, readOrder } from './host/alert-sender/order.ts';
+import { type Order, parseCommand } from './host/alert-sender/order.ts';
 import { sendWebhook, WebhookRefusal } from './host/alert-sender/webhook.ts';
 
 const ways: Readonly<Record<string, (order: Order) => Promise<void>>> = {
@@ -16,7 +16,7 @@ let text = '';
 process.stdin.setEncoding('utf8');
 for await (const part of process.stdin) text += String(part);
 try {
-  const order = readOrder(text);
+  const order = parseCommand(text);
   const by = order.settings.get('by') ?? '';
   const send = ways[by];
   if (send === undefined)

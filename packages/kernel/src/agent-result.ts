@@ -29,7 +29,7 @@ const words: Readonly<Record<number, string>> = {
 /** Describes an OCF exit code. Returns `otherwise` for an unknown code. */
 export const exitCodeWord = (code: number, otherwise = `exit code ${code}`): string => words[code] ?? otherwise;
 
-const statusWords: Readonly<Record<number, string>> = {
+const statusNames: Readonly<Record<number, string>> = {
   [-1]: 'pending',
   0: 'complete',
   1: 'cancelled',
@@ -45,10 +45,10 @@ const statusWords: Readonly<Record<number, string>> = {
   11: 'no secrets',
 };
 
-export const executionStatusWord = (status: number): string => statusWords[status] ?? `status ${status}`;
+export const executionStatusWord = (status: number): string => statusNames[status] ?? `status ${status}`;
 
 /** Describes a result and any exit reason: `not running`, `timed out`, `error (port 80 is in use)`. */
-export function outcomeInWords({ exitCode, status, exitReason }: AgentResult): string {
+export function describeOutcome({ exitCode, status, exitReason }: AgentResult): string {
   // For status 0 (done) and 4 (error), the exit code is more informative.
   const outcome = status === 0 || status === 4 ? exitCodeWord(exitCode) : executionStatusWord(status);
   return exitReason === undefined || exitReason === '' ? outcome : `${outcome} (${printable(exitReason)})`;

@@ -94,7 +94,7 @@ export interface ProcessGone {
 }
 
 /** Returns a clause about stuck processes to append to a message, or an empty string if there are none. */
-export const stuckInWords = ({ stuckPids }: Pick<ProcessEnded, 'stuckPids'>): string =>
+export const describeStuck = ({ stuckPids }: Pick<ProcessEnded, 'stuckPids'>): string =>
   stuckPids === undefined
     ? ''
     : `; ${stuckPids.length === 1 ? 'process' : 'processes'} ${stuckPids.join(', ')} cannot be killed (uninterruptible sleep: check storage)`;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { outcomeInWords, printable, printableJson, printableLines, printableValues } from '../src/index.ts';
+import { describeOutcome, printable, printableJson, printableLines, printableValues } from '../src/index.ts';
 
 test.each([
   ['clears a screen', '\u001b[2Jgone', '\\x1b[2Jgone'],
@@ -31,5 +31,5 @@ test('values keep their form, and JSON its meaning', () => {
 });
 
 test('the reason that an agent gives is one line that can be read', () => {
-  expect(outcomeInWords({ exitCode: 1, status: 0, exitReason: 'no\r\u001b[32mok' })).toBe('error (no\\r\\x1b[32mok)');
+  expect(describeOutcome({ exitCode: 1, status: 0, exitReason: 'no\r\u001b[32mok' })).toBe('error (no\\r\\x1b[32mok)');
 });

@@ -386,7 +386,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     state.current = undefined;
     if (isProbe(current.request)) this.#probes -= 1;
     const outcome = { ...ended, result: asEvidence(state, current, ended.result) };
-    const isNews = showsAnew(state, current);
+    const isNews = mayHaveChanged(state, current);
     const description = this.#descriptions.of(current.run.agent);
     if (current.makesRoom === true) this.#madeRoom(state, current, outcome);
     else if (current.isAdoption) this.#adopted(state, current, outcome);
@@ -610,7 +610,7 @@ const isKnown = ({ current, queue }: ResourceState, operationId: string): boolea
 /**
  * Whether the resource's components may have changed, as opposed to a routine monitor that confirms the previous state.
  */
-const showsAnew = ({ recurring }: ResourceState, { request, hint }: Current): boolean =>
+const mayHaveChanged = ({ recurring }: ResourceState, { request, hint }: Current): boolean =>
   request.intervalMs === 0
     ? !['stop', 'migrate_to', 'notify'].includes(request.operation)
     : hint !== undefined || recurring.get(recurringKey(request.operation, request.intervalMs))?.mustReport === true;

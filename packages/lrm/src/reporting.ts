@@ -66,7 +66,7 @@ export function report(context: LrmContext, { state, current, outcome, descripti
       state.startedWith = { ...state.startedWith, calls: startCalls };
     context.save(state);
   }
-  tell(context, { ...request, agent: current.run.agent }, result, {
+  reportResult(context, { ...request, agent: current.run.agent }, result, {
     record,
     alsoChanged: [...alsoKept, ...uncovered.changed],
     removed: settled === undefined ? uncovered.removed : [...uncovered.removed, settled],
@@ -87,10 +87,10 @@ const callsOfStart = (
 /** Reports an operation that was not accepted, without recording it. */
 export function refuse(context: LrmContext, request: Execute, result: AgentResult): void {
   const [record] = recordsOf({ request, result, callId: context.nextCallId(), node: context.options.node });
-  tell(context, request, result, { record, alsoChanged: [], removed: [], output: '' });
+  reportResult(context, request, result, { record, alsoChanged: [], removed: [], output: '' });
 }
 
-function tell(
+function reportResult(
   context: LrmContext,
   request: Execute,
   result: AgentResult,
@@ -135,9 +135,9 @@ function settledFailure(state: ResourceState, request: Execute, result: AgentRes
   const id = lastFailureId(state.name);
   const failure = state.records.get(id);
   if (failure?.operation !== request.operation || failure.intervalMs !== request.intervalMs) return undefined;
-  const isOrderedAnew = failure.transitionKey !== request.transitionKey;
+  const isNewCommand = failure.transitionKey !== request.transitionKey;
   const isRecovered = (state.records.get(lastId(state.name))?.callId ?? -1) > failure.callId;
-  return isOrderedAnew && !isRecovered ? id : undefined;
+  return isNewCommand && !isRecovered ? id : undefined;
 }
 
 /** Builds the record of a recovery probe, which replaces the resource's history. */

@@ -216,10 +216,10 @@ const isStopped = (request: Execute, result: AgentResult): boolean =>
  * Exit codes of an inconclusive probe. For a resource never started here they mean "not running", as they do in the
  * policy engine.
  */
-const cannotTell: ReadonlySet<number> = new Set([exitCode.installed, exitCode.arguments]);
+const inconclusiveCodes: ReadonlySet<number> = new Set([exitCode.installed, exitCode.arguments]);
 
 const isUnable = ({ status, exitCode: code }: AgentResult): boolean =>
-  cannotTell.has(code) && status !== executionStatus.cancelled;
+  inconclusiveCodes.has(code) && status !== executionStatus.cancelled;
 
 /**
  * Turns an inconclusive probe of a resource that was started here into an error. It may be running, and must not be

@@ -3,7 +3,7 @@
  * they are stuck may still take effect, so no other operation on the resource may start. This state is separate from
  * the resource's history, which an operator can clear.
  */
-import { type ProcessEnded, stuckInWords } from '@systole/kernel';
+import { type ProcessEnded, describeStuck } from '@systole/kernel';
 
 interface StuckAgent extends Pick<ProcessEnded, 'stuckPids'> {
   readonly resource: string;
@@ -34,6 +34,6 @@ export class StuckAgents {
   /** Returns the reason, if any, why no operation on the resource may start. */
   obstacleTo(resource: string): string | undefined {
     const agent = this.#agents.values().find((each) => each.resource === resource);
-    return agent === undefined ? undefined : `an earlier ${agent.operation} is still running${stuckInWords(agent)}`;
+    return agent === undefined ? undefined : `an earlier ${agent.operation} is still running${describeStuck(agent)}`;
   }
 }

@@ -531,7 +531,7 @@ class MessagingEngine implements Engine {
     this.#flushOrder();
     this.#periodicTasks.tick(this.#heartbeatSender.isDue);
     this.#heartbeatSender.sendIfDue(this.#stalls.announced(), this.#heartbeatReceiver.wallOffset);
-    this.#tellHeard();
+    this.#reportHeard();
     membership.tick(); // the flush may have delivered a departure, which changes the membership
     this.#drainLoopback();
     this.#outbox.flush();
@@ -540,7 +540,7 @@ class MessagingEngine implements Engine {
   }
 
   /** Reports the set of reachable peers to the host if it has changed. */
-  #tellHeard(): void {
+  #reportHeard(): void {
     const nodes = this.#peers.all.filter((peer) => this.#peers.isHeard(peer)).map(({ node }) => node);
     if (nodes.length === this.#heard.length && nodes.every((node, index) => node === this.#heard[index])) return;
     this.#heard = nodes;
@@ -554,7 +554,7 @@ class MessagingEngine implements Engine {
     if (sequencer === undefined) order.submissions.flush(budget);
     else sequencer.flush(budget);
     order.deliver();
-    order.askForGaps();
+    order.requestGaps();
     order.sendReceipt();
   }
 

@@ -119,7 +119,7 @@ export class FrameDispatcher {
         return;
       case 'gap':
         if (!active && !frozen) return;
-        this.#links.askedAgain(from);
+        this.#links.retransmitRequested(from);
         return order.answerGap(from, frame.ranges, this.#links.budget(), frozen ? recoveryEntries : gapAnswerEntries);
       case 'submission':
         if (active && !frozen) sequencer?.submission(rank, frame.entries);

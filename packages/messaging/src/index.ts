@@ -55,5 +55,5 @@ export { ArbiterChannel, arbiterId, arbiterMessageBytesMax, type DatagramRefusal
 export { ByteReader, byteSource, ByteWriter } from './wire/bytes.ts';
 export type { Service } from './wire/frames.ts';
 export { messageBytesCeiling, pendingBytes, pendingEntries, windowBytes, windowEntries } from './wire/limits.ts';
-export { canWait, headerBytes, patientBeginning, tagBytes } from './wire/packet.ts';
+export { canWait, headerBytes, deferrablePrefix, tagBytes } from './wire/packet.ts';
 export { type ClusterKey, identitySeal, type Seal } from './wire/seal.ts';

@@ -16,7 +16,7 @@ import type { HeartbeatSender } from './heartbeat/heartbeat-sender.ts';
 const leaveWaitMs = 500;
 /** Maximum time that the leaving flag is withheld. A failed member would never acknowledge the outstanding messages. */
 const holdBackMs = 100;
-const lookEveryMs = 5;
+const pollIntervalMs = 5;
 
 export class GracefulLeave {
   readonly #context: EngineContext;
@@ -25,7 +25,7 @@ export class GracefulLeave {
   readonly #membership: Membership;
   readonly #heartbeatSender: HeartbeatSender;
   #until = forever;
-  #tellAt = forever;
+  #announceAt = forever;
 
   constructor(
     context: EngineContext,
@@ -48,7 +48,7 @@ export class GracefulLeave {
     membership.isLeaving = true;
     membership.initiator.attempt = undefined;
     this.#until = this.#context.now + leaveWaitMs;
-    this.#tellAt = this.#context.now + holdBackMs;
+    this.#announceAt = this.#context.now + holdBackMs;
     if (membership.active && !membership.frozen) {
       membership.order.submissions.submit(
         'agreed',
@@ -58,22 +58,22 @@ export class GracefulLeave {
         membership.fragmentSizes,
       );
     }
-    this.#tell();
+    this.#announce();
   }
 
   /** Sets the leaving flag in heartbeats once that is safe, or once `holdBackMs` has passed. */
-  #tell(): void {
+  #announce(): void {
     const membership = this.#membership;
-    const { active, order, tellsLeave } = membership;
+    const { active, order, isAnnouncingLeave } = membership;
     const isHeld = !active || order.stable >= order.delivered;
-    if (tellsLeave || (!isHeld && !this.#isLetGo && this.#context.now < this.#tellAt)) return;
-    membership.tellsLeave = true;
+    if (isAnnouncingLeave || (!isHeld && !this.#isExcluded && this.#context.now < this.#announceAt)) return;
+    membership.isAnnouncingLeave = true;
     membership.wantHeartbeat = true;
     this.#heartbeatSender.announceLeave();
   }
 
   /** Whether a member has moved to a newer view without this node. */
-  get #isLetGo(): boolean {
+  get #isExcluded(): boolean {
     const membership = this.#membership;
     return this.#peers.all.some(
       ({ heartbeat, node }) =>
@@ -91,20 +91,20 @@ export class GracefulLeave {
   hasGone(): boolean {
     const membership = this.#membership;
     if (!membership.isLeaving) return false;
-    this.#tell();
-    const isTelling = !membership.tellsLeave || this.#heartbeatSender.isAnnouncing;
-    if (isTelling && this.#context.now < this.#until) return false;
+    this.#announce();
+    const isAnnouncing = !membership.isAnnouncingLeave || this.#heartbeatSender.isAnnouncing;
+    if (isAnnouncing && this.#context.now < this.#until) return false;
     const others = membership.view.members.filter(({ node }) => node !== this.#context.self);
-    const isLetGo = this.#isLetGo;
+    const isExcluded = this.#isExcluded;
     const isLast = others.every(({ node, incarnation }) => membership.leaving.get(node) === incarnation);
-    if (!isLetGo && !isLast && this.#context.now < this.#until) return false;
+    if (!isExcluded && !isLast && this.#context.now < this.#until) return false;
     this.#outbox.flush();
     membership.order.submissions.end();
-    this.#context.emit({ type: 'left', isKnown: isLetGo || isLast });
+    this.#context.emit({ type: 'left', isKnown: isExcluded || isLast });
     return true;
   }
 
   nextDeadline(): number {
-    return this.#membership.tellsLeave ? this.#until : this.#context.now + lookEveryMs;
+    return this.#membership.isAnnouncingLeave ? this.#until : this.#context.now + pollIntervalMs;
   }
 }

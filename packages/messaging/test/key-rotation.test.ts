@@ -71,7 +71,7 @@ describe('a key rotation', () => {
     group.crash('n3');
     group.settle();
     expect(idsOf(group, 'n1')).toEqual([0, 1]);
-    expect(group.node('n1').machine?.status().waiting).toContain('n3 is away');
+    expect(group.node('n1').machine?.status().waiting).toContain('n3 is offline');
     group.start('n3');
     group.settle();
     for (const name of three) expect(idsOf(group, name)).toEqual([1]);

@@ -1,7 +1,7 @@
 /** What the DC of a site reads of its tickets in the CIB, and how it writes what the voters decide. */
 import { importCib, isTicketHeld, ticketExpiry } from '@systole/cib';
 import { readClusterState } from '@systole/pe';
-import type { TicketLoan } from '@systole/quorum';
+import type { TicketLease } from '@systole/quorum';
 import { expect, test } from 'vitest';
 import { siteTickets, ticketTimes, withTicketChange } from '../src/sites/cib-tickets.ts';
 
@@ -23,7 +23,7 @@ function read(xml: string) {
 
 const option = (name: string, value: string): string => `<nvpair id="o-${name}" name="${name}" value="${value}"/>`;
 
-const loan: TicketLoan = { ticket: 'T', site: 'south', term: 7, lengthMs: 60_000, afterMs: 30_000, state: 'lent' };
+const loan: TicketLease = { ticket: 'T', site: 'south', term: 7, lengthMs: 60_000, afterMs: 30_000, state: 'lent' };
 
 test('what a DC writes is what the next one reads', () => {
   const { tickets } = cibWith('').status;

@@ -36,9 +36,9 @@ export {
   type SiteTicket,
   SiteTickets,
   type TicketChange,
-  type TicketOrder,
+  type TicketCommand,
 } from './tickets/site.ts';
-export { type TicketLoan, TicketVoter } from './tickets/voter.ts';
+export { type TicketLease, TicketVoter } from './tickets/voter.ts';
 export type { WitnessVerdict, WitnessView } from './witness/claim.ts';
 export { type DiskEffect, type DiskInput, DiskWitness } from './witness/disk.ts';
 export { type HttpEffect, type HttpInput, HttpWitness } from './witness/http.ts';

@@ -73,7 +73,7 @@ interface History {
 
 export function explore(policy: Policy, options: ModelOptions): ModelResult {
   const { nodes, depth, statesMax = Infinity, after: prefix = [] } = options;
-  const next = (from: ModelState): Generator<Step> => steps(policy, from, options);
+  const next = (from: ModelState): Generator<ModelTransition> => steps(policy, from, options);
   const fresh: NodeState = { memory: policy.start(undefined), highest: 0, view: undefined };
   let start: ModelState = { nodes: Array.from({ length: nodes }, () => fresh), lastQuorate: undefined };
   for (const wanted of prefix) {
@@ -102,7 +102,7 @@ export function explore(policy: Policy, options: ModelOptions): ModelResult {
   return { states: seen.size, violation: undefined };
 }
 
-interface Step {
+interface ModelTransition {
   readonly action: string;
   readonly state: ModelState;
   readonly broken?: string;
@@ -123,7 +123,7 @@ function afterRestart({ memory, saved }: NodeState): QuorumMemory {
   return { ...rest, base: saved.base, ...(saved.pending === undefined ? {} : { pending: saved.pending }) };
 }
 
-function* steps(policy: Policy, state: ModelState, options: ModelOptions): Generator<Step> {
+function* steps(policy: Policy, state: ModelState, options: ModelOptions): Generator<ModelTransition> {
   const { restarts = true, chain = true, device: hasDevice = false, slowDisks } = options;
   const all = state.nodes.map((_, index) => index + 1);
   for (let mask = 1; mask < 2 ** all.length; mask += 1) {
@@ -223,7 +223,7 @@ function decideAgain(policy: Policy, state: ModelState, view: ViewState, isGrant
   return { ...state, nodes };
 }
 
-function checked(policy: Policy, action: string, state: ModelState, chain: boolean): Step {
+function checked(policy: Policy, action: string, state: ModelState, chain: boolean): ModelTransition {
   const holding = new Set<ViewState>();
   for (const { view } of state.nodes) if (view !== undefined && holds(policy, state, view)) holding.add(view);
   if (holding.size > 1) {

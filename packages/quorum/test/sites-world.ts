@@ -6,7 +6,7 @@
 import { type Random, seededRandom } from '@systole/kernel';
 import { decodeTicketMessage, encodeTicketMessage, type TicketMessage } from '../src/tickets/messages.ts';
 import { type SiteEffect, type SiteInput, type SiteTicket, SiteTickets, type SiteView } from '../src/tickets/site.ts';
-import { type TicketLoan, TicketVoter } from '../src/tickets/voter.ts';
+import { type TicketLease, TicketVoter } from '../src/tickets/voter.ts';
 
 const lengthMs = 12_000;
 /** As an operator has to see to: the next DC, and the longest stop, come in that time. */
@@ -14,7 +14,7 @@ const afterMs = 10_000;
 const nextDcMaxMs = 4500;
 const stopMaxMs = 3500;
 /** So long an operator waits for a pin. */
-const pinPatienceMs = 2000;
+const pinTimeoutMs = 2000;
 /** Wall clocks within one site agree so far. */
 const skewMs = 500;
 
@@ -25,7 +25,7 @@ const voters = [...sites, 'arbiter'] as const;
 /** What a broken variant does otherwise. */
 export interface Variant {
   readonly makeSite?: (firstNumber: number, self: string) => Pick<SiteTickets, 'step' | 'wakeAt'>;
-  readonly makeVoter?: (saved: readonly TicketLoan[], now: number) => Pick<TicketVoter, 'take' | 'keep'>;
+  readonly makeVoter?: (saved: readonly TicketLease[], now: number) => Pick<TicketVoter, 'take' | 'commit'>;
 }
 
 interface Dc {
@@ -65,8 +65,8 @@ export class SitesWorld {
   now = 0;
   readonly #entries: Entry[] = [];
   #cuts = new Set<string>();
-  #voter: Pick<TicketVoter, 'take' | 'keep'> | undefined;
-  #saved: readonly TicketLoan[] = [];
+  #voter: Pick<TicketVoter, 'take' | 'commit'> | undefined;
+  #saved: readonly TicketLease[] = [];
   readonly #arbiterRate: number;
   #isCalm = false;
 
@@ -194,7 +194,7 @@ export class SitesWorld {
    */
   maintenance(): void {
     const site = sites.map((name) => this.sites[name]).find(({ service }) => service === 'started');
-    const hasTime = (site?.cib.expiresAt ?? 0) - this.#wall(0) > pinPatienceMs + skewMs;
+    const hasTime = (site?.cib.expiresAt ?? 0) - this.#wall(0) > pinTimeoutMs + skewMs;
     if (site?.dc === undefined || !site.isQuorate || site.isHandsOff || !site.cib.isGranted || !hasTime) return;
     const lastsMs = 5000 + this.random.integer(90_000);
     const end = (): void => {
@@ -206,7 +206,7 @@ export class SitesWorld {
     this.tell(`MAINTENANCE of ${site.name} for ${lastsMs}`);
     site.isHandsOff = true;
     this.#look(site);
-    this.after(pinPatienceMs, () => {
+    this.after(pinTimeoutMs, () => {
       if (site.cib.isPinned !== true) return end();
       this.after(lastsMs, end);
       if (this.random.integer(2) === 0) return;
@@ -250,7 +250,7 @@ export class SitesWorld {
     this.after(1 + this.random.integer(20), () => {
       if (this.#voter !== voter) return;
       this.#saved = [...this.#saved.filter(({ ticket }) => ticket !== loan.ticket), loan];
-      voter.keep(loan, this.now * this.#arbiterRate, message.number);
+      voter.commit(loan, this.now * this.#arbiterRate, message.number);
       this.#send('arbiter', from, answer);
     });
   }
@@ -287,7 +287,7 @@ export class SitesWorld {
 
   #give(site: Site, dc: Dc, input: SiteInput | undefined): void {
     const now = this.now * site.rate;
-    const effects = [...dc.tickets.step({ type: 'look', view: this.#view(site, dc) }, now)];
+    const effects = [...dc.tickets.step({ type: 'observe', view: this.#view(site, dc) }, now)];
     if (input !== undefined) effects.push(...dc.tickets.step(input, now));
     for (const effect of effects) this.#carryOut(site, dc, effect);
     const wakeAt = dc.tickets.wakeAt(now);

@@ -6,7 +6,7 @@ import {
   type SiteInput,
   type SiteOptions,
   SiteTickets,
-  type TicketOrder,
+  type TicketCommand,
 } from '../src/tickets/site.ts';
 import { TicketVoter } from '../src/tickets/voter.ts';
 import { SitesWorld, type Variant } from './sites-world.ts';
@@ -23,7 +23,7 @@ function run(seed: number, variant?: Variant, hasMaintenance = false): SitesWorl
     sometime(() => {
       const site = world.pick(['north', 'south'] as const);
       const to = site === 'north' ? 'south' : 'north';
-      world.order(site, world.pick<TicketOrder>([{ type: 'grant' }, { type: 'move', to }, { type: 'revoke' }]));
+      world.order(site, world.pick<TicketCommand>([{ type: 'grant' }, { type: 'move', to }, { type: 'revoke' }]));
     });
   }
   for (let count = hasMaintenance ? 4 : 0; count > 0; count -= 1) sometime(() => world.maintenance());
@@ -68,11 +68,11 @@ const mutants: Readonly<Record<string, Variant>> = {
     makeVoter: (saved, now) => {
       const inner = new TicketVoter('arbiter', saved, now);
       return {
-        keep: (loan, at, number) => inner.keep(loan, at, number),
+        commit: (loan, at, number) => inner.commit(loan, at, number),
         take: (message, at) => {
           const vote = inner.take(message, at);
           if (vote?.loan === undefined) return vote;
-          inner.keep(vote.loan, at, message.number);
+          inner.commit(vote.loan, at, message.number);
           return { answer: vote.answer };
         },
       };
@@ -82,7 +82,7 @@ const mutants: Readonly<Record<string, Variant>> = {
     makeVoter: (saved, now) => {
       const inner = new TicketVoter('arbiter', saved, now);
       return {
-        keep: (loan, at, number) => inner.keep(loan, at, number),
+        commit: (loan, at, number) => inner.commit(loan, at, number),
         take: (message, at) => inner.take(message.type === 'ask' ? { ...message, afterMs: 0 } : message, at),
       };
     },
@@ -92,7 +92,7 @@ const mutants: Readonly<Record<string, Variant>> = {
   },
   'a site that gives back what is still in use': {
     makeSite: site({}, (input) =>
-      input.type === 'look'
+      input.type === 'observe'
         ? { ...input, view: { ...input.view, tickets: input.view.tickets.map((one) => ({ ...one, isInUse: false })) } }
         : input,
     ),
@@ -120,7 +120,7 @@ test('S22 catches an arbiter that lets a pinned loan expire', () => {
   const makeVoter: Variant['makeVoter'] = (saved, now) => {
     const inner = new TicketVoter('arbiter', saved, now);
     return {
-      keep: (loan, at, number) => inner.keep(loan, at, number),
+      commit: (loan, at, number) => inner.commit(loan, at, number),
       take: (message, at) => inner.take(message.type === 'ask' ? { ...message, isForced: true } : message, at),
     };
   };
@@ -204,7 +204,10 @@ const wall = 1_700_000_000_000;
 function lentAt(answeredAt: number): readonly SiteEffect[] {
   const north = new SiteTickets(options, 0);
   const view = { isActing: true, lengthMs: 12_000, afterMs: 5000, wall };
-  const asked = north.step({ type: 'look', view: { ...view, tickets: [{ ...ticket, order: { type: 'grant' } }] } }, 0);
+  const asked = north.step(
+    { type: 'observe', view: { ...view, tickets: [{ ...ticket, order: { type: 'grant' } }] } },
+    0,
+  );
   const question = asked.find((one) => one.type === 'send');
   const own = asked.find((one) => one.type === 'change');
   if (question?.message.type !== 'ask' || own?.change.loan === undefined) throw new Error('nothing was asked');
@@ -212,7 +215,10 @@ function lentAt(answeredAt: number): readonly SiteEffect[] {
   const later = { ...view, wall: wall + answeredAt };
   const order = { type: 'grant' } as const;
   north.step({ type: 'changed', number: own.number, isDone: true }, 10);
-  north.step({ type: 'look', view: { ...later, tickets: [{ ...ticket, order, loan: own.change.loan }] } }, answeredAt);
+  north.step(
+    { type: 'observe', view: { ...later, tickets: [{ ...ticket, order, loan: own.change.loan }] } },
+    answeredAt,
+  );
   const message = { type: 'answer', ticket: 'T', number, voter: 'arbiter', vote: 'lent', term } as const;
   return north.step({ type: 'message', message }, answeredAt);
 }

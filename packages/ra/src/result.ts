@@ -1,5 +1,5 @@
 /** Reads the result of an operation from the process that has ended: its exit code, and its reason on standard error. */
-import { type AgentResult, type ProcessEnded, stuckInWords } from '@systole/kernel';
+import { type AgentResult, type ProcessEnded, describeStuck } from '@systole/kernel';
 import { executionStatus, exitCode, ocfExitCode } from './exit-code.ts';
 import type { LocatedAgent } from './places.ts';
 
@@ -45,7 +45,7 @@ export function operationResult(
       return {
         status: executionStatus.timedOut,
         exitCode: exitCode.generic,
-        exitReason: `${operation} did not finish within ${timeoutMs} ms${stuckInWords(ended)}`,
+        exitReason: `${operation} did not finish within ${timeoutMs} ms${describeStuck(ended)}`,
       };
     case 'notStarted':
       return notStarted(outcome.code, outcome.message);

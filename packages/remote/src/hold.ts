@@ -1,6 +1,6 @@
 /** The state of one connection that this member holds, or is trying to establish, to a remote or guest node. */
 import type { RemoteAddress } from '@systole/cib';
-import type { RemoteOrder, RemoteTerm } from '@systole/crm';
+import type { RemoteCommand, RemoteTerm } from '@systole/crm';
 import type { Instant } from '@systole/kernel';
 import { UnconfirmedOrders } from './unconfirmed-orders.ts';
 
@@ -34,7 +34,7 @@ export interface Hold {
   hasFailed: boolean;
   /** Since when the CIB has named another holder, or none. */
   strangeSince: Instant | undefined;
-  unsent: readonly RemoteOrder[];
+  unsent: readonly RemoteCommand[];
   /** The resource of each operation that was sent and has no result yet, by operation id. */
   readonly sent: Map<string, string>;
   readonly unconfirmed: UnconfirmedOrders;

@@ -1,12 +1,12 @@
 /** Inputs, effects and dependencies of `RemoteLinks`. */
 import type { Cib } from '@systole/cib';
-import type { CrmInput, RemoteOrder, RemoteTerm } from '@systole/crm';
+import type { CrmInput, RemoteCommand, RemoteTerm } from '@systole/crm';
 import type { AskConnection, LrmInput } from '@systole/lrm';
 import type { RemoteLinkEffect, RemoteLinkInput } from './remote-link.ts';
 
 export type LinksInput =
   | AskConnection
-  | { readonly type: 'relay'; readonly node: string; readonly term: string; readonly order: RemoteOrder }
+  | { readonly type: 'relay'; readonly node: string; readonly term: string; readonly order: RemoteCommand }
   | { readonly type: 'acknowledge'; readonly node: string; readonly number: number }
   | { readonly type: 'releaseRemotes'; readonly node?: string; readonly reason: string }
   | RemoteLinkInput

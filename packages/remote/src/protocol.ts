@@ -3,7 +3,7 @@
  * clock. `docs/design/protocol.md` lists the messages in a table.
  */
 import type { ResourceHistory } from '@systole/cib';
-import { checkMessage, type Relayed, type RemoteOrder } from '@systole/crm';
+import { checkMessage, type Relayed, type RemoteCommand } from '@systole/crm';
 import { byNumber, fail, ok, type Result } from '@systole/kernel';
 import { Ajv } from 'ajv';
 import { type Static, Type } from 'typebox';
@@ -80,7 +80,7 @@ type Shape<Message, Fields> = Omit<Message, keyof Fields> & Fields;
 
 export type FromMember =
   | Static<(typeof fromMember)['hello' | 'look' | 'ack' | 'said' | 'ping' | 'bye']>
-  | Shape<Static<typeof fromMember.order>, { readonly order: RemoteOrder }>;
+  | Shape<Static<typeof fromMember.order>, { readonly order: RemoteCommand }>;
 
 export type FromRemote =
   | Static<(typeof fromRemote)['held' | 'ask' | 'ping']>

@@ -7,7 +7,7 @@
  * node is fenced only if no member can reach it (`reachability.ts`). Guest nodes follow different rules (`guest-link.ts`).
  */
 import { remoteAddress, replicaAddress } from '@systole/cib';
-import type { CrmInput, RemoteOrder } from '@systole/crm';
+import type { CrmInput, RemoteCommand } from '@systole/crm';
 import {
   type AgentResult,
   elapsed,
@@ -217,7 +217,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
 
   // ---- commands ----
 
-  #relay(node: string, term: string, order: RemoteOrder): void {
+  #relay(node: string, term: string, order: RemoteCommand): void {
     const hold = this.#holds.get(node);
     if (hold === undefined || hold.incarnation === undefined || hold.hasFailed || hold.term.term !== term) {
       this.#refuseFor(node, term, [order], `${this.#parts.self} is not connected to ${node}`);
@@ -225,7 +225,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
     else hold.unsent = [...hold.unsent, order];
   }
 
-  #order(hold: Hold, order: RemoteOrder): void {
+  #order(hold: Hold, order: RemoteCommand): void {
     if ('operationId' in order && order.operationId !== undefined) hold.sent.set(order.operationId, order.resource);
     hold.unconfirmed.sent(order);
     this.#send(hold, { type: 'order', order });
@@ -248,12 +248,12 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
   }
 
   /** Reports commands as not executed. */
-  #refuse(hold: Hold, orders: readonly RemoteOrder[], reason: string): void {
+  #refuse(hold: Hold, orders: readonly RemoteCommand[], reason: string): void {
     this.#refuseFor(hold.node, hold.term.term, orders, reason);
     hold.unsent = [];
   }
 
-  #refuseFor(node: string, term: string, orders: readonly RemoteOrder[], reason: string): void {
+  #refuseFor(node: string, term: string, orders: readonly RemoteCommand[], reason: string): void {
     for (const order of orders) {
       if (!('operationId' in order) || order.operationId === undefined) continue;
       const { operationId } = order;

@@ -1,7 +1,7 @@
 /** Builds the response to `GET /v1/status` from the node's state and the policy engine's evaluation of the CIB. */
 import type { StatusReport } from '@systole/api';
 import { type Cib, connectedNodes, parseBoolean, withClusterFacts, withQuorum } from '@systole/cib';
-import { movingResources, notedCopies, unseenGaveWay } from '@systole/crm';
+import { movingResources, notedCopies, lastSuperseded } from '@systole/crm';
 import { type ClusterState, readClusterState } from '@systole/pe';
 import { sh } from '@systole/kernel';
 import { alertFailures } from './alert-failures.ts';
@@ -102,7 +102,7 @@ export function statusReport(
     node.controller.gracePeriods.map(({ node: name, until }) => [name, { graceLeftMs: Math.max(0, until - now()) }]),
   );
   const { progress, current, running } = node.controller.transitions;
-  const lost = unseenGaveWay(node.controller.replica.state);
+  const lost = lastSuperseded(node.controller.replica.state);
   const refused = changesRefused({ node, isQuorum });
   const alerts = alertFailures(node.alertResults);
   const outdated = outdatedCopies(cib.configuration);

@@ -2,7 +2,7 @@
 import type { NodeRow, StatusReport } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { lastFailureId } from '@systole/crm';
-import { outcomeInWords } from '@systole/kernel';
+import { describeOutcome } from '@systole/kernel';
 import { type ClusterState, reportStatus, resourceRows, type ResourceStatusRow } from '@systole/pe';
 
 export const statusRows = (
@@ -53,5 +53,5 @@ function reasonOf(
     : lastFailureId(failed.resource);
   const record = history?.operations.find((one) => one.id === id);
   if (record?.operation !== failed.operation || record.intervalMs !== failed.intervalMs) return {};
-  return { reason: outcomeInWords(record) };
+  return { reason: describeOutcome(record) };
 }

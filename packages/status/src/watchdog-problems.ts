@@ -3,12 +3,12 @@
  * that.
  */
 import { type Cib, watchdogTimeoutMs } from '@systole/cib';
-import { nodeState, toldWatchdogMs } from '@systole/crm';
+import { nodeState, reportedWatchdogMs } from '@systole/crm';
 
 export function watchdogProblemOf(cib: Cib, node: string): string | undefined {
   const timeoutMs = watchdogTimeoutMs(cib.configuration);
   const state = nodeState(cib, node);
-  const ownMs = state === undefined ? undefined : toldWatchdogMs(state);
+  const ownMs = state === undefined ? undefined : reportedWatchdogMs(state);
   if (timeoutMs <= 0 || ownMs === undefined || (ownMs > 0 && ownMs < timeoutMs)) return undefined;
   if (ownMs === 0) return 'there is none';
   return `its timeout is ${ownMs / 1000} s, and fencing-watchdog-timeout is ${timeoutMs / 1000} s`;

@@ -16,7 +16,7 @@ import { watchdogDevice } from './fencing/choose-device.ts';
 import type { MemberJoined, MembersChanged, StonithEffect, StonithInput, StonithOptions } from './contract/contract.ts';
 import type { FencingEvent } from './contract/fencing-event.ts';
 import type { OfferedDevice } from './contract/message.ts';
-import { LeftAtWork } from './devices/left-at-work.ts';
+import { OrphanedAgents } from './devices/orphaned-agents.ts';
 import { Provider } from './devices/provider.ts';
 import { CancellationTracker } from './fencing/cancellation.ts';
 import { PowerWatch } from './fencing/power-watch.ts';
@@ -29,7 +29,7 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
   readonly #requests: Requests;
   readonly #provider: Provider;
   readonly #powerWatch: PowerWatch;
-  readonly #leftAtWork = new LeftAtWork();
+  readonly #orphanedAgents = new OrphanedAgents();
 
   constructor(options: StonithOptions) {
     this.#context = new FencerContext(options, this.#cancellations);
@@ -90,7 +90,7 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
         this.#restoreHistory(input.events);
         break;
       case 'restoreAgents':
-        this.#leftAtWork.restore(input.processes);
+        this.#orphanedAgents.restore(input.processes);
         break;
       case 'cleanHistory': {
         const { target } = input;
@@ -172,7 +172,7 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
         break;
       case 'announcement':
         this.#requests.heard(message.event);
-        if (message.event.outcome === 'refused') this.#provider.callOff([message.event.id], message.event.reason);
+        if (message.event.outcome === 'refused') this.#provider.cancel([message.event.id], message.event.reason);
         break;
       case 'history':
         this.#historyExchange(from, message.events, message.wantsAnswer);
@@ -200,8 +200,8 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
     this.#context.heard = heard;
     if (nodes !== undefined) this.#context.nodes = nodes;
     this.#context.trackSilence();
-    this.#context.proofs.heardAgain((name) => this.#context.isAlive(name));
-    this.#context.proofs.quorumChanged(isQuorate, this.#context.now);
+    this.#context.confirmations.heardAgain((name) => this.#context.isAlive(name));
+    this.#context.confirmations.quorumChanged(isQuorate, this.#context.now);
     this.#provider.membersChanged();
     const joined = members.filter((name) => !before.includes(name) && name !== self);
     this.#cancellations.membersChanged(members, joined, this.#context.now);
@@ -211,14 +211,14 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
       this.#context.send(peer, { kind: 'history', wantsAnswer: false, events: this.history() });
   }
 
-  #memberJoined({ node, incarnation, hasKeptRules }: MemberJoined): void {
-    const calledOff = this.#cancellations.joined(node, incarnation, hasKeptRules);
-    if (hasKeptRules)
-      for (const id of this.#leftAtWork.takeAgainst(node))
+  #memberJoined({ node, incarnation, isConflictFree }: MemberJoined): void {
+    const cancelled = this.#cancellations.joined(node, incarnation, isConflictFree);
+    if (isConflictFree)
+      for (const id of this.#orphanedAgents.takeForTarget(node))
         this.#context.emit({ type: 'killProcess', id, signal: 'SIGKILL' });
-    if (calledOff.length === 0) return;
+    if (cancelled.length === 0) return;
     const reason = `cancelled: ${node} has rejoined and is healthy`;
-    this.#provider.callOff(this.#requests.callOff(calledOff, reason), reason);
+    this.#provider.cancel(this.#requests.cancel(cancelled, reason), reason);
   }
 
   /**

@@ -35,15 +35,15 @@ function split(agent: string, parameters: Readonly<Record<string, string>> = {})
   return fencers;
 }
 
-function join(fencers: VirtualFencers, node: string, incarnation = 1, hasKeptRules = true): void {
-  fencers.giveAll({ type: 'memberJoined', node, incarnation, hasKeptRules });
+function join(fencers: VirtualFencers, node: string, incarnation = 1, isConflictFree = true): void {
+  fencers.giveAll({ type: 'memberJoined', node, incarnation, isConflictFree });
 }
 
 /** All are one cluster again, and gamma has told what it runs. */
-function meet(fencers: VirtualFencers, incarnation = 1, hasKeptRules = true): void {
+function meet(fencers: VirtualFencers, incarnation = 1, isConflictFree = true): void {
   fencers.members(all);
   fencers.runFor(20);
-  join(fencers, 'gamma', incarnation, hasKeptRules);
+  join(fencers, 'gamma', incarnation, isConflictFree);
 }
 
 const runs = (fencers: VirtualFencers): readonly string[] =>

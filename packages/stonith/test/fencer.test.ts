@@ -506,7 +506,7 @@ describe('requests for the same', () => {
     fencers.give('beta', { ...request, requestId: 'two', client: 'root' });
     fencers.runFor(100);
     fencers.members(['alpha', 'beta', 'gamma']);
-    fencers.giveAll({ type: 'memberJoined', node: 'gamma', incarnation: 2, hasKeptRules: true });
+    fencers.giveAll({ type: 'memberJoined', node: 'gamma', incarnation: 2, isConflictFree: true });
     expect(fencers.answer('one').outcome).toBe('refused');
     fencers.runFor(5500);
     expect(fencers.actions).toEqual(['fence_slow reboot gamma @beta']);
@@ -544,7 +544,7 @@ describe('requests for the same', () => {
     const fencers = new VirtualFencers(['alpha', 'beta', 'gamma'], agents);
     fencers.devices(device('power', 'fence_a', { pcmk_host_list: 'gamma' }));
     for (const node of ['alpha', 'beta', 'gamma'])
-      fencers.giveAll({ type: 'memberJoined', node, incarnation: 1, hasKeptRules: true });
+      fencers.giveAll({ type: 'memberJoined', node, incarnation: 1, isConflictFree: true });
     const order = { type: 'fence', target: 'gamma', action: 'reboot', timeoutMs: 20_000, client: 'te' } as const;
     fencers.give('gamma', { ...order, requestId: 'one' });
     fencers.runFor(200);

@@ -30,7 +30,7 @@ export type TransitionInput =
    * actions that would survive an abort start meanwhile.
    */
   | { readonly type: 'hold' }
-  | { readonly type: 'goOn' }
+  | { readonly type: 'resume' }
   | TimerExpired;
 
 export type TransitionEffect =

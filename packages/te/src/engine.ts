@@ -81,7 +81,7 @@ export class TransitionEngine implements Subsystem<TransitionInput, TransitionEf
         if (this.#current !== undefined) this.#abort(this.#current, input);
         break;
       case 'hold':
-      case 'goOn':
+      case 'resume':
         if (this.#current !== undefined) this.#current.isHeld = input.type === 'hold';
         break;
       case 'timerExpired':
@@ -90,7 +90,7 @@ export class TransitionEngine implements Subsystem<TransitionInput, TransitionEf
       default:
         return unreachable(input);
     }
-    for (const execution of this.#executions.values()) this.#goOn(execution, effects);
+    for (const execution of this.#executions.values()) this.#advance(execution, effects);
     return effects;
   }
 
@@ -144,7 +144,7 @@ export class TransitionEngine implements Subsystem<TransitionInput, TransitionEf
   }
 
   /** Starts every action that is ready, and ends the transition when nothing is running and nothing more can start. */
-  #goOn(execution: Execution, effects: TransitionEffect[]): void {
+  #advance(execution: Execution, effects: TransitionEffect[]): void {
     const { id, progress, abort, isHeld } = execution;
     const floor = abort?.priority ?? (isHeld ? abortAll : undefined);
     const isAllowed = (action: TransitionAction): boolean => floor === undefined || survivesAbort(action, floor);

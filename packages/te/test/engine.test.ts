@@ -135,15 +135,17 @@ describe('a transition', () => {
   });
 
   test('begins nothing while it is held, and does not end; then it goes on, or is aborted', () => {
-    for (const next of ['goOn', 'abort'] as const) {
+    for (const next of ['resume', 'abort'] as const) {
       const run = play(transition([action('stop'), action('start')], [[0, 1]]));
       run.give({ type: 'hold' });
       run.answer(0);
       expect(run.begun()).toEqual([0]);
       expect(run.ended()).toBeUndefined();
-      run.give(next === 'goOn' ? { type: next } : { type: next, reason: 'news', priority: abortAll, then: 'restart' });
-      expect(run.begun()).toEqual(next === 'goOn' ? [0, 1] : [0]);
-      expect(run.ended()?.outcome).toBe(next === 'goOn' ? undefined : 'aborted');
+      run.give(
+        next === 'resume' ? { type: next } : { type: next, reason: 'news', priority: abortAll, then: 'restart' },
+      );
+      expect(run.begun()).toEqual(next === 'resume' ? [0, 1] : [0]);
+      expect(run.ended()?.outcome).toBe(next === 'resume' ? undefined : 'aborted');
     }
   });
 

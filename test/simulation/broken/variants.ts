@@ -65,7 +65,7 @@ export const variants: readonly Variant[] = [
   {
     name: 'a DC rests after it has cleared failures',
     file: 'crm/src/message-applier.ts',
-    find: 'this.#deps.loop.planAgainAfterwards(clearedCauses.failures);',
+    find: 'this.#deps.loop.replanAfterTransition(clearedCauses.failures);',
     replace: 'break;',
     seeds: 1000,
     took: 254,
@@ -126,7 +126,7 @@ export const variants: readonly Variant[] = [
   {
     name: 'a node that is back is fenced all the same',
     file: 'stonith/src/fencing/cancellation.ts',
-    find: 'return hasKeptRules ? against.map(([id]) => id) : [];',
+    find: 'return isConflictFree ? pending.map(([id]) => id) : [];',
     replace: 'return [];',
     seeds: 300,
     took: 11,

@@ -30,7 +30,7 @@ function readConstraint(reading: Reading, element: Element): Constraint | undefi
     case 'rsc_colocation':
       return readColocation(reading, element);
     case 'rsc_order':
-      return readOrder(reading, element);
+      return parseCommand(reading, element);
     case 'rsc_ticket':
       return readTicket(reading, element);
     default:
@@ -154,7 +154,7 @@ const orderNames = new Set([
   'require-all',
 ]);
 
-function readOrder(reading: Reading, element: Element): Order {
+function parseCommand(reading: Reading, element: Element): Order {
   reading.known(element, orderNames);
   const given = element.attributes;
   const { sets, lifetime } = readParts(reading, element);

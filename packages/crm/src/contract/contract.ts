@@ -258,7 +258,7 @@ export type CrmEffect =
       readonly node: string;
       readonly incarnation: number;
       /** While disconnected, the node started nothing that the others may also have started. */
-      readonly hasKeptRules: boolean;
+      readonly isConflictFree: boolean;
     }
   /** The CIB has changed. If `isWhole`, it was adopted from another member, and the copy on disk must be replaced. */
   | {
@@ -276,7 +276,7 @@ export type CrmEffect =
   /** Leave the membership now, because all resources have stopped or the wait for them has timed out. */
   | { readonly type: 'leave'; readonly reason: string; readonly isClean: boolean }
   /** Forwards a command to a remote node that this member holds. */
-  | { readonly type: 'relay'; readonly node: string; readonly term: string; readonly order: RemoteOrder }
+  | { readonly type: 'relay'; readonly node: string; readonly term: string; readonly order: RemoteCommand }
   /** Closes this node's connection to `node`, or to all remote nodes. Any eligible member may then reconnect. */
   | { readonly type: 'releaseRemotes'; readonly node?: string; readonly reason: string }
   /** All members have received the remote node's messages up to this number. */
@@ -291,7 +291,7 @@ export type CrmEffect =
   | StopTimer;
 
 /** The commands that a remote node's executor accepts. */
-export type RemoteOrder = Extract<
+export type RemoteCommand = Extract<
   CrmEffect,
   { type: 'execute' | 'cancel' | 'markFailed' | 'expectArrival' | 'forget' }
 >;

@@ -9,8 +9,8 @@ export const featureSet = 10;
 /** Losing a migration's record also clears the resource's history on its target (`status/open-migrations.ts`). */
 export const keepsMigrationsOpen = 2;
 
-/** A configuration that was superseded after a split brain is kept in the history (`replication/gave-way.ts`). */
-export const keepsWhatGaveWay = 3;
+/** A configuration that was superseded after a split brain is kept in the history (`replication/superseded.ts`). */
+export const keepsSupersededConfigurations = 3;
 
 /** A CIB that is too large for one message is sent in parts (`replication/state-parts.ts`). */
 export const sendsStateInParts = 10;
@@ -28,7 +28,7 @@ export const holdsRemoteNodes = 5;
 export const connectsRemoteNodes = 6;
 
 /** Members report their watchdog timeout. */
-export const tellsWatchdogs = 6;
+export const reportsWatchdogs = 6;
 
 /**
  * The DC starts bundles that contain a primitive. A remote node keeps its transient attributes when it reconnects, and
@@ -37,10 +37,10 @@ export const tellsWatchdogs = 6;
 export const knowsBundles = 7;
 
 /**
- * A joining node is notified of open migrations to it (`member/migration-orders.ts`), and a start on the source closes
+ * A joining node is notified of open migrations to it (`member/migration-commands.ts`), and a start on the source closes
  * a migration.
  */
-export const tellsMigrations = 8;
+export const repeatsMigrations = 8;
 
 /** `fencing-grace` applies, and fencers exchange power states (`member/fencing-grace.ts`). */
 export const supportsFencingGrace = 10;

@@ -200,7 +200,7 @@ export interface Fenced {
 }
 
 /** A configuration that was superseded when two partitions merged. It is kept in the history. */
-export interface GaveWay {
+export interface SupersededMessage {
   readonly type: 'gaveWay';
   readonly configuration: Configuration;
   /** A description, identical on all members that had the configuration, so that it is kept only once. */
@@ -294,7 +294,7 @@ export type ControllerMessage =
   | MarkFailed
   | Readmit
   | Fenced
-  | GaveWay
+  | SupersededMessage
   | Alerted
   | Relayed
   | Maintained

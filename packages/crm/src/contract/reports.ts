@@ -1,6 +1,6 @@
 /** Events for the log and the timeline, each with a human-readable text and structured fields. */
 import { type Cib, formatVersion } from '@systole/cib';
-import { outcomeInWords } from '@systole/kernel';
+import { describeOutcome } from '@systole/kernel';
 import type { DepartedMember, Report } from './contract.ts';
 import type { ChangeMessage, Fenced, ResultMessage } from './messages.ts';
 
@@ -50,14 +50,14 @@ export function operationEnded(from: string, message: ResultMessage): Report {
     return report(
       'info',
       'resource.found',
-      `${resource} on ${from}: the probe returned ${outcomeInWords(record)}`,
+      `${resource} on ${from}: the probe returned ${describeOutcome(record)}`,
       fields,
     );
   }
   if (operation === 'asyncmon') {
     return report('warn', 'resource.failed', `${resource} on ${from} was marked as failed`, fields);
   }
-  return report('warn', 'resource.failed', `${name} failed: ${outcomeInWords(record)}`, fields);
+  return report('warn', 'resource.failed', `${name} failed: ${describeOutcome(record)}`, fields);
 }
 
 export function ranTwice({

@@ -63,7 +63,7 @@ export const controllerMachine = setup({
     abortTransition: effect<{ readonly reason: string }>(),
     settle: effect<Record<string, never>>(),
     wait: effect<Record<string, never>>(),
-    lookAgain: effect<Record<string, never>>(),
+    scheduleRecheck: effect<Record<string, never>>(),
     setStale: assign({ isStale: true }),
     setFresh: assign({ isStale: false }),
     rememberDc: assign({ dc: ({ event }) => (event.type === 'agreed' ? event.dc : undefined) }),
@@ -149,7 +149,7 @@ export const controllerMachine = setup({
           on: { news: 'integrating', unfit: 'integrating', recheck: 'integrating' },
         },
         unplanned: {
-          entry: { type: 'lookAgain', params: {} },
+          entry: { type: 'scheduleRecheck', params: {} },
           on: { news: 'integrating', unfit: 'integrating', recheck: 'integrating' },
         },
         idle: {

@@ -58,7 +58,7 @@ export class DcLoop {
   #delayed: { readonly actions: readonly TransitionAction[]; readonly until: Instant } | undefined;
   /** The DC's last report, which every member keeps. */
   #waitingActions = noWaitingActions;
-  #askedAt: Instant | undefined;
+  #requestedAt: Instant | undefined;
   /** The earliest time to plan again because operations have finished. */
   #replanAt: Instant | undefined;
   #isReplanTimerRunning = false;
@@ -110,19 +110,19 @@ export class DcLoop {
    * Handles a change to the configuration or an attribute. A running transition continues if it would have been planned
    * the same.
    */
-  newsOfSettings(reason: string): void {
+  settingsChanged(reason: string): void {
     const { dc } = this.#parts;
     if (this.state !== 'dc.executing') {
       this.news(reason);
       return;
     }
     this.#delay.noteEvent();
-    this.planAgainAfterwards(reason);
+    this.replanAfterTransition(reason);
     dc.reconsider(reason);
   }
 
   /** Lets the current transition continue, and plans again when it ends. */
-  planAgainAfterwards(reason: string): void {
+  replanAfterTransition(reason: string): void {
     this.#parts.dc.noteCause(reason);
     // In any other state the action belonged to an aborted transition, and a plan may have been requested before its result.
     if (this.state === 'dc.executing') this.take({ type: 'outdated' });
@@ -156,7 +156,7 @@ export class DcLoop {
           this.checkReadiness();
           break;
         case 'schedule':
-          this.#askedAt = context.now;
+          this.#requestedAt = context.now;
           this.#delayed = undefined;
           dc.schedule();
           break;
@@ -175,9 +175,9 @@ export class DcLoop {
           break;
         case 'wait':
           this.#startProgressTimer();
-          this.#rest();
+          this.#becomeIdle();
           break;
-        case 'lookAgain':
+        case 'scheduleRecheck':
           context.emit({ type: 'startTimer', id: recheckTimer, delayMs: planRetryMs });
           break;
       }
@@ -230,7 +230,7 @@ export class DcLoop {
     const plan = dc.takePlan(scheduleId, outcome.transition);
     if (plan === undefined) return;
     dc.hasPlanned();
-    this.#replanAt = later(context.now, replanPauseFactor * elapsed(this.#askedAt ?? context.now, context.now));
+    this.#replanAt = later(context.now, replanPauseFactor * elapsed(this.#requestedAt ?? context.now, context.now));
     const until = this.#machine.context.isStale ? undefined : this.#delay.delayOf(plan);
     this.#delayed = until === undefined ? undefined : { actions: plan.actions, until };
     const isExecuted = until === undefined && plan.actions.length > 0;
@@ -319,7 +319,7 @@ export class DcLoop {
   }
 
   /** Schedules the next plan while nothing is being executed. */
-  #rest(): void {
+  #becomeIdle(): void {
     const { dc, context } = this.#parts;
     const delayedMs = this.#delayed === undefined ? timerMaxMs : elapsed(context.now, this.#delayed.until);
     const delayMs = Math.min(dc.rest(this.#delayed !== undefined), delayedMs, timerMaxMs);
@@ -328,7 +328,7 @@ export class DcLoop {
 
   #settle(): void {
     const { dc, context, position } = this.#parts;
-    this.#rest();
+    this.#becomeIdle();
     if (this.#parts.grace.forPlanning().length > 0) return; // not idle yet: the end of a grace period triggers a new plan
     const last = dc.records.at(-1)?.id;
     context.post({ type: 'settled', asOf: position(), ...(last === undefined ? {} : { transitionId: last }) });

@@ -23,7 +23,7 @@ import { report } from '../contract/reports.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
 import type { FencingGrace, GracePeriod } from '../member/fencing-grace.ts';
 import { causeNote, fencingCause } from '../status/fencing-causes.ts';
-import { nodeId, nodeState, targetIncarnation, toldWatchdogMs } from '../status/node-state.ts';
+import { nodeId, nodeState, targetIncarnation, reportedWatchdogMs } from '../status/node-state.ts';
 import { failureAttributes } from '../status/operations.ts';
 import { holderOf } from '../status/remote-nodes.ts';
 
@@ -224,7 +224,7 @@ export class DcTransitions {
     const isSame = transition !== undefined && this.#planned !== undefined && isSamePlan(this.#planned, transition);
     if (!isSame) this.abort(question.reason);
     else if (question.hasMoreNews) this.reconsider(question.reason);
-    else this.#feed(this.#engine.step({ type: 'goOn' }, this.#context.now));
+    else this.#feed(this.#engine.step({ type: 'resume' }, this.#context.now));
     return true;
   }
 
@@ -350,7 +350,7 @@ export class DcTransitions {
   }
 
   /** Fails an action whose command was not delivered before the view ended. */
-  orderRejected(messageId: number): void {
+  commandRejected(messageId: number): void {
     const lost = [...this.#running].find(([, running]) => running.messageId === messageId);
     if (lost !== undefined) this.actionEnded(lost[0], false, undefined);
   }
@@ -563,7 +563,7 @@ export class DcTransitions {
   #hasWatchdog(node: string): boolean {
     const cib = this.#context.cib();
     const state = nodeState(cib, node);
-    const reportedMs = state === undefined ? undefined : toldWatchdogMs(state);
+    const reportedMs = state === undefined ? undefined : reportedWatchdogMs(state);
     return (reportedMs ?? 0) > 0 || watchdogTimeoutMs(cib.configuration, this.#options.watchdogMs) > 0;
   }
 

@@ -9,14 +9,14 @@ import { nodeState, transientAttributes } from '../status/node-state.ts';
  */
 export function withFinalProbe(transition: Transition): Transition {
   const { actions, orderings } = transition;
-  const looksFirst = actions.flatMap((shutdown, last) =>
+  const finalProbes = actions.flatMap((shutdown, last) =>
     shutdown.operation === 'do_shutdown'
       ? actions.flatMap(({ operation, intervalMs, node }, first) =>
           operation === 'monitor' && (intervalMs ?? 0) === 0 && node === shutdown.node ? [[first, last] as const] : [],
         )
       : [],
   );
-  return looksFirst.length === 0 ? transition : { ...transition, orderings: [...orderings, ...looksFirst] };
+  return finalProbes.length === 0 ? transition : { ...transition, orderings: [...orderings, ...finalProbes] };
 }
 
 /**

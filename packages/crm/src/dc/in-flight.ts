@@ -90,7 +90,7 @@ export const isMigration = (operation: string): boolean => operation === 'migrat
  * The CIB for the policy engine, with a pending record for each of this DC's commands that affects other resources. The
  * status lacks that record while the command is being delivered, after a cleanup, and for notifications.
  */
-export function withOrdersPending(cib: Cib, ordered: readonly Ordered[]): Cib {
+export function withCommandsPending(cib: Cib, ordered: readonly Ordered[]): Cib {
   const online = onlineNodes(cib);
   const known = new Set(recorded(cib).map(({ node, resource }) => `${node}/${resource}`));
   return ordered.reduce((before, { action, transitionKey }) => {

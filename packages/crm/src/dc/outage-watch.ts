@@ -9,7 +9,7 @@ import type { Outages } from '../contract/messages.ts';
 import { outagesIn } from '../status/outages.ts';
 
 const timer = 'crm.outages';
-const busyLookMs = 15_000;
+const busyCheckMs = 15_000;
 
 export class OutageWatch {
   readonly #options: CrmOptions;
@@ -45,12 +45,12 @@ export class OutageWatch {
     this.#isTimerSet = needsTimer;
     if (!needsTimer) this.#suspects = [];
     this.#context.emit(
-      needsTimer ? { type: 'startTimer', id: timer, delayMs: busyLookMs } : { type: 'stopTimer', id: timer },
+      needsTimer ? { type: 'startTimer', id: timer, delayMs: busyCheckMs } : { type: 'stopTimer', id: timer },
     );
   }
 
   idle(): void {
-    const outages = this.#look();
+    const outages = this.#findOutages();
     if (outages !== undefined) this.#context.post(outages);
   }
 
@@ -58,7 +58,7 @@ export class OutageWatch {
   timerExpired(id: string): boolean {
     if (id !== timer) return false;
     this.#isTimerSet = false;
-    const outages = this.#look();
+    const outages = this.#findOutages();
     const suspects = new Set(this.#suspects);
     this.#suspects = outages?.begun ?? [];
     if (outages === undefined) return true;
@@ -72,7 +72,7 @@ export class OutageWatch {
     return true;
   }
 
-  #look(): Outages | undefined {
+  #findOutages(): Outages | undefined {
     const { wallClock, timeZone = 'UTC' } = this.#options;
     return this.#isWatching ? outagesIn(this.#context.cib(), this.#down, wallClock(), timeZone) : undefined;
   }

@@ -14,7 +14,7 @@ import {
   isMigration,
   operationsInFlight,
   type Ordered,
-  withOrdersPending,
+  withCommandsPending,
 } from './in-flight.ts';
 
 const timerPrefix = 'te.inherited.';
@@ -81,7 +81,7 @@ export class PendingWork {
     this.#plannedAround = this.inFlight();
     this.#watched = this.#plannedAround;
     this.#finished = [];
-    return withOrdersPending(cib, this.#sources.ordered());
+    return withCommandsPending(cib, this.#sources.ordered());
   }
 
   /** Returns the part of the plan that can be executed now. */

@@ -15,7 +15,7 @@ import { isJoined, nodeState } from '../status/node-state.ts';
 import { type StoppingTime, stoppingTime } from '../status/stopping-time.ts';
 import type { View } from '../replication/view.ts';
 
-const joinPatienceMs = 1000; // maximum wait for a member to report its resources
+const joinWaitMs = 1000; // maximum wait for a member to report its resources
 
 /** A snapshot of the partition as its DC sees it. */
 export interface PartitionState {
@@ -78,7 +78,7 @@ export class PlanningReadiness {
     const joining = view.members.filter(({ name, incarnation }) => !isJoined(cib, name, incarnation));
     // Other members that join late are covered by their grace periods. The DC keeps none for itself, and would fence itself.
     const isSelfJoining = joining.some(({ name }) => name === this.#options.self);
-    const joinTimeoutMs = Math.max(joinPatienceMs, isSelfJoining ? fencingGraceMs(cib.configuration) : 0);
+    const joinTimeoutMs = Math.max(joinWaitMs, isSelfJoining ? fencingGraceMs(cib.configuration) : 0);
     const joinMs = joinTimeoutMs - elapsed(view.agreedAt, now);
     if (joining.length > 0 && joinMs > 0) {
       const names = joining.map(({ name }) => name).join(', ');
@@ -94,7 +94,7 @@ export class PlanningReadiness {
     if (quorum !== 'held') return isQuorumIgnored(cib) && unknownOf(cib, namesIn(view)).length > 0 ? announced : clear;
     const missing = unknownOf(cib, [...this.#expected, ...namesIn(view)]);
     if (missing.length > 0) return this.#register(missing, cib, view);
-    return unseenPatience(partition) ?? exclusivePatience(partition) ?? clear;
+    return unseenNodesBarrier(partition) ?? exclusivityBarrier(partition) ?? clear;
   }
 
   /**
@@ -143,7 +143,7 @@ function unknownOf({ configuration }: Cib, names: readonly string[]): readonly s
  * node state that holds only the mark of `status/unguarded.ts` comes from disk, and does not mean that the node was
  * seen.
  */
-function unseenPatience({ cib, firstQuorateAt, now }: PartitionState): PlanningBarrier | undefined {
+function unseenNodesBarrier({ cib, firstQuorateAt, now }: PartitionState): PlanningBarrier | undefined {
   const unseen = cib.configuration.nodes.filter(
     ({ name, type }) => type !== 'remote' && type !== 'ping' && nodeState(cib, name)?.inCluster === undefined,
   );
@@ -155,14 +155,14 @@ function unseenPatience({ cib, firstQuorateAt, now }: PartitionState): PlanningB
 }
 
 /** Without fencing, waits until a lost node must have noticed its loss of quorum and stopped its resources. */
-function exclusivePatience({ cib, exclusiveAt, now }: PartitionState): PlanningBarrier | undefined {
+function exclusivityBarrier({ cib, exclusiveAt, now }: PartitionState): PlanningBarrier | undefined {
   if (exclusiveAt === undefined || clusterOption(cib.configuration, 'fencing-enabled')) return undefined;
   const last = stoppingTime(cib);
   const delayMs = elapsed(now, exclusiveAt) + (last?.ms ?? 0);
   if (delayMs <= 0) return undefined;
-  const what = last === undefined ? 'a disconnected node may still be running resources' : whatMayRun(last);
+  const what = last === undefined ? 'a disconnected node may still be running resources' : describeStopping(last);
   return { type: 'wait', delayMs, reason: `fencing is disabled, and ${what}` };
 }
 
-const whatMayRun = ({ node, resource }: StoppingTime): string =>
+const describeStopping = ({ node, resource }: StoppingTime): string =>
   `${node} may still be stopping ${resource}; if you are sure that it is off, run: systole node clearstate ${node}`;

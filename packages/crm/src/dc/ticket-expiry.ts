@@ -56,12 +56,12 @@ export class TicketExpiry {
  */
 export function isTicketRenewal(before: Cib, after: Cib, at: number): boolean {
   if (after.configuration !== before.configuration || after.status.nodes !== before.status.nodes) return false;
-  const known = before.status.tickets.map((ticket) => whatCounts(ticket, at));
+  const known = before.status.tickets.map((ticket) => planningKey(ticket, at));
   const { tickets } = after.status;
-  return tickets.length === known.length && tickets.every((ticket, index) => whatCounts(ticket, at) === known[index]);
+  return tickets.length === known.length && tickets.every((ticket, index) => planningKey(ticket, at) === known[index]);
 }
 
-const whatCounts = (ticket: TicketState, now: number): string =>
+const planningKey = (ticket: TicketState, now: number): string =>
   JSON.stringify([ticket.id, isTicketHeld(ticket, now), ticket.isStandby === true]);
 
 /** When a ticket expires, in milliseconds since the Unix epoch. */

@@ -23,7 +23,7 @@ interface Waiting {
 }
 
 /** After this long, the client is informed that the outcome is unknown. */
-const requestPatienceMs = 30_000;
+const requestTimeoutMs = 30_000;
 
 /** Maximum number of pending requests. Further ones are refused. */
 export const requestsMax = 1000;
@@ -314,7 +314,7 @@ export class ClientRequests {
   #post(requestId: string, message: ControllerMessage): void {
     const messageId = this.#context.post(message);
     this.#waiting.set(messageId, { requestId, message });
-    this.#context.emit({ type: 'startTimer', id: `crm.request.${messageId}`, delayMs: requestPatienceMs });
+    this.#context.emit({ type: 'startTimer', id: `crm.request.${messageId}`, delayMs: requestTimeoutMs });
   }
 
   #forget(messageId: number): void {

@@ -11,7 +11,7 @@ import { elapsed, type Instant, later } from '@systole/kernel';
 import type { CrmOptions } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
 import { report } from '../contract/reports.ts';
-import { isLost, nodeState, toldWatchdogMs, transientAttributes } from '../status/node-state.ts';
+import { isLost, nodeState, reportedWatchdogMs, transientAttributes } from '../status/node-state.ts';
 
 /** This timer needs no handler, because deadlines are checked at the end of every step. */
 const graceTimer = 'crm.grace';
@@ -210,7 +210,7 @@ export class FencingGrace {
   /** With watchdog fencing, a node that has been silent for `fencing-watchdog-timeout` is known to be dead. */
   #graceMs(cib: Cib, state: NodeState): number {
     const graceMs = this.#parts.isSupported() ? fencingGraceMs(cib.configuration) : 0;
-    if (graceMs === 0 || state.isRemote === true || toldWatchdogMs(state) === 0) return graceMs;
+    if (graceMs === 0 || state.isRemote === true || reportedWatchdogMs(state) === 0) return graceMs;
     const resetMs = watchdogTimeoutMs(cib.configuration, this.#parts.options.watchdogMs);
     return resetMs === 0 ? graceMs : Math.min(graceMs, resetMs);
   }

@@ -4,19 +4,19 @@
  * A node that was paused may still believe that it has quorum after another partition has taken over. An operation that
  * can activate a resource therefore starts only if quorum is held at that instant, and is refused otherwise.
  */
-import type { CrmOptions, RemoteOrder } from '../contract/contract.ts';
+import type { CrmOptions, RemoteCommand } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
-import { tellsMigrations } from '../contract/feature-set.ts';
+import { repeatsMigrations } from '../contract/feature-set.ts';
 import type { Perform } from '../contract/messages.ts';
-import { isAnyoneLost } from '../status/begun-alone.ts';
+import { isAnyNodeLost } from '../status/conflicting-starts.ts';
 import { nodeState } from '../status/node-state.ts';
 import { mayActivate } from '../status/operations.ts';
 import { holderOf, remoteTerm } from '../status/remote-nodes.ts';
 import type { GracefulLeave } from './graceful-leave.ts';
 import type { LocalNodeState } from './local-node-state.ts';
 import type { LocalQuorum } from './local-quorum.ts';
-import { MigrationOrders } from './migration-orders.ts';
-import { readOrder } from './read-order.ts';
+import { MigrationCommands } from './migration-commands.ts';
+import { parseCommand } from './parse-command.ts';
 
 interface Dependencies {
   readonly options: CrmOptions;
@@ -31,7 +31,7 @@ interface Dependencies {
 export class LocalExecutor {
   readonly #context: CrmContext;
   readonly #deps: Dependencies;
-  readonly #migrationOrders = new MigrationOrders();
+  readonly #migrationCommands = new MigrationCommands();
 
   constructor(context: CrmContext, deps: Dependencies) {
     this.#context = context;
@@ -50,12 +50,12 @@ export class LocalExecutor {
   perform(message: Perform): void {
     this.#dispatch(message);
     if (message.action.operation !== 'migrate_to') return;
-    this.#migrationOrders.keep(message, this.#context.cib());
+    this.#migrationCommands.keep(message, this.#context.cib());
     this.expectArrival(message);
   }
 
   /** Executes a command for this node, or forwards one to a remote node that this member holds. */
-  run(node: string, order: RemoteOrder): void {
+  run(node: string, order: RemoteCommand): void {
     if (node === this.#deps.options.self) this.#context.emit(order);
     else if (holderOf(this.#context.cib(), node) === this.#deps.options.self)
       this.#context.emit({ type: 'relay', node, term: remoteTerm(this.#context.cib(), node)?.term ?? '', order });
@@ -68,7 +68,7 @@ export class LocalExecutor {
   expectArrival(message: Perform): void {
     const { target } = message.action;
     if (target === undefined || target === message.to) return;
-    const request = readOrder(message, undefined);
+    const request = parseCommand(message, undefined);
     if (request.type === 'execute') this.run(target, { type: 'expectArrival', request });
   }
 
@@ -77,8 +77,8 @@ export class LocalExecutor {
    * delivered before its next command.
    */
   repeatMigrations(target: string): void {
-    if (this.#deps.commonFeatureSet() < tellsMigrations) return;
-    for (const order of this.#migrationOrders.towards(target, this.#context.cib()))
+    if (this.#deps.commonFeatureSet() < repeatsMigrations) return;
+    for (const order of this.#migrationCommands.towards(target, this.#context.cib()))
       this.#context.post({ ...order, type: 'migrating' });
   }
 
@@ -92,7 +92,7 @@ export class LocalExecutor {
     const holder = holderOf(this.#context.cib(), to);
     if (holder === undefined) this.#deps.undeliverable(operationId);
     if (holder !== self) return;
-    const order = readOrder(message, this.refusalOf(action.operation));
+    const order = parseCommand(message, this.refusalOf(action.operation));
     if (order.type === 'refused') {
       const term = remoteTerm(this.#context.cib(), to)?.term ?? '';
       this.#context.post({ type: 'relayed', node: to, term, message: order });
@@ -100,14 +100,14 @@ export class LocalExecutor {
   }
 
   #performHere(message: Perform): void {
-    const order = readOrder(message, this.refusalOf(message.action.operation));
+    const order = parseCommand(message, this.refusalOf(message.action.operation));
     if (order.type === 'leave') this.#deps.gracefulLeave.go('its resources are stopped', true);
     else if (order.type === 'refused') this.#context.post(order);
     else {
       if (
         order.type === 'execute' &&
         mayActivate(order.operation) &&
-        isAnyoneLost(this.#context.cib(), this.#deps.options.self)
+        isAnyNodeLost(this.#context.cib(), this.#deps.options.self)
       )
         this.#deps.localState.beginsAlone({ resource: order.resource, operation: order.operation });
       this.#context.emit(order);

@@ -5,7 +5,7 @@ import type { CrmContext } from '../contract/crm-context.ts';
 import { connectsRemoteNodes } from '../contract/feature-set.ts';
 import { report } from '../contract/reports.ts';
 import { nodeState, transientAttributes } from '../status/node-state.ts';
-import { nodesLetGo, unknownRemotes } from '../status/remote-nodes.ts';
+import { disconnectedNodes, unknownRemotes } from '../status/remote-nodes.ts';
 
 interface Dependencies {
   readonly options: CrmOptions;
@@ -41,7 +41,7 @@ export class RemoteConnections {
 
   /** Stops waiting for results from remote nodes that have lost or changed their holder. */
   cibChanged(before: Cib, after: Cib): void {
-    for (const node of nodesLetGo(before, after)) {
+    for (const node of disconnectedNodes(before, after)) {
       this.#context.emit(
         report('info', 'remote.released', `the connection to ${node} has closed; its resources keep running`, {
           node,

@@ -16,10 +16,10 @@ import type { QueueUsage } from '@systole/kernel';
 import { reconciled } from './apply-message.ts';
 import type { CrmInput, CrmOptions, LastCommit } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
-import type { ControllerMessage, Hello, Position, GaveWay, StatePart } from '../contract/messages.ts';
+import type { ControllerMessage, Hello, Position, SupersededMessage, StatePart } from '../contract/messages.ts';
 import { report } from '../contract/reports.ts';
-import { featureSet, keepsWhatGaveWay, sendsStateInParts } from '../contract/feature-set.ts';
-import { gaveWay, wasInterrupted } from './gave-way.ts';
+import { featureSet, keepsSupersededConfigurations, sendsStateInParts } from '../contract/feature-set.ts';
+import { gaveWay, wasInterrupted } from './superseded.ts';
 import type { MessageQueue } from './message-queue.ts';
 import type { LocalNodeState } from '../member/local-node-state.ts';
 import { newestCibHolderOf, dcOf, losersOf } from './newest-cib-and-dc.ts';
@@ -114,11 +114,11 @@ export class Agreement {
     const heard = candidates(view);
     const losers = heard.length < view.members.length ? [] : losersOf(heard);
     if (losers.length === 0) return undefined;
-    const who = `${losers.join(' and ')} ${losers.length === 1 ? 'has' : 'have'} lost the configuration`;
+    const summary = `${losers.join(' and ')} ${losers.length === 1 ? 'has' : 'have'} lost the configuration`;
     const { previous } = newestCibHolderOf(heard);
     const rest =
       previous === undefined ? 'an empty configuration' : `an older configuration (${formatVersion(previous.version)})`;
-    return `${who}, and no member has a copy: start a node that has one, or run "systole quorum force" to continue with ${rest}`;
+    return `${summary}, and no member has a copy: start a node that has one, or run "systole quorum force" to continue with ${rest}`;
   }
 
   /** Lets the members proceed with whatever CIB they have. The others learn of it from the next view's `hello`. */
@@ -172,13 +172,13 @@ export class Agreement {
       version: this.#hasLost ? noVersion : replica.cib.version,
       digest: replica.digest(),
       featureSet,
-      ...(this.#hasLost ? this.#whatIsLeft() : {}),
+      ...(this.#hasLost ? this.#savedStateSummary() : {}),
       ...(this.#isForced ? { isForced: true } : {}),
     };
     messageQueue.post(hello, true);
   }
 
-  #whatIsLeft(): Pick<Hello, 'hasLost' | 'previous'> {
+  #savedStateSummary(): Pick<Hello, 'hasLost' | 'previous'> {
     const { saved } = this.#parts.options;
     const { version } = this.#parts.replica.cib;
     const hasPrevious = saved !== undefined && compareVersions(version, noVersion) > 0;
@@ -246,7 +246,7 @@ export class Agreement {
       const text = `adopting CIB ${formatVersion(theirs.cib.version)} from ${from}; this node had ${formatVersion(before.version)}`;
       this.#parts.context.emit(report('info', 'cib.takenOver', text, { from }));
     }
-    const { previous } = this.#hasLost ? this.#whatIsLeft() : {};
+    const { previous } = this.#hasLost ? this.#savedStateSummary() : {};
     if (from !== options.self && previous !== undefined && previous.version.epoch > theirs.cib.version.epoch) {
       const [had, taken] = [previous.version, theirs.cib.version].map(formatVersion);
       const text = `this node has lost CIB ${had} or later, and the newest CIB among the members is ${taken}: changes may be missing`;
@@ -280,9 +280,9 @@ export class Agreement {
   }
 
   /** Broadcasts the superseded configuration, so that it is kept in the history of earlier configurations. */
-  #keep(lost: GaveWay): void {
+  #keep(lost: SupersededMessage): void {
     this.#parts.context.emit(report('warn', 'cib.gaveWay', `split brain: this node had ${lost.what}`, {}));
-    if (this.commonFeatureSet >= keepsWhatGaveWay) this.#parts.messageQueue.post(lost);
+    if (this.commonFeatureSet >= keepsSupersededConfigurations) this.#parts.messageQueue.post(lost);
   }
 
   /** Marks the view as agreed, and returns its DC. */

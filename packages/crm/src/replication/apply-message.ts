@@ -14,8 +14,8 @@ import {
   notesArrivals,
   recordsFencingFailures,
   recordsPendingStops,
-  tellsMigrations,
-  tellsWatchdogs,
+  repeatsMigrations,
+  reportsWatchdogs,
 } from '../contract/feature-set.ts';
 import { withFencingFailure, withJoinedFailures } from '../status/fencing-failures.ts';
 import { mayRun } from '../status/may-run.ts';
@@ -59,7 +59,7 @@ import {
   failureAttributes,
   lastFailureId,
   pendingOperationOf,
-  tellsState,
+  affectsState,
   withoutOldFailure,
   withoutPending,
   withoutRecords,
@@ -96,9 +96,9 @@ export function applyMessage(
 ): Result<Applied, readonly Conflict[]> {
   const how = {
     keepsOpen: features >= keepsMigrationsOpen,
-    knowsWatchdogs: features >= tellsWatchdogs,
+    knowsWatchdogs: features >= reportsWatchdogs,
     knowsBundles: features >= knowsBundles,
-    closesByStart: features >= tellsMigrations,
+    closesByStart: features >= repeatsMigrations,
     notesArrivals: features >= notesArrivals,
     features,
     recordsFailures: features >= recordsFencingFailures,
@@ -136,8 +136,8 @@ function effectOf(cib: Cib, from: string, message: ControllerMessage, how: How):
       return applied.ok ? ok({ cib: applied.value, forgotten: [], arrivals: [] }) : applied;
     }
     case 'join': {
-      const { watchdogMs: _unknown, ...told } = message;
-      const member = joined(cib, { name: from, ...(how.knowsWatchdogs ? message : told) });
+      const { watchdogMs: _unknown, ...inner } = message;
+      const member = joined(cib, { name: from, ...(how.knowsWatchdogs ? message : inner) });
       const after = how.recordsFailures ? withJoinedFailures(cib, member, from) : member;
       const known = keepsOpen ? withJoinedHistory(cib, after, from) : after;
       if (!how.notesArrivals) return status(cib, known);
@@ -152,8 +152,8 @@ function effectOf(cib: Cib, from: string, message: ControllerMessage, how: How):
       const result = { node: from, ...message };
       const entered = withResult(cib, result, how.features);
       const after = how.recordsFailures ? withFencingFailure(entered, result) : entered;
-      const tells = keepsOpen && tellsState(message.record);
-      const heard = tells ? withArrivalKnown(after, from, message.resource) : after;
+      const affects = keepsOpen && affectsState(message.record);
+      const heard = affects ? withArrivalKnown(after, from, message.resource) : after;
       const isStarted = how.closesByStart && message.record.operation === 'start' && message.hasSucceeded;
       const known = isStarted ? withDeparturesOver(heard, from, message.resource) : heard;
       return status(cib, isDisconnected(message) ? withoutHolder(known, from, message.resource) : known);
@@ -263,22 +263,22 @@ const isDisconnected = ({ agent, record, hasSucceeded }: Extract<ControllerMessa
   isRemoteAgent(agent) && hasSucceeded && record.operation === 'stop';
 
 /** The relayed messages that have not been applied yet. Empty if the sender is no longer the node's holder. */
-export function newsOf(cib: Cib, from: string, message: Relayed): readonly Relayed['message'][] {
+export function unappliedMessages(cib: Cib, from: string, message: Relayed): readonly Relayed['message'][] {
   if (!isFromHolder(cib, from, message)) return [];
-  const { node, number, message: told, missed = [] } = message;
-  const isSameRun = told.type !== 'join' || isKnownRun(cib, node, told.incarnation);
+  const { node, number, message: inner, missed = [] } = message;
+  const isSameRun = inner.type !== 'join' || isKnownRun(cib, node, inner.incarnation);
   const heard = isSameRun ? lastHeard(cib, node) : 0;
-  const isTold = told.type === 'join' || number === undefined || number > heard;
-  return [...missed.filter((one) => one.number > heard).map((one) => one.message), ...(isTold ? [told] : [])];
+  const isNew = inner.type === 'join' || number === undefined || number > heard;
+  return [...missed.filter((one) => one.number > heard).map((one) => one.message), ...(isNew ? [inner] : [])];
 }
 
 function relayed(cib: Cib, from: string, message: Relayed, how: How): Result<Applied, readonly Conflict[]> {
   const { node, number } = message;
   const forgotten: Forgettable[] = [];
   let after = cib;
-  for (const one of newsOf(cib, from, message)) {
-    const told = one.type === 'join' && how.knowsBundles ? withKeptAttributes(after, node, one) : one;
-    const result = effectOf(after, node, told, how);
+  for (const one of unappliedMessages(cib, from, message)) {
+    const inner = one.type === 'join' && how.knowsBundles ? withKeptAttributes(after, node, one) : one;
+    const result = effectOf(after, node, inner, how);
     if (!result.ok) return result;
     const before = nodeState(after, node);
     after = one.type === 'join' ? withObeyed(result.value.cib, message, before) : result.value.cib;

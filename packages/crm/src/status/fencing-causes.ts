@@ -3,7 +3,7 @@
  * reason in attributes of the other members.
  */
 import { type Cib, fencingFailures, type NodeState, type OperationRecord, whyNotFenced } from '@systole/cib';
-import { outcomeInWords } from '@systole/kernel';
+import { describeOutcome } from '@systole/kernel';
 import { nodeState, transientAttributes } from './node-state.ts';
 import { lastFailureId } from './operations.ts';
 
@@ -26,7 +26,7 @@ export function fencingCause(cib: Cib, node: string, at: number, reason = 'its s
   }
   return failure === undefined
     ? reason
-    : `the ${failure.operation} of ${failure.resource} failed: ${outcomeInWords(failure.record)}`;
+    : `the ${failure.operation} of ${failure.resource} failed: ${describeOutcome(failure.record)}`;
 }
 
 /** Why a node that is not a member is unclean. Only a node that was seen to disappear counts as lost. */

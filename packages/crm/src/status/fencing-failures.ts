@@ -21,7 +21,7 @@ import {
 import type { Report } from '../contract/contract.ts';
 import { report } from '../contract/reports.ts';
 import { nodeState, targetIncarnation, withAttributes } from './node-state.ts';
-import { lastFailureId, type ResultOnNode, tellsState } from './operations.ts';
+import { lastFailureId, type ResultOnNode, affectsState } from './operations.ts';
 
 /** Enough for two failures on each member of the largest cluster. The oldest are dropped. */
 const failuresMax = 64;
@@ -76,7 +76,7 @@ export function fencingWithheld(
 }
 
 export const leadsToFencing = (record: OperationRecord): boolean =>
-  tellsState(record) && (record.operation === 'stop' || record.other?.[failureContextName] !== undefined);
+  affectsState(record) && (record.operation === 'stop' || record.other?.[failureContextName] !== undefined);
 
 /** The last failure of the resource, if it leads to fencing and no other operation has followed. */
 function openFailure(resource: string, operations: readonly OperationRecord[]): OperationRecord | undefined {

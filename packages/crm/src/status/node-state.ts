@@ -57,7 +57,7 @@ export const isKnownRun = (cib: Cib, name: string, incarnation: number): boolean
   knownIncarnation(nodeState(cib, name)) === incarnation;
 
 /** The watchdog timeout that the node reported when it joined; 0 if it has no watchdog. */
-export function toldWatchdogMs({ other }: NodeState): number | undefined {
+export function reportedWatchdogMs({ other }: NodeState): number | undefined {
   const text = other?.[watchdogKey];
   return text === undefined ? undefined : Number(text);
 }

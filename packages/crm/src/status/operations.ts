@@ -105,7 +105,7 @@ export interface ResultOnNode extends Omit<OperationResult, 'operationId'> {
 const unkept = new Set(['notify']);
 const cancelledStatus = 1;
 
-export const tellsState = ({ operation, status }: OperationRecord): boolean =>
+export const affectsState = ({ operation, status }: OperationRecord): boolean =>
   !unkept.has(operation) && status !== cancelledStatus;
 
 /**
@@ -115,7 +115,7 @@ export const tellsState = ({ operation, status }: OperationRecord): boolean =>
 export function withResult(cib: Cib, result: ResultOnNode, features = featureSet): Cib {
   const knowsMigrations = features >= keepsMigrationsOpen;
   const { node, resource, agent, record, alsoChanged, removed, hasSucceeded } = result;
-  const isKept = tellsState(record);
+  const isKept = affectsState(record);
   const after = editHistory(cib, node, { id: resource, agent }, (records) => {
     const gone = new Set(knowsMigrations && record.intervalMs > 0 ? removed : [...removed, pendingId(resource)]);
     const left = records.filter(({ id }) => !gone.has(id));

@@ -56,7 +56,7 @@ export function holderOf(cib: Cib, node: string): string | undefined {
 }
 
 /** The remote nodes that had a holder in `before`, and have none or a different one in `after`. */
-export function nodesLetGo(before: Cib, after: Cib): readonly string[] {
+export function disconnectedNodes(before: Cib, after: Cib): readonly string[] {
   if (before.status.nodes === after.status.nodes) return [];
   return before.status.nodes.flatMap((state, index) => {
     if (state.isRemote !== true || state === after.status.nodes[index]) return [];
@@ -97,7 +97,7 @@ export function withMachine(cib: Cib, action: TransitionAction): Cib {
 }
 
 /** Marks a remote node as disconnected. No more results will arrive, but its resources keep running. */
-const letGo = (state: NodeState): NodeState => {
+const disconnect = (state: NodeState): NodeState => {
   const { [notes.holder]: _holder, ...other } = state.other ?? {};
   const isJoined = state.inCluster === 'true';
   return { ...state, ...(isJoined ? { inCluster: 'false', controller: 'offline', join: 'down' } : {}), other };
@@ -107,7 +107,7 @@ const letGo = (state: NodeState): NodeState => {
 export const withoutHolder = (cib: Cib, holder: string, node?: string): Cib =>
   cib.status.nodes.reduce((after, { id, name = id, isRemote, other }) => {
     const isMeant = isRemote === true && other?.[notes.holder] === holder && (node === undefined || node === name);
-    return isMeant ? editNodeState(after, name, letGo) : after;
+    return isMeant ? editNodeState(after, name, disconnect) : after;
   }, cib);
 
 /** Whether the message comes from the node's holder under the current term. */

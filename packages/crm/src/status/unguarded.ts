@@ -27,7 +27,7 @@ export const isUnguarded = (state: NodeState): boolean =>
  * The node states that remain true after the whole cluster has stopped, and are therefore saved to disk: those of nodes
  * that left resources running. While anything is unmanaged, members that leave after this one may do so too.
  */
-export function nodesAtRest(cib: Cib): readonly NodeState[] {
+export function persistentNodeStates(cib: Cib): readonly NodeState[] {
   // Without startup fencing, absent nodes count as down whatever they are running. The operator accepts that risk.
   const mayLeave = mayLeaveServices(cib.configuration) && clusterOption(cib.configuration, 'startup-fencing');
   return cib.status.nodes.flatMap((state): readonly NodeState[] => {
@@ -51,15 +51,15 @@ export function nodesAtRest(cib: Cib): readonly NodeState[] {
  * are assumed to apply.
  */
 export function mayLeaveServices({ options, nodes, resourceDefaults, resources }: Configuration): boolean {
-  const says = (sets: readonly AttributeSet[], name: string, wanted: boolean): boolean =>
+  const hasValue = (sets: readonly AttributeSet[], name: string, wanted: boolean): boolean =>
     sets.some(({ pairs }) =>
       pairs.some(({ name: one, value }) => one === name && (parseBoolean(value ?? '') === true) === wanted),
     );
   const isHandsOff = (meta: readonly AttributeSet[]): boolean =>
-    says(meta, 'maintenance', true) || says(meta, 'is-managed', false);
+    hasValue(meta, 'maintenance', true) || hasValue(meta, 'is-managed', false);
   return (
-    says(options, 'maintenance-mode', true) ||
-    nodes.some(({ attributes }) => says(attributes, 'maintenance', true)) ||
+    hasValue(options, 'maintenance-mode', true) ||
+    nodes.some(({ attributes }) => hasValue(attributes, 'maintenance', true)) ||
     isHandsOff(resourceDefaults) ||
     resources.some((resource) => metaSets(resource).some(isHandsOff))
   );

@@ -1,6 +1,6 @@
 /** Explains why a resource runs where it does and not elsewhere, using the policy engine's own scores. */
 import { formatScore, INFINITY, type OperationRecord } from '@systole/cib';
-import { outcomeInWords } from '@systole/kernel';
+import { describeOutcome } from '@systole/kernel';
 import type { InstanceAnswer, PlaceAnswer } from '@systole/api';
 import type { Decision, PrimitiveInstance } from '@systole/pe';
 import {
@@ -147,7 +147,7 @@ function obstacles({ clusterState }: Decision, instance: PrimitiveInstance): rea
   for (const [node, entry] of instance.lastFailures) {
     const { record } = entry as { readonly record?: OperationRecord };
     const what = record?.operation ?? 'an operation';
-    const reason = record === undefined ? '' : `: ${outcomeInWords(record)}`;
+    const reason = record === undefined ? '' : `: ${describeOutcome(record)}`;
     found.push(`${what} failed on ${node.name}${reason}`);
   }
   return found;

@@ -4,7 +4,7 @@
  *
  * The kernel classifies datagrams by their first four bytes with a classic BPF program, which needs no privileges.
  */
-import { patientBeginning } from '@systole/messaging';
+import { deferrablePrefix } from '@systole/messaging';
 import type { Call, Koffi, Library } from './library.ts';
 
 /** From <asm-generic/socket.h>. */
@@ -27,7 +27,7 @@ const whole = 0xffffffff;
 
 const byPatience = (at: number, patient: number, others: number): readonly Instruction[] => [
   [loadWord, 0, 0, at],
-  [skipUnlessEqual, 0, 1, patientBeginning],
+  [skipUnlessEqual, 0, 1, deferrablePrefix],
   [answer, 0, 0, patient],
   [answer, 0, 0, others],
 ];

@@ -89,7 +89,7 @@ export interface DerivedTiming extends Timing {
   /** How long a starting node waits for peers before it forms a singleton view. */
   readonly joinMs: number;
   /** How long each node waits for the previous one in rank to initiate a view change before doing so itself. */
-  readonly takeMs: number;
+  readonly takeoverMs: number;
   readonly attemptRetryMs: number;
   /** The initiator's timeout for one phase of an attempt. */
   readonly phaseMs: number;
@@ -112,7 +112,7 @@ export function derivedTiming(timing: Timing): DerivedTiming {
     partialMs: 6 * h,
     mergeMs: 5 * h,
     joinMs: 6 * h,
-    takeMs: 3 * h,
+    takeoverMs: 3 * h,
     attemptRetryMs: Math.floor(h / 2),
     phaseMs: 20 * h,
     flushMs: 30 * h,

@@ -15,7 +15,7 @@ export const never = -1e12;
 export const forever = 1e15;
 
 /** Feature bit: the node accepts datagrams marked as deferrable (`wire/packet.ts`). Older releases reject them. */
-export const readsPatience = 1;
+export const supportsDeferrable = 1;
 
 /** Small, because the incarnation also serves as the approximate start time in milliseconds. */
 const incarnationStepMax = 1024;
@@ -34,7 +34,7 @@ export class EngineContext extends StepContext<EngineEffect> {
   readonly previousIncarnation: number;
   readonly startedAt: number;
   /** Bit mask of the optional features of this release. A view's features are the intersection over its members. */
-  readonly features = readsPatience;
+  readonly features = supportsDeferrable;
   /** When the datagram being processed reached this machine. */
   arrivedAt = never;
   /** Node ids in ascending order. A node's index is its bit in membership masks. */

@@ -41,7 +41,7 @@ export function buildHeartbeat(
     state: membership.mode,
     active,
     quorate: quorum.isViewQuorate,
-    leaving: membership.tellsLeave,
+    leaving: membership.isAnnouncingLeave,
     diskFailed: order.diskFailed,
     applicationStalled: facts.applicationStalled,
     promised: membership.isPromised || !quorum.isVoteCounted,

@@ -9,7 +9,7 @@ import type { HeartbeatFrame } from '../wire/frames.ts';
 import type { Links } from '../transport/links.ts';
 import type { Membership } from '../membership/membership.ts';
 import type { Peer } from '../peers/peers.ts';
-import { isNews } from './heartbeat-news.ts';
+import { hasChanges } from './heartbeat-changes.ts';
 import { nearestSerial } from '../wire/serial-number.ts';
 import type { QuorumTracker } from '../quorum/quorum-tracker.ts';
 import { sameTag } from '../view/view-tag.ts';
@@ -81,7 +81,7 @@ export class HeartbeatReceiver {
     if (frame.promised || frame.view.number > this.#membership.view.tag.number) this.#quorum.withdrawn(peer);
     this.#noteSkew(peer, frame.wall);
     this.#membership.heartbeat(peer, frame);
-    if (before === undefined || isNews(before, frame)) this.#membership.scheduleEvaluation();
+    if (before === undefined || hasChanges(before, frame)) this.#membership.scheduleEvaluation();
   }
 
   #noteSkew(peer: Peer, wall: number): void {

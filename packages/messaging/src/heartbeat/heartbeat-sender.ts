@@ -14,7 +14,7 @@
 import type { NodeId } from '@systole/kernel';
 import { type EngineContext, forever, never } from '../context/engine-context.ts';
 import { buildHeartbeat } from './build-heartbeat.ts';
-import { isDifferent } from './heartbeat-news.ts';
+import { isDifferent } from './heartbeat-changes.ts';
 import { arePeersPunctual, type PreparedHeartbeat, sealNext } from './prepared-heartbeat.ts';
 import type { Links } from '../transport/links.ts';
 import type { HeartbeatFrame } from '../wire/frames.ts';
@@ -37,7 +37,7 @@ const stepShare = 10;
  */
 const byUnicastMs = 1000;
 /** Number of non-deferrable heartbeats sent after a change, to tolerate packet loss. */
-const newsBeats = 3;
+const urgentBeats = 3;
 /** Number of heartbeats sent in a burst to announce a departure, to tolerate packet loss. */
 const leavingBeats = 3;
 const applicationStalledMs = 1000;
@@ -57,9 +57,9 @@ export class HeartbeatSender {
   #byUnicastAt = never;
   #heardBefore = 0;
   #leavingBeats = 0;
-  /** The last heartbeat sent. `#newsBeats` counts how many more must be non-deferrable. */
+  /** The last heartbeat sent. `#urgentBeats` counts how many more must be non-deferrable. */
   #last: HeartbeatFrame | undefined;
-  #newsBeats = newsBeats;
+  #urgentBeats = urgentBeats;
   #aliveAt: number | undefined;
   /**
    * A peer's heartbeat has woken this node since it last sent one. The next would probably discard a prepared
@@ -149,9 +149,10 @@ export class HeartbeatSender {
     };
     const frame = buildHeartbeat(this.#context, this.#peers, this.#links, membership, this.#quorum, facts);
     counters.add('heartbeatsSent');
-    this.#newsBeats = this.#last === undefined || isDifferent(this.#last, frame) ? newsBeats : this.#newsBeats - 1;
+    this.#urgentBeats =
+      this.#last === undefined || isDifferent(this.#last, frame) ? urgentBeats : this.#urgentBeats - 1;
     this.#last = frame;
-    const canWait = this.#newsBeats <= 0 && membership.readsPatience;
+    const canWait = this.#urgentBeats <= 0 && membership.readsPatience;
     this.#outbox.toAll(frame, isSecond, canWait);
     this.#toRepeat = canWait && !this.#wasWoken && !membership.isLeaving ? frame : undefined;
     this.#wasWoken = false;

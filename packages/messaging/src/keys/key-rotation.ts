@@ -50,10 +50,10 @@ export class KeyRotation {
   #saving: KeyRing | undefined;
   #nodes: readonly string[];
   #view: { readonly number: number; readonly members: readonly string[] } | undefined;
-  readonly #told = new Map<string, RingReport>();
+  readonly #reports = new Map<string, RingReport>();
   /** The last report and the last step that this node sent in this view, kept to suppress duplicates. */
-  #hasTold = '';
-  #hasOrdered = '';
+  #lastReport = '';
+  #lastStep = '';
   #areArbitersBehind = false;
   #asked: string | undefined;
   #effects: KeyEffect[] = [];
@@ -71,7 +71,7 @@ export class KeyRotation {
   /** Never throws on malformed messages from other members. */
   step(input: KeyInput): readonly KeyEffect[] {
     this.#effects = [];
-    this.#take(input);
+    this.#handle(input);
     return this.#effects;
   }
 
@@ -80,22 +80,22 @@ export class KeyRotation {
     const own = this.#report();
     if (open === undefined) return { ...own, members: [], waitingFor: [] };
     const members = (this.#view?.members ?? []).flatMap((node) => {
-      const told = this.#told.get(node);
-      return told === undefined
+      const reports = this.#reports.get(node);
+      return reports === undefined
         ? []
-        : [{ node, stage: stageOf(told, open), arbiterBehind: told.arbiterBehind === true }];
+        : [{ node, stage: stageOf(reports, open), arbiterBehind: reports.arbiterBehind === true }];
     });
-    return { ...own, rotation: open, members, waitingFor: this.#away(open.without), waiting: this.#waiting(open) };
+    return { ...own, rotation: open, members, waitingFor: this.#absent(open.without), waiting: this.#waiting(open) };
   }
 
-  #take(input: KeyInput): void {
+  #handle(input: KeyInput): void {
     switch (input.type) {
       case 'view':
         this.#view = input;
-        this.#told.clear();
-        this.#hasTold = '';
-        this.#hasOrdered = '';
-        if (this.#ring.rotation !== undefined) this.#tell();
+        this.#reports.clear();
+        this.#lastReport = '';
+        this.#lastStep = '';
+        if (this.#ring.rotation !== undefined) this.#sendReport();
         return;
       case 'viewEnded':
         this.#view = undefined;
@@ -107,7 +107,7 @@ export class KeyRotation {
         return;
       case 'nodes':
         this.#nodes = input.nodes;
-        return this.#goOn();
+        return this.#proceed();
       case 'delivered':
         return this.#delivered(input.from, readKeyMessage(input.message));
       case 'saved':
@@ -120,7 +120,7 @@ export class KeyRotation {
       case 'arbiters':
         if (this.#areArbitersBehind === input.areBehind) return;
         this.#areArbitersBehind = input.areBehind;
-        if (this.#ring.rotation !== undefined) this.#tell();
+        if (this.#ring.rotation !== undefined) this.#sendReport();
         return;
       default:
         return this.#rotate(input);
@@ -149,8 +149,8 @@ export class KeyRotation {
       return refuse('refused', `a key rotation is already in progress: ${this.#waiting(open)}`);
     if (this.#asked !== undefined) return refuse('refused', 'another key rotation request is pending');
     const left = [...new Set([...(open?.without ?? []), ...without])].toSorted();
-    const away = this.#away(left);
-    if (away.length > 0) return refuse('refused', awayText(away));
+    const absent = this.#absent(left);
+    if (absent.length > 0) return refuse('refused', describeAbsent(absent));
     if (open === undefined && this.#ring.keys.length > 1)
       return refuse('refused', 'the key file already lists several keys; finish that key change first');
     this.#asked = requestId;
@@ -190,16 +190,16 @@ export class KeyRotation {
 
   #delivered(from: string, message: KeyMessage | undefined): void {
     if (message === undefined)
-      return this.#say('error', 'key.malformed', `ignored a malformed key rotation message from ${from}`, { from });
+      return this.#log('error', 'key.malformed', `ignored a malformed key rotation message from ${from}`, { from });
     switch (message.type) {
       case 'add':
         return this.#add(from, message);
       case 'advance':
         return this.#advance(message.rotation, message.stage);
       default:
-        this.#told.set(from, message.ring);
-        if (this.#hasTold === '') this.#tell();
-        return this.#goOn();
+        this.#reports.set(from, message.ring);
+        if (this.#lastReport === '') this.#sendReport();
+        return this.#proceed();
     }
   }
 
@@ -221,16 +221,16 @@ export class KeyRotation {
     const key = ring.keys.find(({ id }) => id === under);
     const added = key && unwrapKey(key, this.#options.clusterName, fromHex(sealed));
     if (added === undefined || keyPrint({ key: added }, this.#options.clusterName) !== rotation.print) {
-      return this.#say('error', 'key.unreadable', `cannot decrypt the new key from ${from} with any key of this node`, {
+      return this.#log('error', 'key.unreadable', `cannot decrypt the new key from ${from} with any key of this node`, {
         from,
         under,
       });
     }
     if (primaryOf(ring).id === rotation.to) {
       const text = `rejected the new key from ${from}: its id ${rotation.to} is the id of the key in use`;
-      return this.#say('error', 'key.conflict', text, { from });
+      return this.#log('error', 'key.conflict', text, { from });
     }
-    this.#say('info', 'key.added', `key rotation in progress: key ${rotation.to} (${rotation.print}) is now accepted`, {
+    this.#log('info', 'key.added', `key rotation in progress: key ${rotation.to} (${rotation.print}) is now accepted`, {
       to: rotation.to,
       print: rotation.print,
     });
@@ -242,7 +242,7 @@ export class KeyRotation {
     const stage = stageOf(this.#reportOf(ring), rotation);
     if (step === 'primary' && stage === 'added') this.#save(withPrimary(ring, ring.rotation ?? rotation));
     if (step === 'remove' && stage === 'primary') {
-      this.#say(
+      this.#log(
         'info',
         'key.changed',
         `key rotation complete: key ${rotation.to} (${rotation.print}) is now the only cluster key`,
@@ -276,13 +276,13 @@ export class KeyRotation {
     if (ring === undefined) return;
     if (!isOk) {
       const text = `cannot write the key file: ${problem ?? 'unknown'}; key rotation is paused`;
-      return this.#say('error', 'key.notSaved', text, {});
+      return this.#log('error', 'key.notSaved', text, {});
     }
     this.#saving = undefined;
     this.#ring = ring;
     this.#effects.push({ type: 'useKeys', keys: ring.keys });
     this.#answer({ ok: true, value: { to: ring.rotation?.to ?? primaryOf(ring).id } });
-    this.#tell();
+    this.#sendReport();
   }
 
   #reportOf(ring: KeyRing): RingReport {
@@ -298,11 +298,11 @@ export class KeyRotation {
     return this.#areArbitersBehind ? { ...report, arbiterBehind: true } : report;
   }
 
-  #tell(): void {
+  #sendReport(): void {
     const ring = this.#report();
     const text = JSON.stringify(ring);
-    if (this.#view === undefined || this.#hasTold === text) return;
-    this.#hasTold = text;
+    if (this.#view === undefined || this.#lastReport === text) return;
+    this.#lastReport = text;
     this.#effects.push({ type: 'send', message: { type: 'ring', ring } });
   }
 
@@ -311,33 +311,33 @@ export class KeyRotation {
   /** The newest rotation known to any member. On a tie, this node's own wins. */
   get #open(): Rotation | undefined {
     let open = (this.#saving ?? this.#ring).rotation;
-    for (const { rotation } of this.#told.values()) {
+    for (const { rotation } of this.#reports.values()) {
       if (rotation !== undefined && (open === undefined || rotation.number > open.number)) open = rotation;
     }
     return open;
   }
 
-  #away(without: readonly string[]): readonly string[] {
+  #absent(without: readonly string[]): readonly string[] {
     return this.#nodes.filter((node) => !without.includes(node) && this.#view?.members.includes(node) !== true);
   }
 
   /** Issues the next step if this node is responsible for that and all nodes have completed the previous one. */
-  #goOn(): void {
+  #proceed(): void {
     const { self } = this.#options;
     const members = this.#view?.members ?? [];
     const rotation = this.#open;
-    if (rotation === undefined || !members.every((node) => this.#told.has(node))) return;
-    const stageOfMember = (node: string): Stage => stageOf(this.#told.get(node) as RingReport, rotation);
+    if (rotation === undefined || !members.every((node) => this.#reports.has(node))) return;
+    const stageOfMember = (node: string): Stage => stageOf(this.#reports.get(node) as RingReport, rotation);
     const holders = members.filter((node) => stageOfMember(node) !== 'before');
     if (holders[0] !== self) return;
     const least = Math.min(...members.map((node) => stages.indexOf(stageOfMember(node))));
     const isHeldUp =
-      this.#away(rotation.without).length > 0 ||
-      (stages[least] === 'primary' && members.some((node) => this.#told.get(node)?.arbiterBehind === true));
+      this.#absent(rotation.without).length > 0 ||
+      (stages[least] === 'primary' && members.some((node) => this.#reports.get(node)?.arbiterBehind === true));
     if (least === stages.indexOf('done') || (least > 0 && isHeldUp)) return;
     const state = members.map((node) => `${node} ${stageOfMember(node)}`).join(', ');
-    if (this.#hasOrdered === state) return;
-    this.#hasOrdered = state;
+    if (this.#lastStep === state) return;
+    this.#lastStep = state;
     if (least === 0) this.#sendKey(rotation);
     else {
       const stage = stages[least] === 'added' ? 'primary' : 'remove';
@@ -346,15 +346,15 @@ export class KeyRotation {
   }
 
   #waiting({ without }: Rotation): string {
-    const away = this.#away(without);
-    if (away.length > 0) return awayText(away);
-    if ([...this.#told.values()].some(({ arbiterBehind }) => arbiterBehind === true)) {
+    const absent = this.#absent(without);
+    if (absent.length > 0) return describeAbsent(absent);
+    if ([...this.#reports.values()].some(({ arbiterBehind }) => arbiterBehind === true)) {
       return 'an arbiter has only the old key: run "systole-arbiter derive" on a node and install the key that it prints on the arbiter';
     }
     return 'the members are applying the next step';
   }
 
-  #say(
+  #log(
     level: 'info' | 'error',
     event: string,
     text: string,
@@ -364,10 +364,10 @@ export class KeyRotation {
   }
 }
 
-const awayText = (away: readonly string[]): string =>
-  `${away.join(', ')} ${away.length === 1 ? 'is' : 'are'} offline: start ${away.length === 1 ? 'it' : 'them'}, or exclude ` +
-  `${away.length === 1 ? 'it' : 'them'} (systole key rotate --without ${away.join(',')}) and copy the key file ` +
-  `there before starting ${away.length === 1 ? 'it' : 'them'} again`;
+const describeAbsent = (absent: readonly string[]): string =>
+  `${absent.join(', ')} ${absent.length === 1 ? 'is' : 'are'} offline: start ${absent.length === 1 ? 'it' : 'them'}, or exclude ` +
+  `${absent.length === 1 ? 'it' : 'them'} (systole key rotate --without ${absent.join(',')}) and copy the key file ` +
+  `there before starting ${absent.length === 1 ? 'it' : 'them'} again`;
 
 const toHex = (bytes: Uint8Array): string => Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 

@@ -7,7 +7,7 @@ import { holds } from './attempt.ts';
 import { type EngineContext, forever } from '../context/engine-context.ts';
 import type { Frame, Holder, OrderedFrame, Range, RecoveryPlanFrame } from '../wire/frames.ts';
 import { rangesMax } from '../wire/limits.ts';
-import type { Order } from '../order/order.ts';
+import type { ViewOrder } from '../order/order.ts';
 import type { ViewTag } from '../view/view.ts';
 import { sameTag } from '../view/view-tag.ts';
 
@@ -53,7 +53,7 @@ export class AcceptedAttempt {
   }
 
   /** Handles the recovery plan or a retransmission of it. Replies `recovered` once nothing is left to fetch. */
-  plan(frame: RecoveryPlanFrame, order: Order): void {
+  plan(frame: RecoveryPlanFrame, order: ViewOrder): void {
     const group = frame.groups.find(({ view }) => sameTag(view, order.view.tag));
     const cut = group?.cut ?? 0;
     if (this.#plan === undefined) {
@@ -64,14 +64,14 @@ export class AcceptedAttempt {
   }
 
   /** Handles entries of the old view that arrive in reply to a request. */
-  recovering(frame: OrderedFrame, order: Order): void {
+  recovering(frame: OrderedFrame, order: ViewOrder): void {
     if (this.#plan === undefined) return;
     order.recover(frame, this.#plan.cut);
     if (order.log.received >= this.#askedFor) this.#askAt = this.#context.now; // the batch is complete: request the next one
     this.check(order);
   }
 
-  check(order: Order): void {
+  check(order: ViewOrder): void {
     if (this.#plan === undefined) return;
     if (order.log.received >= this.#plan.cut) {
       this.#askAt = forever;
@@ -82,7 +82,7 @@ export class AcceptedAttempt {
   }
 
   /** Requests missing entries from a holder, choosing a different holder on each retry. */
-  tick(order: Order): void {
+  tick(order: ViewOrder): void {
     if (this.#plan === undefined || this.#context.now < this.#askAt) return;
     const { cut, holders } = this.#plan;
     const first = order.log.received + 1;

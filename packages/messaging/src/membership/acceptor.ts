@@ -180,7 +180,7 @@ export class Acceptor {
       currentView.order.log.received < group.cut
     )
       return;
-    if (this.#mustSayFirst(frame) || this.#mustRenumber(frame)) return;
+    if (this.#mustReportAmnesia(frame) || this.#mustRenumber(frame)) return;
     currentView.install(frame, group.cut, group.members);
     this.#membership.send(from, { type: 'installed', view: currentView.view.tag });
   }
@@ -190,7 +190,7 @@ export class Acceptor {
    * having kept everything that it acknowledged, while the node knows, or learns from their memories, that it has not.
    * Without its reply the view is never activated, and the next attempt carries the corrected memory.
    */
-  #mustSayFirst({ attempt, members, memories }: InstallationFrame): boolean {
+  #mustReportAmnesia({ attempt, members, memories }: InstallationFrame): boolean {
     const own = memories[members.findIndex(({ node }) => node === this.#context.self)];
     // A node that has never been in a quorate view is already treated as having no state.
     if (own === undefined || own.lineage === 0 || own.hasForgotten === true) return false;

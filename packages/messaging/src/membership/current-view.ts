@@ -12,7 +12,7 @@ import type { FlapDamping } from './flap-damping.ts';
 import type { Departures } from './departures.ts';
 import type { InstallationFrame } from '../wire/frames.ts';
 import type { Links } from '../transport/links.ts';
-import { Order } from '../order/order.ts';
+import { ViewOrder } from '../order/order.ts';
 import { SubmissionQueue } from '../order/submission-queue.ts';
 import type { Outbox } from '../transport/outbox.ts';
 import { Sequencer } from '../order/sequencer.ts';
@@ -45,7 +45,7 @@ export class CurrentView {
   isVisible = false;
   /** The last view reported to the application. */
   #shown: View | undefined;
-  order: Order;
+  order: ViewOrder;
   sequencer: Sequencer | undefined;
   #reports: readonly { node: NodeId; memory: InstallationFrame['memories'][number] }[] = [];
 
@@ -94,10 +94,10 @@ export class CurrentView {
     return fragmentSizesFor(this.#links.budget());
   }
 
-  #newOrder(): Order {
+  #newOrder(): ViewOrder {
     const sequencer = (this.view.members[0] as Member).node;
     const submissions = new SubmissionQueue(this.#context, this.#outbox, this.view.tag, sequencer);
-    return new Order(this.#context, this.#outbox, this.view, submissions, {
+    return new ViewOrder(this.#context, this.#outbox, this.view, submissions, {
       departed: (rank) => {
         const { node, incarnation } = this.view.members[rank] as Member;
         this.#departures.ordered.set(node, incarnation);

@@ -31,8 +31,8 @@ export interface MembershipState {
 }
 
 export type MembershipDecision =
-  | { readonly type: 'content'; readonly lookAgainAt: number }
-  | { readonly type: 'waiting'; readonly lookAgainAt: number }
+  | { readonly type: 'content'; readonly reevaluateAt: number }
+  | { readonly type: 'waiting'; readonly reevaluateAt: number }
   | { readonly type: 'initiate'; readonly nodes: readonly NodeId[] };
 
 interface ProtocolSupport {
@@ -93,7 +93,7 @@ export class Evaluation {
     });
     if (target === members && present === members && !needChange) {
       this.#candidate = 0;
-      return { type: 'content', lookAgainAt: this.#nextExpiry() };
+      return { type: 'content', reevaluateAt: this.#nextExpiry() };
     }
     if (target !== this.#candidate) {
       this.#candidate = target;
@@ -101,7 +101,7 @@ export class Evaluation {
     }
     const due = this.#candidateSince + this.#hold(target, members) + this.#turn(target, members);
     if (this.#context.now < due)
-      return { type: 'waiting', lookAgainAt: Math.min(due, this.#context.now + this.#context.timing.evaluateMs) };
+      return { type: 'waiting', reevaluateAt: Math.min(due, this.#context.now + this.#context.timing.evaluateMs) };
     this.#candidate = 0;
     return { type: 'initiate', nodes: this.#nodesOf(target) };
   }
@@ -257,14 +257,14 @@ export class Evaluation {
     const moved = this.#membership.leftUsBehind.get(node);
     if (moved !== undefined) return (peer.heartbeat?.number ?? 0) > moved ? 0 : timing.partialMs;
     const recent = timing.suspectMs / 2;
-    const heardLately = this.#nodesOf(target).some((witness) => {
+    const heardRecently = this.#nodesOf(target).some((witness) => {
       if (witness === this.#context.self) return this.#peers.silence(peer) <= recent;
       const observer = this.#peers.get(witness);
       const echo = observer?.heartbeat?.echoes.find((entry) => entry.node === node);
       if (observer === undefined || echo === undefined || echo.incarnation !== member.incarnation) return false;
       return echo.silenceMs + (this.#context.now - observer.heartbeatAt) <= recent;
     });
-    return heardLately ? timing.partialMs : 0;
+    return heardRecently ? timing.partialMs : 0;
   }
 
   /** The extra delay that lets the nodes ranked before this one initiate first. */
@@ -274,7 +274,7 @@ export class Evaluation {
     if (leader === self) return 0;
     const others = this.#nodesOf(target).filter((node) => node !== leader);
     const gainedOnly = (members & ~target) === 0 && !this.#membership.needChange;
-    return timing.takeMs * (1 + others.indexOf(self)) + (gainedOnly ? 4 * timing.mergeMs : 0);
+    return timing.takeoverMs * (1 + others.indexOf(self)) + (gainedOnly ? 4 * timing.mergeMs : 0);
   }
 
   /** Returns the preferred initiator: the highest-ranked target node in the best of the target nodes' current views. */

@@ -9,7 +9,7 @@
  * DESIGN.md gives the rationale for the protocol's rules and lists the pitfalls.
  */
 import type { NodeId, QuorumMemory } from '@systole/kernel';
-import { type EngineContext, never, readsPatience } from '../context/engine-context.ts';
+import { type EngineContext, never, supportsDeferrable } from '../context/engine-context.ts';
 import type { FragmentSizes } from '../order/fragment-size.ts';
 import { FlapDamping } from './flap-damping.ts';
 import { Departures } from './departures.ts';
@@ -21,7 +21,7 @@ import type { Links } from '../transport/links.ts';
 import { ProposalCheck } from './proposal-check.ts';
 import { RestartFloor } from './restart-floor.ts';
 import { StalledChange } from './stalled-change.ts';
-import type { Order } from '../order/order.ts';
+import type { ViewOrder } from '../order/order.ts';
 import type { Outbox } from '../transport/outbox.ts';
 import type { WaitingForName } from '../transport/waiting-for-name.ts';
 import type { AcceptedAttempt } from './accepted-attempt.ts';
@@ -55,7 +55,7 @@ export class Membership {
   readonly leftUsBehind = new Map<NodeId, number>();
   isLeaving = false;
   /** Whether heartbeats carry the leaving flag. */
-  tellsLeave = false;
+  isAnnouncingLeave = false;
   needChange = false;
   /** After a local pause, no peer is suspected before this time. */
   judgeFrom = never;
@@ -66,7 +66,7 @@ export class Membership {
    */
   #evaluateAt: number;
   /** When a tick must be scheduled, because a peer could time out. */
-  #lookAt: number;
+  #nextEvaluationAt: number;
   #dirty = true;
   #joinUntil: number;
   #joinExtended = 0;
@@ -110,7 +110,7 @@ export class Membership {
     const proposalCheck = new ProposalCheck(context, peers, quorum, this.#evaluation, this);
     this.#acceptor = new Acceptor(context, peers, quorum, this.#currentView, this.initiator, proposalCheck, this);
     this.#evaluateAt = context.now;
-    this.#lookAt = context.now;
+    this.#nextEvaluationAt = context.now;
     this.#joinUntil = context.now + context.timing.joinMs;
   }
 
@@ -127,7 +127,7 @@ export class Membership {
     return this.#currentView.isVisible;
   }
 
-  get order(): Order {
+  get order(): ViewOrder {
     return this.#currentView.order;
   }
 
@@ -190,7 +190,7 @@ export class Membership {
    */
   get readsPatience(): boolean {
     const { features, members } = this.view;
-    if (!this.active || this.frozen || members.length < 2 || (features & readsPatience) === 0) return false;
+    if (!this.active || this.frozen || members.length < 2 || (features & supportsDeferrable) === 0) return false;
     const { now, timing } = this.#context;
     return this.#peers.all.every(
       ({ node, incarnation, arrivedAt }) =>
@@ -359,21 +359,21 @@ export class Membership {
 
   #evaluate(): void {
     this.#dirty = false;
-    this.#lookAgain(this.#context.now + this.#context.timing.heartbeatMs);
+    this.#scheduleEvaluation(this.#context.now + this.#context.timing.heartbeatMs);
     if (this.initiator.attempt !== undefined || this.acceptedAttempt !== undefined || this.isLeaving) return;
     if (this.#context.nameTakenUntil !== undefined || this.#stalledChange.isIsolated) return;
-    if (this.isHolding) return this.#lookAgain(Math.max(this.judgeFrom, this.#context.now + 10));
-    if (this.#context.now < this.initiator.backoffUntil) return this.#lookAgain(this.initiator.backoffUntil);
+    if (this.isHolding) return this.#scheduleEvaluation(Math.max(this.judgeFrom, this.#context.now + 10));
+    if (this.#context.now < this.initiator.backoffUntil) return this.#scheduleEvaluation(this.initiator.backoffUntil);
     this.#considerLaggards();
     if (this.order.log.received >= sequenceCeiling) this.needChange = true;
 
     const decision = this.#evaluation.decide();
     if (decision.type === 'initiate') this.#initiate(decision.nodes);
-    else this.#lookAgain(decision.lookAgainAt);
+    else this.#scheduleEvaluation(decision.reevaluateAt);
   }
 
-  #lookAgain(at: number): void {
-    this.#lookAt = at;
+  #scheduleEvaluation(at: number): void {
+    this.#nextEvaluationAt = at;
     this.#evaluateAt = Math.min(at, this.#context.now + this.#context.timing.heartbeatMs);
   }
 
@@ -452,7 +452,7 @@ export class Membership {
   }
 
   nextDeadline(): number {
-    let next = this.#dirty ? this.#context.now : this.#lookAt;
+    let next = this.#dirty ? this.#context.now : this.#nextEvaluationAt;
     if (this.initiator.attempt !== undefined) next = Math.min(next, this.initiator.attempt.nextDeadline());
     if (this.acceptedAttempt !== undefined)
       next = Math.min(next, this.acceptedAttempt.nextDeadline(this.initiator.attempt === undefined));

@@ -42,7 +42,7 @@ export interface OrderHooks {
   readonly baseChangeChosen: (body: Uint8Array) => void;
 }
 
-export class Order {
+export class ViewOrder {
   readonly #context: EngineContext;
   readonly #outbox: Outbox;
   readonly #hooks: OrderHooks;
@@ -318,7 +318,7 @@ export class Order {
   // ------------------------------------------------------------ gaps and receipts
 
   /** Requests missing entries from the sequencer. Every third request goes to another member instead. */
-  askForGaps(): void {
+  requestGaps(): void {
     if (this.frozen || !this.active || this.#gapSince === forever) return;
     const { now, self, random } = this.#context;
     const due = this.#gapAsks === 0 ? this.#gapSince + gapFirstMs : this.#gapAskedAt + gapAgainMs;

@@ -18,7 +18,7 @@ import {
   windowBytes,
   windowEntries,
 } from '../wire/limits.ts';
-import type { Order } from './order.ts';
+import type { ViewOrder } from './order.ts';
 import type { Outbox } from '../transport/outbox.ts';
 
 const tailDelays = [5, 15, 45] as const;
@@ -51,7 +51,7 @@ interface Receipt {
 export class Sequencer {
   readonly #context: EngineContext;
   readonly #outbox: Outbox;
-  readonly #order: Order;
+  readonly #order: ViewOrder;
   readonly #isDurableQuorum: (nodes: readonly NodeId[]) => boolean;
   readonly #intakes: Intake[];
   readonly #receipts: Receipt[];
@@ -67,7 +67,7 @@ export class Sequencer {
   constructor(
     context: EngineContext,
     outbox: Outbox,
-    order: Order,
+    order: ViewOrder,
     isDurableQuorum: (nodes: readonly NodeId[]) => boolean,
   ) {
     this.#context = context;
@@ -269,10 +269,10 @@ export class Sequencer {
   laggards(): NodeId[] {
     const { stable, log } = this.#order;
     if (log.received - stable < windowEntries / 2 && this.#order.lastWaiting <= stable) return [];
-    const patienceMs = Math.max(laggardMs, this.#context.timing.leaseMs);
+    const timeoutMs = Math.max(laggardMs, this.#context.timing.leaseMs);
     return this.#intakes.flatMap(({ node }, rank) => {
       const { received, behindSince } = this.#receipts[rank] as Receipt;
-      return rank > 0 && received <= stable && this.#context.now - behindSince >= patienceMs ? [node] : [];
+      return rank > 0 && received <= stable && this.#context.now - behindSince >= timeoutMs ? [node] : [];
     });
   }
 

@@ -36,8 +36,8 @@ const reducedMtu = 1200;
 const probeMs = 30_000;
 const reducedRetryMs = 600_000;
 /** An MTU black hole is suspected when a node needs this many retransmissions within the window below. */
-const askedTimes = 4;
-const askedWithinMs = 500;
+const retransmitRequestsMax = 4;
+const retransmitWindowMs = 500;
 /** The node's paths are then probed for this long, at the interval below. */
 const doubtMs = 1000;
 const doubtProbeMs = 40;
@@ -326,11 +326,11 @@ export class Links {
    * Records a retransmission to the node. One indicates ordinary loss, but several may indicate an MTU black hole. The
    * path is then probed immediately, because the regular probe may be 30 seconds away.
    */
-  askedAgain(node: NodeId): void {
+  retransmitRequested(node: NodeId): void {
     const { now } = this.#context;
-    const recent = (this.#asked.get(node) ?? []).filter((at) => now - at < askedWithinMs);
-    this.#asked.set(node, [...recent, now].slice(-askedTimes));
-    if (recent.length + 1 < askedTimes) return;
+    const recent = (this.#asked.get(node) ?? []).filter((at) => now - at < retransmitWindowMs);
+    this.#asked.set(node, [...recent, now].slice(-retransmitRequestsMax));
+    if (recent.length + 1 < retransmitRequestsMax) return;
     for (const link of this.#peers.get(node)?.links ?? []) {
       if (link.doubtedUntil > now || link.reduced) continue;
       link.doubtedUntil = now + doubtMs;

@@ -101,7 +101,7 @@ export class Outbox {
 
   /** Records a retransmission to the node, for MTU black hole detection. */
   sentAgain(node: NodeId): void {
-    this.#links.askedAgain(node);
+    this.#links.retransmitRequested(node);
   }
 
   get isEmpty(): boolean {

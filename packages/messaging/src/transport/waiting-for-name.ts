@@ -22,7 +22,7 @@ export const noIncarnation = 0;
 const apartMs = 100;
 const togetherMs = 5000;
 /** The name counts as free after this long without a rejection. */
-const patienceMs = 7000;
+const claimTimeoutMs = 7000;
 export const questionMs = 2000;
 const reportAgainMs = 60_000;
 
@@ -41,7 +41,7 @@ export class WaitingForName {
 
   /** Starts the name check at startup, before any peer has reported a conflict. */
   ask(): void {
-    this.#context.nameTakenUntil = this.#context.now + patienceMs;
+    this.#context.nameTakenUntil = this.#context.now + claimTimeoutMs;
     this.isUntold = true;
     this.#context.report('nameAsked', {});
   }
@@ -55,7 +55,7 @@ export class WaitingForName {
   heard(by: NodeId): void {
     const { now, nameTakenUntil } = this.#context;
     if (nameTakenUntil !== undefined) {
-      this.#context.nameTakenUntil = now + patienceMs;
+      this.#context.nameTakenUntil = now + claimTimeoutMs;
       this.#report(by);
       if (this.isUntold) {
         this.isUntold = false;
@@ -65,7 +65,7 @@ export class WaitingForName {
     }
     if (now - this.#firstAt > togetherMs) this.#firstAt = now;
     if (now - this.#firstAt < apartMs) return;
-    this.#context.nameTakenUntil = now + patienceMs;
+    this.#context.nameTakenUntil = now + claimTimeoutMs;
     this.#report(by);
     this.#changed();
   }

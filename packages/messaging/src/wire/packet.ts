@@ -15,11 +15,11 @@ export const tagBytes = 16;
 export const prefixBytes = 16;
 const magic = 0x5359;
 const headerVersion = 1;
-const patienceAt = 3;
+const deferrableOffset = 3;
 /** The first four bytes of every deferrable datagram, as a number. */
-export const patientBeginning = 0x53590101;
+export const deferrablePrefix = 0x53590101;
 export const canWait = (datagram: Uint8Array): boolean =>
-  datagram.length >= headerBytes && u32At(datagram, 0) === patientBeginning;
+  datagram.length >= headerBytes && u32At(datagram, 0) === deferrablePrefix;
 
 export interface Header {
   readonly clusterTag: number;
@@ -48,7 +48,8 @@ export function readHeader(bytes: Uint8Array): Header | HeaderProblem {
   if (bytes.length < headerBytes + prefixBytes + tagBytes) return 'short';
   if (u16At(bytes, 0) !== magic) return 'foreign';
   if (bytes[2] !== headerVersion) return 'version';
-  if ((bytes[patienceAt] as number) > 1 || bytes[13] !== 0 || bytes[14] !== 0 || bytes[15] !== 0) return 'reserved';
+  if ((bytes[deferrableOffset] as number) > 1 || bytes[13] !== 0 || bytes[14] !== 0 || bytes[15] !== 0)
+    return 'reserved';
   const counterHigh = u32At(bytes, 24);
   if (counterHigh >= 2 ** 20) return 'reserved';
   return {
@@ -76,7 +77,7 @@ export function writeHeader(bytes: Uint8Array, header: Header): void {
 
 /** Writes the header fields that vary between the datagrams of a session. */
 export function writeVariable(bytes: Uint8Array, link: number, counter: number, canWait: boolean): void {
-  bytes[patienceAt] = canWait ? 1 : 0;
+  bytes[deferrableOffset] = canWait ? 1 : 0;
   bytes[12] = link;
   const high = Math.floor(counter / 2 ** 32);
   for (let at = 0; at < 4; at += 1) {

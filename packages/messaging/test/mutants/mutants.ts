@@ -107,7 +107,7 @@ export const mutants: readonly Mutant[] = [
   {
     name: 'silence that all confirm is waited on like a path fault',
     file: 'membership/evaluation.ts',
-    find: 'return heardLately ? timing.partialMs : 0;',
+    find: 'return heardRecently ? timing.partialMs : 0;',
     replace: 'return timing.partialMs;',
     killedBy: { test: 'detection', name: 'of one of' },
   },

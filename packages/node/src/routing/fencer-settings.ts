@@ -12,7 +12,7 @@ import {
   valuesOf,
   watchdogTimeoutMs,
 } from '@systole/cib';
-import { isUnguarded, nodeState, toldWatchdogMs, transientAttributes } from '@systole/crm';
+import { isUnguarded, nodeState, reportedWatchdogMs, transientAttributes } from '@systole/crm';
 import type { Epoch } from '@systole/kernel';
 import type { FenceDevice, FencerNode, FencerOptions } from '@systole/stonith';
 
@@ -106,7 +106,7 @@ export function fencerNodes(cib: Cib, { at, timeZone }: RuleTime): readonly Fenc
   return all.map(({ id, name, type, attributes }) => {
     const state = nodeState(cib, name);
     const isMember = (type ?? 'member') === 'member' && !connected.has(name);
-    const watchdogMs = state === undefined ? undefined : toldWatchdogMs(state);
+    const watchdogMs = state === undefined ? undefined : reportedWatchdogMs(state);
     return {
       id,
       name,
@@ -128,7 +128,7 @@ export const sameGuards = ({ status: before }: Cib, { status: after }: Cib): boo
       return (
         earlier !== undefined &&
         isUnguarded(earlier) === isUnguarded(state) &&
-        toldWatchdogMs(earlier) === toldWatchdogMs(state)
+        reportedWatchdogMs(earlier) === reportedWatchdogMs(state)
       );
     }));
 

@@ -13,7 +13,7 @@ import {
   type TicketState,
 } from '@systole/cib';
 import { type ClusterState, readConstraints, ticketUses } from '@systole/pe';
-import type { SiteTicket, TicketChange, TicketLoan, TicketOrder } from '@systole/quorum';
+import type { SiteTicket, TicketChange, TicketLease, TicketCommand } from '@systole/quorum';
 
 /** The length of a ticket lease, and how long another site waits after it expires. */
 export function ticketTimes(cib: Cib): { readonly lengthMs: number; readonly afterMs: number } {
@@ -66,14 +66,14 @@ export function siteTickets(cib: Cib, isBusy: boolean, clusterState: () => Clust
 const ticketsIn = ({ constraints }: Configuration): ReadonlySet<string> =>
   new Set(constraints.flatMap((one) => (one.kind === 'ticket' ? [one.ticket] : [])));
 
-function orderIn(text: string | undefined): TicketOrder | undefined {
+function orderIn(text: string | undefined): TicketCommand | undefined {
   const [type, to] = (text ?? '').split(' ');
   if (type === 'seize') return { type: 'grant', isForced: true };
   if (type === 'grant' || type === 'revoke') return { type };
   return type === 'move' && to !== undefined ? { type, to } : undefined;
 }
 
-function loanIn(ticket: string, text: string | undefined, pinText = ''): TicketLoan | undefined {
+function loanIn(ticket: string, text: string | undefined, pinText = ''): TicketLease | undefined {
   const match = /^(lent|open|closed) (\S+) (\d+) (\d+) (\d+)(?: to (\S+))?$/.exec(text ?? '');
   if (match === null) return undefined;
   const [, state, site = '', term, lengthMs, afterMs, to] = match;
@@ -85,13 +85,13 @@ function loanIn(ticket: string, text: string | undefined, pinText = ''): TicketL
     term: Number(term),
     lengthMs: Number(lengthMs),
     afterMs: Number(afterMs),
-    state: state as TicketLoan['state'],
+    state: state as TicketLease['state'],
     ...(to === undefined ? {} : { to }),
     ...(pinTerm === term ? { pin: Number(pin) } : {}),
   };
 }
 
-const loanText = ({ state, site, term, lengthMs, afterMs, to }: TicketLoan): string =>
+const loanText = ({ state, site, term, lengthMs, afterMs, to }: TicketLease): string =>
   `${state} ${site} ${term} ${lengthMs} ${afterMs}${to === undefined ? '' : ` to ${to}`}`;
 
 /** Applies a change to a ticket. `at` is the current time in seconds since the Unix epoch. */

@@ -6,7 +6,7 @@
  * that acknowledged the entry without having its base would be counted as able to restore the change.
  */
 import { type Cib, emptyCib, Replica, type ReplicaState } from '@systole/cib';
-import { checkMessage, keepGaveWay, type LastCommit, nodesAtRest } from '@systole/crm';
+import { checkMessage, recordSuperseded, type LastCommit, persistentNodeStates } from '@systole/crm';
 import type { EngineEffect, EngineInput } from '@systole/messaging';
 import { type CibFormat, cibFormat, type CibRecord, type NodeEffect } from '../context/contract.ts';
 
@@ -137,7 +137,7 @@ export function decoded(entry: { readonly body: Uint8Array }): unknown {
  * Removes the node status that is invalid after a restart. Resources left running, tickets and the configuration are
  * kept.
  */
-const withoutVoid = (cib: Cib): Cib => ({ ...cib, status: { ...cib.status, nodes: nodesAtRest(cib) } });
+const withoutVoid = (cib: Cib): Cib => ({ ...cib, status: { ...cib.status, nodes: persistentNodeStates(cib) } });
 
 /** Rebuilds the state from a record by applying its entries, and returns it with the lineage reached. */
 export function restored(
@@ -147,7 +147,7 @@ export function restored(
   const replica = new Replica((record.replica as ReplicaState | undefined) ?? { cib: emptyCib, records: [] });
   for (const { message } of record.entries) {
     const checked = checkMessage(message);
-    if (checked.ok && checked.value.type === 'gaveWay') keepGaveWay(replica, checked.value);
+    if (checked.ok && checked.value.type === 'gaveWay') recordSuperseded(replica, checked.value);
     if (!checked.ok || checked.value.type !== 'change') continue;
     const { change, user, at, command, ifEpoch } = checked.value;
     if (ifEpoch !== undefined && ifEpoch !== replica.cib.version.epoch) continue;

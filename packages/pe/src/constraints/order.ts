@@ -26,7 +26,7 @@ export interface OrdersRead {
 
 const nothing: OrdersRead = { orders: [], gates: [] };
 
-export function readOrder(constraint: Order, references: References): OrdersRead {
+export function parseCommand(constraint: Order, references: References): OrdersRead {
   const sets = setsIn(constraint, references);
   if (sets === undefined) return nothing;
   if (sets.length === 0) return simpleOrder(constraint, references);

@@ -8,7 +8,7 @@ import { earlier, type Recheck, type ClusterState } from '../cluster-state/clust
 import { readColocation } from './colocation.ts';
 import type { ColocationRule, Constraints, LocationRule, OrderGate, OrderRelation, TicketRule } from './constraint.ts';
 import { readLocation } from './location.ts';
-import { readOrder } from './order.ts';
+import { parseCommand } from './order.ts';
 import { referencesIn } from './references.ts';
 import { readTicket } from './ticket.ts';
 
@@ -35,7 +35,7 @@ export function readConstraints(clusterState: ClusterState): Constraints {
         break;
       }
       case 'order': {
-        const read = readOrder(constraint, references);
+        const read = parseCommand(constraint, references);
         append(orders, read.orders);
         append(gates, read.gates);
         break;

@@ -7,7 +7,7 @@
  */
 
 /** A site's request to acquire or renew a ticket. */
-export interface TicketAsk {
+export interface TicketRequest {
   readonly type: 'ask';
   readonly ticket: string;
   readonly site: string;
@@ -69,7 +69,7 @@ export interface TicketAnswer {
   readonly isPinned?: true;
 }
 
-export type TicketMessage = TicketAsk | TicketReturn | TicketAnswer;
+export type TicketMessage = TicketRequest | TicketReturn | TicketAnswer;
 
 const bytesMax = 1024;
 /**

@@ -9,11 +9,11 @@
  * Letting a lease expire is safe only if the loss policy then stops the service. While it could not, the site asks the
  * voters to pin the lease, and reacquires the ticket if it has expired locally in the meantime.
  */
-import type { TicketAnswer, TicketAsk, TicketMessage, TicketReturn } from './messages.ts';
-import { type TicketLoan, TicketVoter } from './voter.ts';
+import type { TicketAnswer, TicketRequest, TicketMessage, TicketReturn } from './messages.ts';
+import { type TicketLease, TicketVoter } from './voter.ts';
 
 /** An operator's pending command for a ticket. */
-export type TicketOrder =
+export type TicketCommand =
   /** With `isForced`, acquires the ticket even if another site has pinned it. */
   | { readonly type: 'grant'; readonly isForced?: true }
   | { readonly type: 'revoke' }
@@ -29,9 +29,9 @@ export interface SiteTicket {
   readonly term?: number;
   /** When the lease expires, in milliseconds since the Unix epoch. */
   readonly expiresAt?: number;
-  readonly order?: TicketOrder;
+  readonly order?: TicketCommand;
   /** This site's own vote. */
-  readonly loan?: TicketLoan;
+  readonly loan?: TicketLease;
   /** A resource that depends on the ticket is running, or may be. */
   readonly isInUse: boolean;
   /** If the ticket were lost, its loss policy could not stop the dependent resources. */
@@ -60,14 +60,14 @@ export interface TicketChange {
   readonly term?: number;
   readonly expiresAt?: number | null;
   readonly order?: null;
-  readonly loan?: TicketLoan;
+  readonly loan?: TicketLease;
   /** For the operator: the outcome of the command, or what happened to the ticket. */
   readonly note?: string | null;
 }
 
 export type SiteInput =
   /** The current state. Must be supplied, before any other input, whenever the CIB or `isActing` changes. */
-  | { readonly type: 'look'; readonly view: SiteView }
+  | { readonly type: 'observe'; readonly view: SiteView }
   | { readonly type: 'message'; readonly message: TicketMessage }
   /**
    * A change has completed. If `isDone`, it is durable and included in the state last supplied; otherwise it will never
@@ -96,7 +96,7 @@ export interface SiteOptions {
 /** Retry interval for voters that do not answer. */
 const againMs = 1000;
 /** If a majority has not answered within this time, the ticket is released and requested again later. */
-const patienceMs = 5000;
+const requestTimeoutMs = 5000;
 /** Number of renewals per lease period. */
 const renewals = 3;
 /** Backoff per position in the voter list, so that competing sites do not retry simultaneously. */
@@ -126,7 +126,7 @@ interface Term {
 
 interface Changing {
   readonly number: number;
-  readonly loan: TicketLoan | undefined;
+  readonly loan: TicketLease | undefined;
   /** The number of the request that the lease answers. */
   readonly asked: number;
   readonly then: (() => void) | undefined;
@@ -138,7 +138,7 @@ export class SiteTickets {
   #voter: TicketVoter | undefined;
   readonly #terms = new Map<string, Term>();
   /** The end of each ticket's backoff, before which it is not requested. */
-  readonly #restUntil = new Map<string, number>();
+  readonly #backOffUntil = new Map<string, number>();
   /** CIB changes in progress, by ticket. Nothing else is done with a ticket until its change completes. */
   readonly #changing = new Map<string, Changing>();
   /** The highest term seen for each ticket, including in refusals. */
@@ -157,8 +157,8 @@ export class SiteTickets {
     this.#effects = [];
     this.#now = now;
     switch (input.type) {
-      case 'look':
-        this.#look(input.view, now);
+      case 'observe':
+        this.#observe(input.view, now);
         break;
       case 'message':
         if (input.message.type === 'answer') this.#answered(input.message, now);
@@ -170,7 +170,7 @@ export class SiteTickets {
       case 'tick':
         break;
     }
-    if (this.#view?.isActing === true) for (const ticket of this.#view.tickets) this.#go(ticket, now);
+    if (this.#view?.isActing === true) for (const ticket of this.#view.tickets) this.#advance(ticket, now);
     return this.#effects;
   }
 
@@ -189,21 +189,21 @@ export class SiteTickets {
     return (this.#view?.tickets ?? []).flatMap(({ id, isGranted }) => {
       const term = this.#terms.get(id);
       if (!isGranted || term === undefined) return [];
-      const lentBy = this.#lentBy(term, now);
+      const grantedBy = this.#grantedBy(term, now);
       // A new DC has not had time to contact the voters.
-      const isNew = now - term.since < patienceMs;
-      const missing = isNew ? [] : this.#options.voters.filter((voter) => !lentBy.includes(voter));
-      return [{ id, lentBy, missing, leftMs: Math.max(0, Math.floor(this.#heldUntil(term) - now)) }];
+      const isNew = now - term.since < requestTimeoutMs;
+      const missing = isNew ? [] : this.#options.voters.filter((voter) => !grantedBy.includes(voter));
+      return [{ id, lentBy: grantedBy, missing, leftMs: Math.max(0, Math.floor(this.#heldUntil(term) - now)) }];
     });
   }
 
-  #lentBy({ lentUntil }: Term, now: number): readonly string[] {
+  #grantedBy({ lentUntil }: Term, now: number): readonly string[] {
     return [...lentUntil].flatMap(([voter, until]) => (until > now ? [voter] : []));
   }
 
   // ---- this site's vote ------------------------------------------------------------------------------------------------
 
-  #look(view: SiteView, now: number): void {
+  #observe(view: SiteView, now: number): void {
     this.#view = view;
     if (!view.isActing) {
       this.#voter = undefined;
@@ -218,7 +218,7 @@ export class SiteTickets {
     );
   }
 
-  #vote(message: TicketAsk | TicketReturn, now: number): void {
+  #vote(message: TicketRequest | TicketReturn, now: number): void {
     // Ignore the request while a change is being written. The sender will retry.
     if (this.#voter === undefined || this.#changing.has(message.ticket)) return;
     const vote = this.#voter.take(message, now);
@@ -231,18 +231,18 @@ export class SiteTickets {
 
   // ---- this site's tickets ---------------------------------------------------------------------------------------------
 
-  #go(ticket: SiteTicket, now: number): void {
+  #advance(ticket: SiteTicket, now: number): void {
     if (this.#changing.has(ticket.id)) return;
     const isPinned = this.#isPinned(ticket);
     // Clear the pin in the CIB before sending the first request that removes it.
     if (isPinned !== (ticket.isPinned === true)) this.#change(ticket.id, { isPinned });
     else if (ticket.isGranted && ticket.term !== undefined) this.#hold(ticket, ticket.term, now);
-    else if (ticket.order !== undefined && ticket.order.type !== 'grant') this.#giveBack(ticket, now);
-    else this.#take(ticket, now);
+    else if (ticket.order !== undefined && ticket.order.type !== 'grant') this.#release(ticket, now);
+    else this.#acquire(ticket, now);
   }
 
   /** The lease granted by this site's own vote, if it was granted to this site. */
-  #ownLoan(id: string): TicketLoan | undefined {
+  #ownLease(id: string): TicketLease | undefined {
     const loan = this.#voter?.loanOf(id);
     return loan?.state === 'lent' && loan.site === this.#options.self ? loan : undefined;
   }
@@ -253,7 +253,7 @@ export class SiteTickets {
    */
   #wantsPin({ id, isGranted, isInUse, needsPin = false }: SiteTicket): boolean {
     if (isGranted) return needsPin;
-    const loan = this.#ownLoan(id);
+    const loan = this.#ownLease(id);
     return loan !== undefined && (loan.pin === undefined ? needsPin && isInUse : needsPin || isInUse);
   }
 
@@ -268,8 +268,8 @@ export class SiteTickets {
     const until = this.#heldUntil(term);
     if (until <= now) {
       this.#terms.delete(id);
-      this.#rest(id, now);
-      const count = `${this.#lentBy(term, now).length} of ${this.#options.voters.length}`;
+      this.#backOff(id, now);
+      const count = `${this.#grantedBy(term, now).length} of ${this.#options.voters.length}`;
       this.#change(id, { isGranted: false, expiresAt: null, note: `lost: only ${count} voters responding` });
       return;
     }
@@ -291,7 +291,7 @@ export class SiteTickets {
       this.#change(id, { order: null, note: null });
       return;
     }
-    this.#ask(ticket, term, now);
+    this.#request(ticket, term, now);
     // One change at a time: the request may just have started writing this site's own vote to the CIB.
     if (this.#changing.has(id)) return;
     const expiresAt = this.#expiresAt(until, now);
@@ -304,7 +304,7 @@ export class SiteTickets {
    * Releases the ticket. The lease is renewed until the dependent resources have stopped, so that no other site gets it
    * too early.
    */
-  #giveBack(ticket: SiteTicket, now: number): void {
+  #release(ticket: SiteTicket, now: number): void {
     const { id, order, term: number, isInUse } = ticket;
     if (number === undefined) {
       this.#change(id, { order: null, note: 'the ticket was not granted to this site' });
@@ -312,14 +312,14 @@ export class SiteTickets {
     }
     const term = this.#termOf(ticket, number, now);
     if (isInUse) {
-      this.#ask(ticket, term, now);
+      this.#request(ticket, term, now);
       return;
     }
     const { voters } = this.#options;
     const since = (term.returnedSince ??= now);
-    if (term.returned.size === voters.length || now - since >= patienceMs) {
+    if (term.returned.size === voters.length || now - since >= requestTimeoutMs) {
       this.#terms.delete(id);
-      this.#rest(id, now);
+      this.#backOff(id, now);
       this.#change(id, { order: null, note: null });
     } else if (now === since || now >= term.nextAt) {
       const to = order?.type === 'move' ? { to: order.to } : ({ isRevoked: true } as const);
@@ -327,7 +327,7 @@ export class SiteTickets {
     }
   }
 
-  #take(ticket: SiteTicket, now: number): void {
+  #acquire(ticket: SiteTicket, now: number): void {
     const { id, order, isAutomatic } = ticket;
     const loan = this.#voter?.loanOf(id);
     const isEntitled = order?.type === 'grant' || (loan?.state === 'open' && loan.to === this.#options.self);
@@ -337,7 +337,7 @@ export class SiteTickets {
       loan.state !== 'closed' &&
       loan.pin === undefined &&
       this.#voter?.leftMs(id, now) === 0;
-    const own = this.#ownLoan(id);
+    const own = this.#ownLease(id);
     const isReclaiming = own !== undefined && (own.pin !== undefined || this.#wantsPin(ticket));
     let present = this.#terms.get(id);
     // Start a new term if the ticket was released, or if the request predates the operator's grant and may be refused
@@ -347,14 +347,14 @@ export class SiteTickets {
       present = undefined;
     }
     if (present === undefined && isReclaiming) {
-      this.#ask(ticket, this.#begin(id, { term: own.term, isEntitled: true, wasClosed: false }, now), now);
+      this.#request(ticket, this.#begin(id, { term: own.term, isEntitled: true, wasClosed: false }, now), now);
       return;
     }
     if (present === undefined) {
-      if (!isEntitled && (!mayTake || now < (this.#restUntil.get(id) ?? 0))) return;
+      if (!isEntitled && (!mayTake || now < (this.#backOffUntil.get(id) ?? 0))) return;
       const term = Math.max(loan?.term ?? 0, ticket.term ?? 0, this.#highest.get(id) ?? 0) + 1;
       const wasClosed = loan === undefined || loan.state === 'closed';
-      this.#ask(ticket, this.#begin(id, { term, isEntitled, wasClosed }, now), now);
+      this.#request(ticket, this.#begin(id, { term, isEntitled, wasClosed }, now), now);
       return;
     }
     if (this.#heldUntil(present) > now) {
@@ -365,8 +365,8 @@ export class SiteTickets {
     }
     const refusals = [...present.refused.values()];
     const isRefused = refusals.length > this.#options.voters.length - this.#needed;
-    if (!isRefused && (isReclaiming || now - present.since < patienceMs)) {
-      this.#ask(ticket, present, now);
+    if (!isRefused && (isReclaiming || now - present.since < requestTimeoutMs)) {
+      this.#request(ticket, present, now);
       return;
     }
     this.#terms.delete(id);
@@ -374,18 +374,18 @@ export class SiteTickets {
     const isOutbid = (answer: TicketAnswer): boolean =>
       answer.term >= present.term && answer.leftMs === 0 && answer.isPinned !== true;
     if (isRefused && !isReclaiming && refusals.some(isOutbid)) return;
-    this.#rest(id, now);
+    this.#backOff(id, now);
     // Immediately release the leases granted by a minority, restoring the previous state.
     const isClosed = present.wasClosed || refusals.some(({ isRevoked }) => isRevoked === true);
     const message = this.#returnOf(id, present, isClosed ? { isRevoked: true } : {});
     for (const voter of this.#others) this.#send(voter, message);
     const returned = this.#voter?.take(message, now)?.loan;
-    const ended = order?.type === 'grant' ? { order: null, note: this.#whyNot(present) } : {};
+    const ended = order?.type === 'grant' ? { order: null, note: this.#refusalReason(present) } : {};
     if (returned === undefined && order?.type !== 'grant') return;
     this.#change(id, { ...ended, ...(returned === undefined ? {} : { loan: returned }) }, message.number);
   }
 
-  #whyNot({ refused, lentUntil }: Term): string {
+  #refusalReason({ refused, lentUntil }: Term): string {
     const holder = [...refused.values()].find(({ site }) => site !== undefined && site !== this.#options.self);
     if (holder?.isPinned === true && holder.leftMs === 0)
       return `not granted: ${holder.site} has pinned the ticket and may still be running its resources; if you are sure that they are stopped there, run: systole site ticket seize ${holder.ticket}`;
@@ -440,13 +440,13 @@ export class SiteTickets {
     return Math.floor(((this.#view?.wall ?? 0) + until - now) / 1000) * 1000;
   }
 
-  #rest(id: string, now: number): void {
+  #backOff(id: string, now: number): void {
     const { self, voters } = this.#options;
     const place = voters.toSorted().indexOf(self) + 1;
-    this.#restUntil.set(id, now + apartMs * place);
+    this.#backOffUntil.set(id, now + apartMs * place);
   }
 
-  #ask(ticket: SiteTicket, term: Term, now: number): void {
+  #request(ticket: SiteTicket, term: Term, now: number): void {
     const { id, order } = ticket;
     const wantsPin = this.#wantsPin(ticket);
     if (now < term.nextAt && wantsPin === (term.pin !== undefined)) return;
@@ -460,7 +460,7 @@ export class SiteTickets {
     const isWhole = voters.every((voter) => (term.lentUntil.get(voter) ?? 0) > now + lengthMs / renewals);
     const awaitsPin = term.pin !== undefined && term.pin.confirmed.size < voters.length;
     term.nextAt = now + (isWhole && !awaitsPin ? lengthMs / renewals : againMs);
-    const ask: TicketAsk = {
+    const request: TicketRequest = {
       type: 'ask',
       ticket: id,
       site: self,
@@ -472,7 +472,7 @@ export class SiteTickets {
       ...(term.pin === undefined ? {} : { pin: term.pin.number }),
       ...(order?.type === 'grant' && order.isForced === true ? { isForced: true } : {}),
     };
-    this.#toAll(ask, now);
+    this.#toAll(request, now);
   }
 
   #returnOf(id: string, term: Term, how: Pick<TicketReturn, 'to' | 'isRevoked'>): TicketReturn {
@@ -486,7 +486,7 @@ export class SiteTickets {
     return this.#options.voters.filter((voter) => voter !== this.#options.self);
   }
 
-  #toAll(message: TicketAsk | TicketReturn, now: number): void {
+  #toAll(message: TicketRequest | TicketReturn, now: number): void {
     for (const voter of this.#others) this.#send(voter, message);
     this.#vote(message, now);
   }
@@ -496,7 +496,7 @@ export class SiteTickets {
     if (answer.vote === 'refused') {
       this.#highest.set(ticket, Math.max(this.#highest.get(ticket) ?? 0, answer.term));
       if (leftMs !== undefined && leftMs > 0 && this.#terms.get(ticket)?.isEntitled === false) {
-        this.#restUntil.set(ticket, Math.max(this.#restUntil.get(ticket) ?? 0, now + leftMs));
+        this.#backOffUntil.set(ticket, Math.max(this.#backOffUntil.get(ticket) ?? 0, now + leftMs));
       }
     }
     const term = this.#terms.get(ticket);
@@ -530,7 +530,7 @@ export class SiteTickets {
     for (const [ticket, change] of this.#changing) {
       if (change.number !== number) continue;
       this.#changing.delete(ticket);
-      if (isDone && change.loan !== undefined) this.#voter?.keep(change.loan, now, change.asked);
+      if (isDone && change.loan !== undefined) this.#voter?.commit(change.loan, now, change.asked);
       if (!isDone) this.#voter?.drop(ticket);
       if (isDone) change.then?.();
     }

@@ -7,10 +7,10 @@
  *
  * A pinned lease does not expire. Its site could not stop the service, so only that site or an operator can end it.
  */
-import type { TicketAnswer, TicketAsk, TicketReturn } from './messages.ts';
+import type { TicketAnswer, TicketRequest, TicketReturn } from './messages.ts';
 
 /** A voter's persistent state for one ticket. */
-export interface TicketLoan {
+export interface TicketLease {
   readonly ticket: string;
   /** The current or last holder. */
   readonly site: string;
@@ -28,7 +28,7 @@ export interface TicketLoan {
 }
 
 interface Known {
-  readonly loan: TicketLoan;
+  readonly loan: TicketLease;
   /** The time from which another site may acquire the ticket. */
   readonly freeAt: number;
   /** The number of the last request answered. Earlier messages from that site are stale. */
@@ -38,13 +38,13 @@ interface Known {
 export interface Vote {
   readonly answer: TicketAnswer;
   /** A lease that must be made durable, and then passed to `commit`, before the answer is sent. */
-  readonly loan?: TicketLoan;
+  readonly loan?: TicketLease;
 }
 
 const clocksDiffer = 1.01;
 
 /** Requests can arrive out of order. One that was sent before a pin does not remove it. */
-function pinAfter({ pin, number }: TicketAsk, before: number | undefined): number | undefined {
+function pinAfter({ pin, number }: TicketRequest, before: number | undefined): number | undefined {
   if (pin !== undefined) return Math.max(pin, before ?? 0);
   return before !== undefined && number < before ? before : undefined;
 }
@@ -59,16 +59,16 @@ export class TicketVoter {
    * Restarts the timer of every saved lease, because renewals are not saved and one may have been granted just before
    * the restart.
    */
-  constructor(name: string, saved: readonly TicketLoan[], now: number) {
+  constructor(name: string, saved: readonly TicketLease[], now: number) {
     this.#name = name;
-    for (const loan of saved) this.keep(loan, now, 0);
+    for (const loan of saved) this.commit(loan, now, 0);
   }
 
-  get loans(): readonly TicketLoan[] {
+  get loans(): readonly TicketLease[] {
     return [...this.#known.values()].map(({ loan }) => loan);
   }
 
-  loanOf(ticket: string): TicketLoan | undefined {
+  loanOf(ticket: string): TicketLease | undefined {
     return this.#known.get(ticket)?.loan;
   }
 
@@ -78,7 +78,7 @@ export class TicketVoter {
   }
 
   /** Starts a lease that has become durable. */
-  keep(loan: TicketLoan, now: number, number: number): void {
+  commit(loan: TicketLease, now: number, number: number): void {
     this.#pending.delete(loan.ticket);
     const lengthMs = loan.lengthMs * clocksDiffer;
     const isKept = loan.state === 'lent' ? lengthMs + loan.afterMs : loan.to === undefined ? 0 : lengthMs;
@@ -94,21 +94,21 @@ export class TicketVoter {
    * Votes on a request or release. Returns undefined while a lease for the ticket is being saved; the sender will
    * retry.
    */
-  take(message: TicketAsk | TicketReturn, now: number): Vote | undefined {
+  take(message: TicketRequest | TicketReturn, now: number): Vote | undefined {
     if (this.#pending.has(message.ticket)) return undefined;
     const vote = message.type === 'ask' ? this.#asked(message, now) : this.#returned(message);
     if (vote.loan !== undefined) this.#pending.add(message.ticket);
     return vote;
   }
 
-  #asked(ask: TicketAsk, now: number): Vote {
+  #asked(ask: TicketRequest, now: number): Vote {
     const { ticket, site, term, number, lengthMs, afterMs } = ask;
     const known = this.#known.get(ticket);
     const isOwn = known?.loan.state === 'lent' && known.loan.site === site;
     const pin = pinAfter(ask, isOwn ? known.loan.pin : undefined);
     const lent = { type: 'answer', ticket, number, voter: this.#name, vote: 'lent', term } as const;
     const answer: TicketAnswer = pin === undefined ? lent : { ...lent, isPinned: true };
-    const loan: TicketLoan = {
+    const loan: TicketLease = {
       ticket,
       site,
       term,
@@ -122,7 +122,7 @@ export class TicketVoter {
     if (isOwn && last.term === term) {
       const isSame = last.lengthMs === lengthMs && last.afterMs === afterMs && last.pin === pin;
       if (!isSame) return { answer, loan };
-      this.keep(last, now, Math.max(number, known.number));
+      this.commit(last, now, Math.max(number, known.number));
       return { answer };
     }
     const hasExpired = now >= known.freeAt && (last.pin === undefined || ask.isForced === true);
@@ -131,7 +131,7 @@ export class TicketVoter {
     return term > last.term && isFree && mayTake ? { answer, loan } : this.#refused(ask, now);
   }
 
-  #refused({ ticket, number }: TicketAsk, now: number): Vote {
+  #refused({ ticket, number }: TicketRequest, now: number): Vote {
     const last = this.loanOf(ticket);
     return {
       answer: {

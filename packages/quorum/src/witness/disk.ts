@@ -87,7 +87,7 @@ interface Seen {
   readonly changedAt: number;
 }
 
-type Step = 'look' | 'promise' | 'accept' | 'renew' | 'note';
+type PaxosPhase = 'poll' | 'promise' | 'accept' | 'renew' | 'note';
 
 export class DiskWitness {
   readonly #options: DiskWitnessOptions;
@@ -97,14 +97,14 @@ export class DiskWitness {
   #isKnown = false;
   #view: WitnessView | undefined;
   #viewSince = 0;
-  #step: Step = 'look';
+  #step: PaxosPhase = 'poll';
   /** A disk operation is in progress. */
   #isBusy = false;
   #began = 0;
   #now = 0;
   /** The view that holds the vote, and when its lease expires. */
   #held: { readonly view: WitnessView; readonly until: number } | undefined;
-  #lookAt = 0;
+  #pollAt = 0;
   #problem: string | undefined;
   /** The index of this node's slot. */
   #place = 0;
@@ -118,7 +118,7 @@ export class DiskWitness {
 
   /** Undefined while a disk operation is in progress. */
   wakeAt(): number | undefined {
-    return this.#isBusy ? undefined : this.#lookAt;
+    return this.#isBusy ? undefined : this.#pollAt;
   }
 
   step(input: DiskInput, now: number): readonly DiskEffect[] {
@@ -127,10 +127,10 @@ export class DiskWitness {
       case 'view':
         if (this.#view === undefined || !sameView(this.#view.view, input.view)) this.#viewSince = now;
         this.#view = input;
-        this.#lookAt = Math.min(this.#lookAt, now);
+        this.#pollAt = Math.min(this.#pollAt, now);
         return this.#isBusy ? [] : this.#begin(now);
       case 'tick':
-        return this.#isBusy || now < this.#lookAt ? [] : this.#begin(now);
+        return this.#isBusy || now < this.#pollAt ? [] : this.#begin(now);
       case 'written':
         if (!this.#isBusy) return [];
         return [{ type: 'readAll' }];
@@ -138,13 +138,13 @@ export class DiskWitness {
         if (!this.#isBusy) return [];
         this.#isBusy = false;
         this.#problem = undefined;
-        this.#take(input.nodes, input.slots, now);
-        return this.#after(now);
+        this.#recordSlots(input.nodes, input.slots, now);
+        return this.#onSlotsRead(now);
       case 'failed':
         this.#isBusy = false;
         this.#problem = input.problem;
-        this.#step = 'look';
-        return this.#rest(now, DISK_INTERVAL_MS);
+        this.#step = 'poll';
+        return this.#wait(now, DISK_INTERVAL_MS);
     }
   }
 
@@ -154,7 +154,7 @@ export class DiskWitness {
     this.#began = now;
     const view = this.#claimant;
     if (view?.isNeeded !== true || !this.#isHeldBy(view, now)) {
-      this.#step = 'look';
+      this.#step = 'poll';
       return [{ type: 'readAll' }];
     }
     // After an unfinished promise, complete a new ballot before renewing. Otherwise the vote would be held under an
@@ -184,7 +184,7 @@ export class DiskWitness {
     return [{ type: 'write', bytes: encodeSlot(slot) }];
   }
 
-  #take(nodes: readonly NodeId[], slots: readonly Uint8Array[], now: number): void {
+  #recordSlots(nodes: readonly NodeId[], slots: readonly Uint8Array[], now: number): void {
     this.#place = Math.max(0, nodes.indexOf(this.#options.self));
     for (const [index, node] of nodes.entries()) {
       const bytes = slots[index];
@@ -193,7 +193,7 @@ export class DiskWitness {
       const note = decodeNote(bytes);
       const view = typeof slot === 'object' ? slot.view : decodeViewCopy(bytes);
       if (node === this.#options.self) {
-        this.#takeOwn({ slot, note, view, text: 'previous run', changedAt: now });
+        this.#recordOwnSlot({ slot, note, view, text: 'previous run', changedAt: now });
         continue;
       }
       // Ignore the note when detecting changes: writing it does not renew a lease.
@@ -210,7 +210,7 @@ export class DiskWitness {
    * Restores the slot left by the previous run. Its ballots bind this run, and its lease is treated like another
    * node's.
    */
-  #takeOwn(seen: Seen): void {
+  #recordOwnSlot(seen: Seen): void {
     const { slot, note, view = this.#own.view } = seen;
     if (this.#isKnown) return;
     this.#isKnown = true;
@@ -223,33 +223,33 @@ export class DiskWitness {
   }
 
   /** Advances the protocol after all slots have been read. */
-  #after(now: number): readonly DiskEffect[] {
+  #onSlotsRead(now: number): readonly DiskEffect[] {
     const view = this.#claimant;
     if (view === undefined) {
-      this.#step = 'look';
-      return this.#rest(now, DISK_INTERVAL_MS);
+      this.#step = 'poll';
+      return this.#wait(now, DISK_INTERVAL_MS);
     }
     const isBeaten = this.#highestPromise() > this.#own.promised;
     switch (this.#step) {
-      case 'look':
+      case 'poll':
         return this.#consider(view, now);
       case 'promise':
-        if (isBeaten) return this.#rest(now, this.#retryMs);
+        if (isBeaten) return this.#wait(now, this.#retryMs);
         if (this.#liveLease() !== undefined || !mayKnowNewest(this.#newest, view))
-          return this.#rest(now, DISK_INTERVAL_MS);
+          return this.#wait(now, DISK_INTERVAL_MS);
         return this.#renumbering(view, now) ?? this.#accept(view, now);
       case 'accept':
         // A torn slot may hide a higher ballot whose owner has not seen this view take the vote.
         if (isBeaten || (this.#isTorn && !this.#holds) || !sameView(this.#own.view, view.view))
-          return this.#rest(now, this.#retryMs);
+          return this.#wait(now, this.#retryMs);
         return this.#hold(view, now);
       case 'renew':
         // Another view is contending, but has respected this lease so far. Keep the vote by outbidding it.
         if (isBeaten) return this.#promise();
-        if (!sameView(this.#own.view, view.view)) return this.#rest(now, 0);
+        if (!sameView(this.#own.view, view.view)) return this.#wait(now, 0);
         return this.#hold(view, now);
       case 'note':
-        return this.#rest(now, 0); // further members may have stored the CIB meanwhile
+        return this.#wait(now, 0); // further members may have stored the CIB meanwhile
     }
   }
 
@@ -281,9 +281,9 @@ export class DiskWitness {
     if (newest !== undefined) return this.#renumbering(view, now) ?? this.#note(newest);
     const startAfter = view.isNeeded ? startAfterMs(view, this.#options.device) : undefined;
     if (startAfter === undefined || this.#liveLease() !== undefined || !mayKnowNewest(this.#newest, view))
-      return this.#rest(now, DISK_INTERVAL_MS);
+      return this.#wait(now, DISK_INTERVAL_MS);
     const startAt = this.#viewSince + startAfter;
-    return this.#renumbering(view, now) ?? (now < startAt ? this.#rest(now, startAt - now) : this.#promise());
+    return this.#renumbering(view, now) ?? (now < startAt ? this.#wait(now, startAt - now) : this.#promise());
   }
 
   /**
@@ -294,7 +294,7 @@ export class DiskWitness {
     const granted = [this.#own.view, ...[...this.#seen.values()].map((seen) => seen.view)];
     const mustExceed = this.#isHeldBy(view, now) ? undefined : numberToExceed(view.view, granted, this.#newest);
     if (mustExceed === undefined) return undefined;
-    this.#lookIn(now, DISK_INTERVAL_MS);
+    this.#schedulePoll(now, DISK_INTERVAL_MS);
     return [renumbering(view, mustExceed)];
   }
 
@@ -340,19 +340,19 @@ export class DiskWitness {
     const noted = this.#newest;
     const isNoted = isNotedAlone(noted, view);
     // The note may have become outdated while the disk operation was in progress.
-    this.#lookAt = hasMoreToNote(noted, view) ? now : this.#began + DISK_INTERVAL_MS;
+    this.#pollAt = hasMoreToNote(noted, view) ? now : this.#began + DISK_INTERVAL_MS;
     return [{ ...verdict, leaseUntil: this.#held.until, exclusiveAfterMs, isNoted }];
   }
 
-  #lookIn(now: number, waitMs: number): void {
-    this.#step = 'look';
+  #schedulePoll(now: number, waitMs: number): void {
+    this.#step = 'poll';
     this.#isBusy = false;
-    this.#lookAt = now + waitMs;
+    this.#pollAt = now + waitMs;
   }
 
   /** Schedules the next poll in `waitMs`, and returns the current verdict. */
-  #rest(now: number, waitMs: number): readonly DiskEffect[] {
-    this.#lookIn(now, waitMs);
+  #wait(now: number, waitMs: number): readonly DiskEffect[] {
+    this.#schedulePoll(now, waitMs);
     const view = this.#claimant;
     if (view === undefined || this.#isHeldBy(view, now)) return [];
     if (this.#problem !== undefined)

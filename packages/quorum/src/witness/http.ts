@@ -82,7 +82,7 @@ export class HttpWitness {
   #viewSince = 0;
   #isBusy = false;
   #began = 0;
-  #lookAt = 0;
+  #pollAt = 0;
   #sequence = 0;
   /** The object as last read, and when its lease last changed. */
   #seen:
@@ -103,7 +103,7 @@ export class HttpWitness {
 
   /** Undefined while a request is in progress. */
   wakeAt(): number | undefined {
-    return this.#isBusy ? undefined : this.#lookAt;
+    return this.#isBusy ? undefined : this.#pollAt;
   }
 
   step(input: HttpInput, now: number): readonly HttpEffect[] {
@@ -111,19 +111,19 @@ export class HttpWitness {
       case 'view':
         if (this.#view === undefined || !sameView(this.#view.view, input.view)) this.#viewSince = now;
         this.#view = input;
-        this.#lookAt = Math.min(this.#lookAt, now);
+        this.#pollAt = Math.min(this.#pollAt, now);
         return this.#isBusy ? [] : this.#begin(now);
       case 'tick':
-        return this.#isBusy || now < this.#lookAt ? [] : this.#begin(now);
+        return this.#isBusy || now < this.#pollAt ? [] : this.#begin(now);
       case 'read':
         return this.#isBusy ? this.#read(input.etag, input.body, now) : [];
       case 'written':
         return this.#isBusy ? this.#hold(input.etag, now) : [];
       case 'changed':
-        return this.#rest(now, 0);
+        return this.#wait(now, 0);
       case 'failed':
         this.#problem = input.problem;
-        return this.#rest(now, HTTP_INTERVAL_MS);
+        return this.#wait(now, HTTP_INTERVAL_MS);
     }
   }
 
@@ -161,7 +161,7 @@ export class HttpWitness {
     const record = readRecord(body);
     if (etag !== undefined && record !== undefined && record.cluster !== this.#options.cluster) {
       this.#problem = `the object belongs to the cluster ${record.cluster}`;
-      return this.#rest(now, HTTP_INTERVAL_MS);
+      return this.#wait(now, HTTP_INTERVAL_MS);
     }
     if (this.#seen === undefined || this.#seen.etag !== etag) {
       const changedAt = isSameLease(this.#seen?.record, record) ? (this.#seen?.changedAt ?? now) : now;
@@ -177,12 +177,12 @@ export class HttpWitness {
     }
     const startAfter = view?.isNeeded === true ? startAfterMs(view, this.#options.device) : undefined;
     if (view === undefined || startAfter === undefined || !mayKnowNewest(this.#newest, view))
-      return this.#rest(now, HTTP_INTERVAL_MS);
-    if (this.#takenMs > 0) return this.#rest(now, Math.min(this.#takenMs, HTTP_INTERVAL_MS));
+      return this.#wait(now, HTTP_INTERVAL_MS);
+    if (this.#takenMs > 0) return this.#wait(now, Math.min(this.#takenMs, HTTP_INTERVAL_MS));
     const tooLow = this.#renumbering(view, now);
     if (tooLow !== undefined) return tooLow;
     const startAt = this.#viewSince + startAfter;
-    if (now < startAt) return this.#rest(now, startAt - now);
+    if (now < startAt) return this.#wait(now, startAt - now);
     this.#began = now;
     return [this.#put(view, etag)];
   }
@@ -191,7 +191,7 @@ export class HttpWitness {
   #renumbering(view: WitnessView, now: number): readonly HttpEffect[] | undefined {
     const mustExceed = numberToExceed(view.view, [this.#seen?.record?.view], this.#newest);
     if (mustExceed === undefined) return undefined;
-    this.#lookIn(now, HTTP_INTERVAL_MS);
+    this.#schedulePoll(now, HTTP_INTERVAL_MS);
     return [renumbering(view, mustExceed)];
   }
 
@@ -207,9 +207,9 @@ export class HttpWitness {
     const view = this.#claimant;
     const asked = this.#asked;
     this.#newest = asked?.newest ?? {};
-    if (asked?.view === undefined) return this.#rest(now, 0); // further members may have stored the CIB meanwhile
+    if (asked?.view === undefined) return this.#wait(now, 0); // further members may have stored the CIB meanwhile
     this.#ownEtag = etag;
-    if (view === undefined || !sameView(asked.view.view, view.view)) return this.#rest(now, 0);
+    if (view === undefined || !sameView(asked.view.view, view.view)) return this.#wait(now, 0);
     const before = this.#held;
     const isMoved = before !== undefined && !sameView(before.view.view, view.view);
     const left = isMoved ? Math.max(0, before.until - now) : 0;
@@ -217,19 +217,19 @@ export class HttpWitness {
     this.#held = { view, until: this.#began + HTTP_LEASE_MS };
     const isNoted = isNotedAlone(this.#newest, view);
     // The note may have become outdated while the request was in progress.
-    this.#lookAt = hasMoreToNote(this.#newest, view) ? now : this.#began + HTTP_INTERVAL_MS;
+    this.#pollAt = hasMoreToNote(this.#newest, view) ? now : this.#began + HTTP_INTERVAL_MS;
     const verdict = verdictFor(view, 'grant', `the witness's vote is held for view ${view.view.number}`);
     return [{ ...verdict, leaseUntil: this.#held.until, exclusiveAfterMs: Math.ceil(left * CLOCK_MARGIN), isNoted }];
   }
 
-  #lookIn(now: number, waitMs: number): void {
+  #schedulePoll(now: number, waitMs: number): void {
     this.#isBusy = false;
     this.#ownEtag = undefined; // forces a read before the next write
-    this.#lookAt = now + waitMs;
+    this.#pollAt = now + waitMs;
   }
 
-  #rest(now: number, waitMs: number): readonly HttpEffect[] {
-    this.#lookIn(now, waitMs);
+  #wait(now: number, waitMs: number): readonly HttpEffect[] {
+    this.#schedulePoll(now, waitMs);
     const view = this.#claimant;
     if (view === undefined || this.#isHeldBy(view, now)) return [];
     if (this.#problem !== undefined)
@@ -265,9 +265,9 @@ function readRecord(body: string): HttpRecord | undefined {
     const isOne =
       typeof record?.cluster === 'string' && typeof record.node === 'number' && Array.isArray(record.members);
     if (!isOne || typeof record.view?.number !== 'number') return undefined;
-    const { newestOn, newestSince, ...rest } = record as HttpRecord;
-    if (!Array.isArray(newestOn) || !newestOn.every((node) => typeof node === 'number')) return rest;
-    return { ...rest, newestOn, ...(typeof newestSince === 'number' ? { newestSince } : {}) };
+    const { newestOn, newestSince, ...wait } = record as HttpRecord;
+    if (!Array.isArray(newestOn) || !newestOn.every((node) => typeof node === 'number')) return wait;
+    return { ...wait, newestOn, ...(typeof newestSince === 'number' ? { newestSince } : {}) };
   } catch {
     return undefined;
   }

@@ -44,7 +44,7 @@ export function sparesWhoIsBack(): Law {
           const whileMember = memberSince.get(`${event.machine}/${effect.target}`)?.incarnation;
           orders.set(effect.target, { at: world.now, whileMember });
         } else if (effect.type === 'fence') askedAt.set(effect.target, world.now);
-        if (effect.type === 'memberJoined' && !effect.hasKeptRules)
+        if (effect.type === 'memberJoined' && !effect.isConflictFree)
           hasBroken.add(`${effect.node}/${effect.incarnation}`);
       }
       if (event.type !== 'power' || event.isOn || event.fencedBy === undefined) return undefined;

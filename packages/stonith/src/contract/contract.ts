@@ -83,7 +83,7 @@ export interface MemberJoined {
   readonly node: string;
   readonly incarnation: number;
   /** While disconnected, the node started nothing that the others may also have started. */
-  readonly hasKeptRules: boolean;
+  readonly isConflictFree: boolean;
 }
 
 export interface OptionsChanged {

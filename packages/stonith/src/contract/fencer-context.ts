@@ -4,7 +4,7 @@ import type { FencerNode, FencerOptions, StonithEffect, StonithOptions } from '.
 import type { FencingEvent } from './fencing-event.ts';
 import { FencingHistory } from './fencing-history.ts';
 import { cutOffReason, type FencerMessage } from './message.ts';
-import { Proofs } from './proofs.ts';
+import { Confirmations } from './confirmations.ts';
 
 const defaultGoneTimeoutMs = 10_000;
 
@@ -26,7 +26,7 @@ export class FencerContext extends StepContext<StonithEffect> {
   readonly options: StonithOptions;
   readonly history = new FencingHistory();
   readonly cancellations: Cancellations;
-  readonly proofs = new Proofs();
+  readonly confirmations = new Confirmations();
   fencer: FencerOptions = defaultOptions;
   members: readonly string[];
   /** Nodes whose heartbeats are arriving, whether or not they are members. */
@@ -157,7 +157,7 @@ export class FencerContext extends StepContext<StonithEffect> {
   /** Handles the end of a fencing operation on any node. */
   ended(event: FencingEvent): void {
     this.emit({ type: 'fencingHeard', event });
-    this.proofs.ended(event, this.isAlive(event.target), this.now);
+    this.confirmations.ended(event, this.isAlive(event.target), this.now);
   }
 
   announce(event: FencingEvent): void {

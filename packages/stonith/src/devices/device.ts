@@ -35,7 +35,7 @@ const hostMap = ({ parameters }: FenceDevice): ReturnType<typeof readHostMap> =>
 
 /**
  * Whether the device works only if the target's own daemon reads what the agent writes. Not so if the configuration
- * declares another watcher (`disk/proof-of-reset.ts`).
+ * declares another watcher (`disk/reset-confirmation.ts`).
  */
 export const needsReader = ({ agent, parameters }: FenceDevice): boolean =>
   agent.type === 'fence_disk' && parameters['watcher'] !== 'assumed';

@@ -14,7 +14,7 @@ import {
   type StartProcess,
   type StartTimer,
   type StopTimer,
-  stuckInWords,
+  describeStuck,
 } from '@systole/kernel';
 import type { AgentCommand } from '@systole/ra';
 
@@ -148,7 +148,7 @@ export class Jobs {
         'timedOut',
         undefined,
         input,
-        `timed out after ${job.timeoutMs} ms${stuckInWords(input)}`,
+        `timed out after ${job.timeoutMs} ms${describeStuck(input)}`,
         now,
       );
     }
@@ -189,7 +189,7 @@ export class Jobs {
   }
 
   /** Cancels a job and returns true, unless it has started and `isFinal` says that its effect cannot be undone. */
-  callOff(id: string, isFinal: boolean, now: Instant): boolean {
+  cancel(id: string, isFinal: boolean, now: Instant): boolean {
     const job = this.#jobs.get(id);
     if (job === undefined || (job.begunAt !== undefined && isFinal)) return false;
     this.abandon(id, now);

@@ -17,7 +17,7 @@ import {
   tries,
 } from './device.ts';
 import { type JobResult, Jobs } from './jobs.ts';
-import { fencingJob } from './left-at-work.ts';
+import { fencingJob } from './orphaned-agents.ts';
 import type { OfferedDevice, Perform, PowerAnswer, Query } from '../contract/message.ts';
 import { PowerQueries } from './power-queries.ts';
 import { ProxyReports } from './proxy-reports.ts';
@@ -160,13 +160,13 @@ export class Provider {
    * outlasts the agent. A disk message outlasts it too, and is withdrawn; otherwise the target would reset when it next
    * reads its disks.
    */
-  callOff(operations: readonly string[], reason: string): void {
+  cancel(operations: readonly string[], reason: string): void {
     for (const [job, { from, message }] of this.#performing) {
       if (!operations.includes(message.operation) || message.action === 'on') continue;
       const device = this.catalog.get(message.device);
       const isFinal = device !== undefined && isUnfencing(device.config, this.catalog.description(device));
       const hasBegun = this.#jobs.hasBegun(job);
-      if (!this.#jobs.callOff(job, isFinal, this.#context.now)) continue;
+      if (!this.#jobs.cancel(job, isFinal, this.#context.now)) continue;
       this.#performing.delete(job);
       if (hasBegun && device?.config.agent.type === 'fence_disk') this.#takeBack(job, device, message);
       this.#performed(from, message, 'failed', reason);

@@ -1,12 +1,12 @@
 /**
  * The actions of the `fence_disk` agent, as I/O-free procedures whose disk commands the agent executes. `off` and
- * `reboot` write a message (a poison pill), wait, and read it back. `proof-of-reset.ts` decides whether that confirms a
+ * `reboot` write a message (a poison pill), wait, and read it back. `reset-confirmation.ts` decides whether that confirms a
  * reset.
  */
 import { sameName } from '@systole/kernel/node-name';
 import type { DiskCommand, DiskResponse } from './disk-command.ts';
 import type { DiskMessage } from './layout.ts';
-import { hasWatchdog, isStillValid, type WrittenMessage, estimateProof } from './proof-of-reset.ts';
+import { hasWatchdog, isStillValid, type WrittenMessage, estimateConfirmation } from './reset-confirmation.ts';
 import { neededToWrite } from './majority.ts';
 
 export type AgentStep =
@@ -70,7 +70,7 @@ function* writeResetMessage(
 ): AgentProcedure {
   // Do not write a message that cannot confirm a reset. Repeated attempts would only keep the node from rejoining.
   const described = yield toAll(disks, { type: 'describe' });
-  const chance = estimateProof(slotsOf(described, target), disks.length, watcher === 'assumed');
+  const chance = estimateConfirmation(slotsOf(described, target), disks.length, watcher === 'assumed');
   if (chance.type === 'useless')
     return { code: 1, complaint: [problemsOf(described), chance.reason].filter(Boolean).join('; ') };
   const responses = yield toAll(disks, { type: 'post', node: target, letter: { message, from: sender } });
@@ -79,7 +79,7 @@ function* writeResetMessage(
   );
   const problems = problemsOf(responses);
   if (problems !== '') report(problems);
-  const expected = estimateProof(written, disks.length, watcher === 'assumed');
+  const expected = estimateConfirmation(written, disks.length, watcher === 'assumed');
   if (expected.type === 'useless') return { code: 1, complaint: expected.reason };
   report(`wrote "${message}" for ${target}; waiting ${expected.ms / 1000} s for it to take effect`);
   yield { type: 'pause', ms: expected.ms };

@@ -7,7 +7,7 @@
  *
  * There is one extension, in space that sbd leaves zeroed. After the node's name, its watcher writes a *note* that says
  * whether the node has a watchdog, and how long after a message it is certain to be down. A message confirms a reset
- * only together with that note (`proof-of-reset.ts`).
+ * only together with that note (`reset-confirmation.ts`).
  */
 import { fail, ok, type Result } from '@systole/kernel/result';
 

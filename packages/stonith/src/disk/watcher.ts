@@ -5,7 +5,7 @@
  */
 import { actionFor, actionAtStart } from './mailbox-action.ts';
 import { defaultDiskTimes, type DiskHeader, type MailboxContent, type WatcherNote } from './layout.ts';
-import { clearedMailbox, mailboxAfterBoot } from './proof-of-reset.ts';
+import { clearedMailbox, mailboxAfterBoot } from './reset-confirmation.ts';
 import {
   DiskError,
   type DiskProcedure,
@@ -55,7 +55,7 @@ interface Place {
 }
 
 /** How long startup waits for the first poll of each disk, in case one appears late. The node then joins regardless. */
-export const firstLookMs = 5000;
+export const firstPollMs = 5000;
 
 /** Minimum poll interval. A header with an interval of 0 would otherwise cause a busy loop. */
 const loopMinMs = 100;
@@ -114,7 +114,7 @@ export class Watcher {
     // A cleared mailbox with our signature proves to the sender that this node was down after its message. Sign only
     // after a reboot: not after a mere daemon restart or when a disk returns, and not on a disk that was absent when
     // the node joined, because the message may concern resources started since then.
-    const isLate = nowMs() - this.#beganAtMs >= firstLookMs;
+    const isLate = nowMs() - this.#beganAtMs >= firstPollMs;
     const isAfterBoot = hasBooted && !this.#hasStarted && !isLate;
     const found = actionAtStart(taken.letter, { hasBooted: isAfterBoot, start });
     if (found.type === 'refuse') {

@@ -65,7 +65,7 @@ export class CancellationTracker implements Cancellations {
   }
 
   /** Records that a node is a full member, and returns the ids of the fencing operations that this cancels. */
-  joined(node: string, incarnation: number, hasKeptRules: boolean): readonly string[] {
+  joined(node: string, incarnation: number, isConflictFree: boolean): readonly string[] {
     const name = node.toLowerCase();
     this.#joined.set(name, incarnation);
     const pending = [...this.#requests].filter(
@@ -73,10 +73,10 @@ export class CancellationTracker implements Cancellations {
         sameName(target, node) && memberSince !== incarnation && !isCancelled,
     );
     for (const [, request] of pending) {
-      if (hasKeptRules) request.isCancelled = true;
+      if (isConflictFree) request.isCancelled = true;
       else request.memberSince = incarnation;
     }
-    return hasKeptRules ? pending.map(([id]) => id) : [];
+    return isConflictFree ? pending.map(([id]) => id) : [];
   }
 
   isCancelled(operation: string): boolean {

@@ -16,7 +16,7 @@ import type { OfferedDevice } from '../contract/message.ts';
 /** The pseudo-device that represents the target's own watchdog in a fencing level. */
 export const watchdogDevice = 'watchdog';
 
-export interface Plan {
+export interface FencingPlan {
   readonly self: string;
   readonly target: string;
   readonly action: FenceAction;
@@ -50,7 +50,7 @@ export interface Progress {
 
 export const atBegin: Progress = { level: 0, device: 0, phase: 'whole', tried: [], done: [], missing: [] };
 
-export interface Step {
+export interface FencingStep {
   readonly device: string;
   /** The node whose fencer runs it. */
   readonly peer: string;
@@ -63,19 +63,19 @@ export interface Step {
 }
 
 export type Choice =
-  | { readonly type: 'step'; readonly step: Step; readonly progress: Progress }
+  | { readonly type: 'step'; readonly step: FencingStep; readonly progress: Progress }
   | { readonly type: 'watchdog'; readonly progress: Progress }
   | { readonly type: 'fenced'; readonly progress: Progress }
   | { readonly type: 'exhausted'; readonly progress: Progress };
 
 /** Returns the next action to take from `progress`. */
-export function choose(plan: Plan, progress: Progress): Choice {
+export function choose(plan: FencingPlan, progress: Progress): Choice {
   const levels = effectiveLevels(plan);
   return levels === undefined ? chooseAny(plan, progress) : chooseInLevels(plan, levels, progress);
 }
 
 /** The progress after the current step has succeeded. */
-export function afterSuccess(plan: Plan, progress: Progress, device: string): Progress {
+export function afterSuccess(plan: FencingPlan, progress: Progress, device: string): Progress {
   const done = progress.done.includes(device) ? progress.done : [...progress.done, device];
   return effectiveLevels(plan) === undefined
     ? { ...progress, done }
@@ -83,7 +83,7 @@ export function afterSuccess(plan: Plan, progress: Progress, device: string): Pr
 }
 
 /** Whether success of this device completes the fencing. */
-export function isLast(plan: Plan, progress: Progress, device: string): boolean {
+export function isLast(plan: FencingPlan, progress: Progress, device: string): boolean {
   const next = choose(plan, afterSuccess(plan, progress, device));
   return next.type === 'fenced' || (progress.phase === 'off' && next.progress.phase === 'on');
 }
@@ -92,14 +92,14 @@ export function isLast(plan: Plan, progress: Progress, device: string): boolean 
  * The progress after the current step has failed. `wasHeard` is false if the peer did not answer, so another may try
  * the same device.
  */
-export function afterFailure(plan: Plan, progress: Progress, wasHeard: boolean): Progress {
+export function afterFailure(plan: FencingPlan, progress: Progress, wasHeard: boolean): Progress {
   if (effectiveLevels(plan) === undefined || !wasHeard) return progress;
   if (progress.phase === 'on') return { ...progress, device: progress.device + 1 };
   return { ...progress, level: progress.level + 1, device: 0, phase: 'whole', done: [] };
 }
 
 /** The maximum duration of a plan, before the margin for messaging and scheduling. */
-export function plannedMs(plan: Plan): number {
+export function plannedMs(plan: FencingPlan): number {
   const levels = effectiveLevels(plan);
   const all = [...plan.offers.values()].flat();
   const ids = levels === undefined ? [...new Set(all.map(({ id }) => id))] : levels.flat();
@@ -115,7 +115,7 @@ export function plannedMs(plan: Plan): number {
 }
 
 /** Whether the first step can be chosen without waiting for the remaining offers. */
-export function isDecided(plan: Plan): boolean {
+export function isDecided(plan: FencingPlan): boolean {
   const offered = new Map([...plan.offers].map(([peer, devices]) => [peer, new Set(devices.map(({ id }) => id))]));
   if (plan.levels.length > 0) {
     const needed = plan.levels.flat().filter((id) => id !== watchdogDevice);
@@ -131,7 +131,7 @@ export function isDecided(plan: Plan): boolean {
  * The levels to work through, or undefined if any device will do. Unfencing uses one level with all devices that
  * require it.
  */
-function effectiveLevels(plan: Plan): readonly (readonly string[])[] | undefined {
+function effectiveLevels(plan: FencingPlan): readonly (readonly string[])[] | undefined {
   if (plan.action === 'on') {
     const needed = [...plan.offers.values()].flat().filter(({ isUnfencing }) => isUnfencing);
     const ids = [...new Set(needed.map(({ id }) => id))];
@@ -140,7 +140,7 @@ function effectiveLevels(plan: Plan): readonly (readonly string[])[] | undefined
   return plan.levels.length === 0 ? undefined : plan.levels;
 }
 
-function chooseAny(plan: Plan, progress: Progress): Choice {
+function chooseAny(plan: FencingPlan, progress: Progress): Choice {
   if (progress.done.length > 0) return { type: 'fenced', progress };
   const tries = (device: string): number => progress.tried.filter((pair) => pair.startsWith(`${device}@`)).length;
   const best = candidates(plan)
@@ -149,7 +149,7 @@ function chooseAny(plan: Plan, progress: Progress): Choice {
   return best === undefined ? { type: 'exhausted', progress } : stepOf(plan, progress, best, plan.action);
 }
 
-function chooseInLevels(plan: Plan, levels: readonly (readonly string[])[], progress: Progress): Choice {
+function chooseInLevels(plan: FencingPlan, levels: readonly (readonly string[])[], progress: Progress): Choice {
   let now = progress;
   for (;;) {
     const devices = levels[now.level];
@@ -198,7 +198,7 @@ interface Candidate {
   readonly order: number;
 }
 
-function candidates(plan: Plan): readonly Candidate[] {
+function candidates(plan: FencingPlan): readonly Candidate[] {
   const present = [...plan.offers].filter(([peer]) => plan.departed?.includes(peer) !== true);
   return present.flatMap(([peer, devices]) =>
     devices.map((offer, order) => {
@@ -208,14 +208,20 @@ function candidates(plan: Plan): readonly Candidate[] {
   );
 }
 
-const timeoutFor = (plan: Plan, offer: OfferedDevice, action: FenceAction): number => {
+const timeoutFor = (plan: FencingPlan, offer: OfferedDevice, action: FenceAction): number => {
   const effective = action === 'reboot' && !offer.supports.includes('reboot') ? 'off' : action;
   return offer.timeoutMs[effective] ?? plan.timeoutMs;
 };
 
 const place = ({ level, phase }: Progress): string => `${level}.${phase}:`;
 
-function stepOf(plan: Plan, progress: Progress, { offer, peer }: Candidate, action: FenceAction, mark = ''): Choice {
+function stepOf(
+  plan: FencingPlan,
+  progress: Progress,
+  { offer, peer }: Candidate,
+  action: FenceAction,
+  mark = '',
+): Choice {
   const isFirst = progress.tried.length === 0;
   const hasDelay = action !== 'on' && plan.delayMs >= 0;
   return {

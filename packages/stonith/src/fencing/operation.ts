@@ -15,10 +15,10 @@ import {
   choose,
   isDecided,
   isLast,
-  type Plan,
+  type FencingPlan,
   plannedMs,
   type Progress,
-  type Step,
+  type FencingStep,
   watchdogDevice,
 } from './choose-device.ts';
 import type { FenceAction, FenceOutcome } from '../contract/fencing-event.ts';
@@ -89,9 +89,9 @@ export class FencingOperation {
   #unheard: Set<string>;
   #members: readonly string[];
   readonly #offers = new Map<string, readonly OfferedDevice[]>();
-  #plan: Plan | undefined;
+  #plan: FencingPlan | undefined;
   #progress: Progress = atBegin;
-  #step: Step | undefined;
+  #step: FencingStep | undefined;
   #stepNumber = 0;
   #executor: string | undefined;
   #wasAlive: boolean;
@@ -100,7 +100,7 @@ export class FencingOperation {
   #usedUnfencing = false;
   #hadTimeout = false;
   /** The reason for cancellation, set once the target has rejoined. No further device is then used against it. */
-  #calledOff: string | undefined;
+  #cancelReason: string | undefined;
   /** The operation was cancelled with some power supplies already off, and is switching them back on. */
   #isRestoring = false;
   readonly #failures: string[] = [];
@@ -178,7 +178,7 @@ export class FencingOperation {
   #watchSilence(isBack: boolean): void {
     if (this.#phase !== 'awaitingWatchdog' || (!isBack && this.#around().watchdogMs > 0)) return;
     this.#stop('watchdog');
-    this.#failures.push(`${watchdogDevice}: ${isBack ? 'the target rejoined' : this.#whyNoProof}`);
+    this.#failures.push(`${watchdogDevice}: ${isBack ? 'the target rejoined' : this.#whyUnconfirmed}`);
     if (isBack && this.request.client === 'te') this.#end('refused', `cancelled: ${this.request.target} has rejoined`);
     else this.#giveUp();
   }
@@ -222,12 +222,12 @@ export class FencingOperation {
    * Cancels the operation. No further device is used, but a running one is awaited, because its action may be
    * irreversible.
    */
-  callOff(reason: string): void {
-    this.#calledOff = reason;
+  cancel(reason: string): void {
+    this.#cancelReason = reason;
     if (this.#phase === 'querying') this.#end('refused', reason);
   }
 
-  #planned(): Plan {
+  #planned(): FencingPlan {
     const { target, action, timeoutMs, delayMs, levels } = this.request;
     const { self, watchdogMs } = this.#around();
     return { self, target, action, timeoutMs, delayMs, levels, offers: this.#offers, hasWatchdog: watchdogMs > 0 };
@@ -250,8 +250,8 @@ export class FencingOperation {
     const departed = [...this.#offers.keys()].filter((peer) => !present.some((name) => sameName(name, peer)));
     const choice = choose({ ...this.#plan, departed }, this.#progress);
     const isHarmless = choice.type === 'fenced' || (choice.type === 'step' && choice.step.action === 'on');
-    if (this.#calledOff !== undefined && !isHarmless) {
-      this.#giveBack(this.#calledOff);
+    if (this.#cancelReason !== undefined && !isHarmless) {
+      this.#rollBack(this.#cancelReason);
       return;
     }
     this.#progress = choice.progress;
@@ -273,7 +273,7 @@ export class FencingOperation {
     }
   }
 
-  #perform(step: Step): void {
+  #perform(step: FencingStep): void {
     this.#phase = 'performing';
     this.#step = step;
     this.#stepNumber += 1;
@@ -299,7 +299,7 @@ export class FencingOperation {
     });
   }
 
-  #succeeded(step: Step): void {
+  #succeeded(step: FencingStep): void {
     if (this.#plan === undefined) return;
     const offer = this.#plan.offers.get(step.peer)?.find(({ id }) => id === step.device);
     if (offer?.isUnfencing === true) this.#usedUnfencing = true;
@@ -308,12 +308,12 @@ export class FencingOperation {
     this.#next();
   }
 
-  #failed(step: Step, reason: string, wasHeard: boolean, wasLate: boolean): void {
+  #failed(step: FencingStep, reason: string, wasHeard: boolean, wasLate: boolean): void {
     if (this.#plan === undefined) return;
     this.#hadTimeout ||= wasLate;
     this.#failures.push(`${step.device} on ${step.peer}: ${reason}`);
-    if (this.#calledOff !== undefined && this.#progress.phase !== 'on') {
-      this.#giveBack(this.#calledOff);
+    if (this.#cancelReason !== undefined && this.#progress.phase !== 'on') {
+      this.#rollBack(this.#cancelReason);
       return;
     }
     this.#progress = afterFailure(this.#plan, this.#progress, wasHeard);
@@ -321,7 +321,7 @@ export class FencingOperation {
   }
 
   /** Ends a cancelled operation, first switching back on any power supplies that it has switched off. */
-  #giveBack(reason: string): void {
+  #rollBack(reason: string): void {
     const { phase, done } = this.#progress;
     if (phase !== 'off' || done.length === 0) {
       this.#end('refused', reason);
@@ -335,7 +335,7 @@ export class FencingOperation {
   /** Called when all required devices have succeeded. The target must also fall silent. */
   #succeed(): void {
     if (this.#isRestoring) {
-      this.#end('refused', this.#calledOff ?? '');
+      this.#end('refused', this.#cancelReason ?? '');
       return;
     }
     const { action, target } = this.request;
@@ -357,8 +357,8 @@ export class FencingOperation {
       this.#end('ok', `cut off by ${this.#claims}, but the node is still responding`);
       return;
     }
-    if (this.#calledOff !== undefined) {
-      this.#end('refused', this.#calledOff);
+    if (this.#cancelReason !== undefined) {
+      this.#end('refused', this.#cancelReason);
       return;
     }
     this.#failures.push(`${this.#claims}: reported success, but ${target} is still responding`);
@@ -385,7 +385,9 @@ export class FencingOperation {
     const { isTargetAlive, watchdogMs } = this.#around();
     // Silence proves a reset only if it was unbroken and this partition has quorum.
     if (isTargetAlive || watchdogMs === 0) {
-      this.#failures.push(`${watchdogDevice}: ${isTargetAlive ? 'the target is still responding' : this.#whyNoProof}`);
+      this.#failures.push(
+        `${watchdogDevice}: ${isTargetAlive ? 'the target is still responding' : this.#whyUnconfirmed}`,
+      );
       this.#giveUp();
       return;
     }
@@ -401,7 +403,7 @@ export class FencingOperation {
   }
 
   /** The reason why the target's silence does not prove a reset. */
-  get #whyNoProof(): string {
+  get #whyUnconfirmed(): string {
     return this.#around().watchdogDoubt ?? 'watchdog fencing no longer applies to the target';
   }
 

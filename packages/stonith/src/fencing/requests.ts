@@ -98,7 +98,7 @@ export class Requests {
   /** Finds a fencing confirmation that a previous DC requested but was lost before it could use. */
   #provenFor({ target, action, client }: Fence): FencingEvent | undefined {
     if (client !== 'te' || action === 'on' || this.#context.isAlive(target)) return undefined;
-    const event = this.#context.proofs.of(target, this.#context.now);
+    const event = this.#context.confirmations.of(target, this.#context.now);
     const isOrphan =
       event !== undefined && event.originator !== this.#context.self && !this.#context.isMember(event.originator);
     return isOrphan ? event : undefined;
@@ -321,7 +321,7 @@ export class Requests {
    * Cancels operations that are no longer needed, except those that an operator also requested. Returns the ids of
    * those cancelled.
    */
-  callOff(operations: readonly string[], reason: string): readonly string[] {
+  cancel(operations: readonly string[], reason: string): readonly string[] {
     for (const waiting of this.#queue.filter(({ requestId }) => operations.includes(requestId))) {
       this.#queue = this.#queue.filter((fence) => fence !== waiting);
       this.#answer(waiting, { outcome: 'refused', devices: [], reason });
@@ -329,7 +329,7 @@ export class Requests {
     const ended = operations.filter((id) => !(this.#waiting.get(id) ?? []).some(({ client }) => client !== 'te'));
     for (const id of ended) {
       const ours = this.#operations.get(id);
-      if (ours !== undefined) ours.callOff(reason);
+      if (ours !== undefined) ours.cancel(reason);
       // Answer requests that wait for a remote operation now. If its end were never announced, they would start a new
       // one.
       else for (const fence of this.#take(id)) this.#answer(fence, { outcome: 'refused', devices: [], reason });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { defaultDiskTimes } from '../../src/disk/layout.ts';
 import { createSlots, listSlots, writeMessage, readHeader, takeSlot } from '../../src/disk/procedures.ts';
-import { firstLookMs, Watcher } from '../../src/disk/watcher.ts';
+import { firstPollMs, Watcher } from '../../src/disk/watcher.ts';
 import { run, SimulatedDisk } from './simulated-disk.ts';
 
 /** A machine that has booted, and a message to it that has not been read yet. */
@@ -51,7 +51,7 @@ describe('after a boot a watcher takes a deadly message', () => {
     scene.disk.isBroken = true;
     scene.look();
     scene.disk.isBroken = false;
-    scene.nowMs += firstLookMs / 2;
+    scene.nowMs += firstPollMs / 2;
     scene.look();
 
     expect(scene.deaths).toEqual([]);
@@ -59,7 +59,7 @@ describe('after a boot a watcher takes a deadly message', () => {
 
   test('for one to this incarnation, if the disk has answered late', () => {
     const scene = new Scene();
-    scene.nowMs += firstLookMs;
+    scene.nowMs += firstPollMs;
     scene.look();
 
     expect(scene.deaths).toEqual(['reset']);

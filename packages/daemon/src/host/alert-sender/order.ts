@@ -6,7 +6,7 @@ export interface Order {
   readonly message: AlertMessage;
 }
 
-export function readOrder(text: string): Order {
+export function parseCommand(text: string): Order {
   const end = text.indexOf('\n\n');
   const lines = text.slice(0, end).split('\n');
   const settings = new Map(

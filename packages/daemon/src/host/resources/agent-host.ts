@@ -2,7 +2,7 @@
  * Runs agents on this machine, for members and remote nodes alike. Records them for the daemon's next run, and watches
  * the processes, addresses and mounts of their resources.
  */
-import { type ProcessEnded, type ProcessGone, type StartProcess, stuckInWords, unreachable } from '@systole/kernel';
+import { type ProcessEnded, type ProcessGone, type StartProcess, describeStuck, unreachable } from '@systole/kernel';
 import {
   type Hint,
   isMonitor,
@@ -137,7 +137,10 @@ export class AgentHost {
   #noteStuck(id: string, processes: readonly KilledProcess[]): void {
     const { log, previousRun } = this.#parts;
     const stuckPids = processes.map(({ pid }) => pid);
-    log.error({ event: 'process.stuck', process: id, pids: stuckPids }, `${id} is stuck${stuckInWords({ stuckPids })}`);
+    log.error(
+      { event: 'process.stuck', process: id, pids: stuckPids },
+      `${id} is stuck${describeStuck({ stuckPids })}`,
+    );
     this.#note({ process: id }, () => previousRun.processStuck(id, processes));
   }
 

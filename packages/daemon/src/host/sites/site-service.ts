@@ -164,7 +164,7 @@ export class SiteService {
     const wall = clock.wall();
     const tickets = this.#ticketsNow();
     const view = { isActing, tickets, ...ticketTimes(cib), wall };
-    const effects = [...machine.step({ type: 'look', view }, now)];
+    const effects = [...machine.step({ type: 'observe', view }, now)];
     if (input !== undefined) effects.push(...machine.step(input, now));
     for (const effect of effects) this.#carryOut(effect, machine);
     const wakeAt = machine.wakeAt(now);

@@ -1,7 +1,7 @@
 /** An arbiter's vote on tickets. Saves each new lease to disk before announcing it. */
 import type { Random } from '@systole/kernel';
 import type { ClusterKey } from '@systole/messaging';
-import { type TicketLoan, TicketVoter } from '@systole/quorum';
+import { type TicketLease, TicketVoter } from '@systole/quorum';
 import type { RecordStore } from '../storage/record-store.ts';
 import type { HostClock } from '@systole/linux/system/clock';
 import { TicketChannel } from './ticket-channel.ts';
@@ -31,7 +31,7 @@ export class VoterService {
   /** Serializes writes, because all tickets share one record. */
   #turn: Promise<void> = Promise.resolve();
 
-  private constructor(parts: VoterServiceOptions, saved: readonly TicketLoan[]) {
+  private constructor(parts: VoterServiceOptions, saved: readonly TicketLease[]) {
     this.#parts = parts;
     this.#channel = new TicketChannel(parts.keys, parts.random, parts.clock.wall());
     this.#voter = new TicketVoter(parts.name, saved, parts.clock.now());
@@ -43,7 +43,7 @@ export class VoterService {
     if (loaded.type === 'damaged') {
       throw new Error(`${loaded.message}; wait until all ticket leases have expired, then remove both files`);
     }
-    const saved = loaded.type === 'present' ? (JSON.parse(loaded.content) as readonly TicketLoan[]) : [];
+    const saved = loaded.type === 'present' ? (JSON.parse(loaded.content) as readonly TicketLease[]) : [];
     return new VoterService(parts, saved);
   }
 
@@ -65,7 +65,7 @@ export class VoterService {
     return this.#turn;
   }
 
-  async #keep(loan: TicketLoan, number: number, answer: () => void): Promise<void> {
+  async #keep(loan: TicketLease, number: number, answer: () => void): Promise<void> {
     const { store, clock, log } = this.#parts;
     const { ticket, site, term, state, to } = loan;
     const fields = { ticket, site, term };
@@ -77,7 +77,7 @@ export class VoterService {
       log('ticket.notSaved', `cannot save the lease of ticket ${ticket}: ${String(error)}`, fields);
       return;
     }
-    this.#voter.keep(loan, clock.now(), number);
+    this.#voter.commit(loan, clock.now(), number);
     const what =
       state === 'lent'
         ? `is ${loan.pin === undefined ? 'leased' : 'pinned'} to ${site}`

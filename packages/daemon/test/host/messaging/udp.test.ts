@@ -2,7 +2,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { patientBeginning } from '@systole/messaging';
+import { deferrablePrefix } from '@systole/messaging';
 import { describe, expect, test, vi } from 'vitest';
 import { type Datagram, Link } from '../../../src/host/messaging/udp.ts';
 
@@ -100,7 +100,7 @@ describe('the sockets of a link', () => {
     const [a, b] = [await Link.open(options(), one.events), await Link.open(options(), two.events)];
     try {
       const patient = Buffer.alloc(100, 7);
-      patient.writeUInt32BE(patientBeginning);
+      patient.writeUInt32BE(deferrablePrefix);
       const urgent = Buffer.alloc(100, 8);
       const to = { host: '127.0.0.1', port: b.port };
       a.send([

@@ -3,7 +3,7 @@
  * which it can be told to reset. Each run of a daemon has its own.
  */
 import { WatchdogFeeder, type WatchdogFeederParts } from '@systole/node';
-import { DiskReachability, firstLookMs, Watcher, type WatcherNote } from '@systole/stonith';
+import { DiskReachability, firstPollMs, Watcher, type WatcherNote } from '@systole/stonith';
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import { WATCHDOG_MS } from '../machines/machine-control.ts';
 import { type FenceDisks, REACH_MS } from './fence-disks.ts';
@@ -55,7 +55,7 @@ export class SelfFencing {
   /** The daemon goes on when all disks have been seen, or after a while. */
   prepare(prepared: () => void): void {
     const { events, machine } = this.#parts;
-    const goesOnAt = events.now + firstLookMs;
+    const goesOnAt = events.now + firstPollMs;
     const look = (): void => {
       if (this.#isDead()) return;
       if (this.#unseen.size > 0 && events.now < goesOnAt) events.after(LOOK_EVERY_MS, () => machine.whenAwake(look));

@@ -8,12 +8,12 @@ import type { Cib } from '@systole/cib';
 import type { Perform } from '../contract/messages.ts';
 import { isOpenMigration } from '../status/open-migrations.ts';
 
-export class MigrationOrders {
-  #orders: readonly Perform[] = [];
+export class MigrationCommands {
+  #commands: readonly Perform[] = [];
 
   /** Records a migration command that has been delivered and applied to `cib`. */
-  keep(order: Perform, cib: Cib): void {
-    this.#orders = [...this.#open(cib), order];
+  keep(command: Perform, cib: Cib): void {
+    this.#commands = [...this.#open(cib), command];
   }
 
   /** The commands of the open migrations whose target is `node`. */
@@ -22,6 +22,6 @@ export class MigrationOrders {
   }
 
   #open(cib: Cib): readonly Perform[] {
-    return this.#orders.filter(({ to, transitionKey }) => isOpenMigration(cib, to, transitionKey));
+    return this.#commands.filter(({ to, transitionKey }) => isOpenMigration(cib, to, transitionKey));
   }
 }

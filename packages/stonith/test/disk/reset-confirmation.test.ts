@@ -2,10 +2,10 @@ import { describe, expect, test } from 'vitest';
 import {
   isStillValid,
   type WrittenMessage,
-  estimateProof,
+  estimateConfirmation,
   clearedMailbox,
   mailboxAfterBoot,
-} from '../../src/disk/proof-of-reset.ts';
+} from '../../src/disk/reset-confirmation.ts';
 import type { MailboxContent, WatcherNote } from '../../src/disk/layout.ts';
 import { neededToRead, neededToWrite } from '../../src/disk/majority.ts';
 import { DiskReachability, actionFor, actionAtStart } from '../../src/disk/mailbox-action.ts';
@@ -19,28 +19,31 @@ const armed = { isArmed: true, deathS: 12 };
 
 describe('a message proves that its reader is dead', () => {
   test('after the longest time that it takes', () => {
-    expect(estimateProof([posted('a', armed)], 1, false)).toEqual({ type: 'wait', ms: 12_000 });
-    expect(estimateProof([posted('a', { isArmed: true, deathS: 4 })], 1, false)).toEqual({ type: 'wait', ms: 10_000 });
+    expect(estimateConfirmation([posted('a', armed)], 1, false)).toEqual({ type: 'wait', ms: 12_000 });
+    expect(estimateConfirmation([posted('a', { isArmed: true, deathS: 4 })], 1, false)).toEqual({
+      type: 'wait',
+      ms: 10_000,
+    });
   });
 
   test('only on a majority of the disks', () => {
-    expect(estimateProof([posted('a', armed)], 2, false).type).toBe('useless');
-    expect(estimateProof([posted('a', armed), posted('b', armed)], 3, false).type).toBe('wait');
-    expect(estimateProof([], 1, true).type).toBe('useless');
+    expect(estimateConfirmation([posted('a', armed)], 2, false).type).toBe('useless');
+    expect(estimateConfirmation([posted('a', armed), posted('b', armed)], 3, false).type).toBe('wait');
+    expect(estimateConfirmation([], 1, true).type).toBe('useless');
   });
 
   test('only if a watchdog is known to stand behind the reader, or the configuration vouches for it', () => {
-    expect(estimateProof([posted('a')], 1, false).type).toBe('useless');
-    expect(estimateProof([posted('a')], 1, true)).toEqual({ type: 'wait', ms: 10_000 });
+    expect(estimateConfirmation([posted('a')], 1, false).type).toBe('useless');
+    expect(estimateConfirmation([posted('a')], 1, true)).toEqual({ type: 'wait', ms: 10_000 });
     // Who has said that it has none is not believed to have one.
-    expect(estimateProof([posted('a', { isArmed: false, deathS: 10 })], 1, true).type).toBe('useless');
-    expect(estimateProof([posted('a', armed), posted('b')], 2, false).type).toBe('useless');
+    expect(estimateConfirmation([posted('a', { isArmed: false, deathS: 10 })], 1, true).type).toBe('useless');
+    expect(estimateConfirmation([posted('a', armed), posted('b')], 2, false).type).toBe('useless');
   });
 
   test('although a disk could not take its note; not if one says that it was taken back', () => {
-    expect(estimateProof([posted('a', armed), posted('b', armed), posted('c')], 3, false).type).toBe('wait');
+    expect(estimateConfirmation([posted('a', armed), posted('b', armed), posted('c')], 3, false).type).toBe('wait');
     const unarmed = { isArmed: false, deathS: 0 };
-    expect(estimateProof([posted('a', armed), posted('b', armed), posted('c', unarmed)], 3, false).type).toBe(
+    expect(estimateConfirmation([posted('a', armed), posted('b', armed), posted('c', unarmed)], 3, false).type).toBe(
       'useless',
     );
   });

@@ -1,6 +1,6 @@
 import { clusterOption } from '@systole/cib';
 import { expect, test } from 'vitest';
-import { unseenGaveWay } from '../src/index.ts';
+import { lastSuperseded } from '../src/index.ts';
 import { Bus } from './bus.ts';
 
 const both = ['alpha', 'beta'];
@@ -30,7 +30,7 @@ test('changes that give way to those of another part of the cluster become an ea
   expect(clusterOption(replica.cib.configuration, 'stop-all-resources')).toBe(false);
   expect(clusterOption(replica.cib.configuration, 'batch-limit')).toBe(7);
 
-  const lost = unseenGaveWay(replica.state);
+  const lost = lastSuperseded(replica.state);
   expect(lost?.what).toContain('a change made in another partition and superseded when the partitions merged');
   const kept = replica.configurationAt(lost?.epoch ?? 0);
   expect(kept.ok && clusterOption(kept.value, 'stop-all-resources')).toBe(true);
@@ -40,7 +40,7 @@ test('it is told until somebody changes the configuration', () => {
   const bus = parted((there) => there.setOption('alpha', 'ours', 'stop-all-resources', 'true'));
   bus.setOption('beta', 'next', 'node-action-limit', '8');
   bus.run();
-  expect(unseenGaveWay(bus.node('alpha').controller.replica.state)).toBeUndefined();
+  expect(lastSuperseded(bus.node('alpha').controller.replica.state)).toBeUndefined();
 });
 
 test('where one part has changed nothing, nothing gives way', () => {

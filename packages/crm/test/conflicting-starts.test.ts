@@ -1,7 +1,7 @@
 /** Whether a node that is back may have begun what the others have begun as well. */
 import { type Configuration, emptyCib, emptyConfiguration, type Primitive, type ResourceHistory } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
-import { hasKeptRules, isAnyoneLost } from '../src/status/begun-alone.ts';
+import { isConflictFree, isAnyNodeLost } from '../src/status/conflicting-starts.ts';
 import { LocalNodeState } from '../src/member/local-node-state.ts';
 import { Bus } from './bus.ts';
 
@@ -40,18 +40,18 @@ describe('a node that comes back', () => {
 
   test('has kept the rules unless what it began may run elsewhere, and is to be one', () => {
     const web = [{ resource: 'web', operation: 'start' }];
-    expect(hasKeptRules(status([]), 'beta', web)).toBe(true);
-    expect(hasKeptRules(status([ran('web', 'stop')]), 'beta', web)).toBe(true);
-    expect(hasKeptRules(status([ran('web', 'start')]), 'beta', web)).toBe(false);
-    expect(hasKeptRules(status([ran('web', 'start')]), 'beta', [])).toBe(true);
+    expect(isConflictFree(status([]), 'beta', web)).toBe(true);
+    expect(isConflictFree(status([ran('web', 'stop')]), 'beta', web)).toBe(true);
+    expect(isConflictFree(status([ran('web', 'start')]), 'beta', web)).toBe(false);
+    expect(isConflictFree(status([ran('web', 'start')]), 'beta', [])).toBe(true);
   });
 
   test('may run instances of a clone that others run, but not promote one beside a promoted one', () => {
     const began = (operation: string) => [{ resource: 'each', operation }];
-    expect(hasKeptRules(status([ran('each', 'start')]), 'beta', began('start'))).toBe(true);
-    expect(hasKeptRules(status([ran('each', 'promote')]), 'beta', began('start'))).toBe(true);
-    expect(hasKeptRules(status([ran('each', 'promote')]), 'beta', began('promote'))).toBe(false);
-    expect(hasKeptRules(status([ran('each:1', 'start')]), 'beta', [{ resource: 'each:1', operation: 'start' }])).toBe(
+    expect(isConflictFree(status([ran('each', 'start')]), 'beta', began('start'))).toBe(true);
+    expect(isConflictFree(status([ran('each', 'promote')]), 'beta', began('start'))).toBe(true);
+    expect(isConflictFree(status([ran('each', 'promote')]), 'beta', began('promote'))).toBe(false);
+    expect(isConflictFree(status([ran('each:1', 'start')]), 'beta', [{ resource: 'each:1', operation: 'start' }])).toBe(
       false,
     );
   });
@@ -59,7 +59,7 @@ describe('a node that comes back', () => {
   test('tells what it began while the others were lost to it, and all hear whether it is well', () => {
     const bus = two();
     const heard = () => bus.effects('alpha', 'memberJoined').at(-1);
-    expect(heard()).toMatchObject({ node: 'beta', hasKeptRules: true });
+    expect(heard()).toMatchObject({ node: 'beta', isConflictFree: true });
 
     const state = new LocalNodeState('beta', 7);
     state.found([]);
@@ -74,16 +74,16 @@ describe('a node that comes back', () => {
     bus.say('alpha', { type: 'join', incarnation: 1, attributes: {}, history: [ran('db:3', 'start')] });
     bus.say('beta', told);
     bus.run();
-    expect(heard()).toMatchObject({ node: 'beta', incarnation: 7, hasKeptRules: false });
+    expect(heard()).toMatchObject({ node: 'beta', incarnation: 7, isConflictFree: false });
   });
 
   test('begins alone while another is out of sight and not fenced', () => {
     const bus = two();
-    expect(isAnyoneLost(bus.cib('alpha'), 'alpha')).toBe(false);
+    expect(isAnyNodeLost(bus.cib('alpha'), 'alpha')).toBe(false);
     bus.view(['alpha']);
-    expect(isAnyoneLost(bus.cib('alpha'), 'alpha')).toBe(true);
+    expect(isAnyNodeLost(bus.cib('alpha'), 'alpha')).toBe(true);
     bus.say('alpha', { type: 'fenced', requestId: 'x', target: 'beta', action: 'off', devices: [], at: 1 });
     bus.run();
-    expect(isAnyoneLost(bus.cib('alpha'), 'alpha')).toBe(false);
+    expect(isAnyNodeLost(bus.cib('alpha'), 'alpha')).toBe(false);
   });
 });

@@ -2,7 +2,7 @@
 import type { Epoch } from '@systole/kernel';
 import { expect, test } from 'vitest';
 import type { FencingEvent } from '../src/contract/fencing-event.ts';
-import { Proofs } from '../src/contract/proofs.ts';
+import { Confirmations } from '../src/contract/confirmations.ts';
 
 const fenced: FencingEvent = {
   id: 'fence_1',
@@ -20,11 +20,11 @@ test.for([
   ['counts after a change of view', 50, fenced],
   ['is void after a time without quorum, in which others may have had it', 9000, undefined],
 ] as const)('a proof %s', ([, withoutQuorumMs, expected]) => {
-  const proofs = new Proofs();
-  proofs.quorumChanged(true, 0);
-  proofs.ended(fenced, false, 1000);
-  proofs.quorumChanged(false, 2000);
-  proofs.quorumChanged(false, 1999 + withoutQuorumMs);
-  proofs.quorumChanged(true, 2000 + withoutQuorumMs);
-  expect(proofs.of('gamma', 2000 + withoutQuorumMs)).toBe(expected);
+  const confirmations = new Confirmations();
+  confirmations.quorumChanged(true, 0);
+  confirmations.ended(fenced, false, 1000);
+  confirmations.quorumChanged(false, 2000);
+  confirmations.quorumChanged(false, 1999 + withoutQuorumMs);
+  confirmations.quorumChanged(true, 2000 + withoutQuorumMs);
+  expect(confirmations.of('gamma', 2000 + withoutQuorumMs)).toBe(expected);
 });

@@ -17,7 +17,7 @@ export const targetOf = (processId: string): string | undefined =>
     ? decodeURIComponent(processId.slice(process.length).split('/', 1)[0] ?? '')
     : undefined;
 
-export class LeftAtWork {
+export class OrphanedAgents {
   #processes: readonly string[] = [];
 
   restore(processes: readonly string[]): void {
@@ -25,7 +25,7 @@ export class LeftAtWork {
   }
 
   /** Removes and returns the processes that target `node`, so that they can be killed. */
-  takeAgainst(node: string): readonly string[] {
+  takeForTarget(node: string): readonly string[] {
     const against = this.#processes.filter((id) => sameName(targetOf(id) ?? '', node));
     this.#processes = this.#processes.filter((id) => !against.includes(id));
     return against;

@@ -7,7 +7,7 @@
 import { changesMissingIn, type Replica, type ReplicaState } from '@systole/cib';
 import type { Epoch } from '@systole/kernel';
 import type { LastCommit } from '../contract/contract.ts';
-import { clusterAuthor, type GaveWay } from '../contract/messages.ts';
+import { clusterAuthor, type SupersededMessage } from '../contract/messages.ts';
 
 /** Maximum length of a quoted command. Some commands contain a whole configuration. */
 const commandMax = 200;
@@ -22,7 +22,7 @@ const backMark = 'on as before: ';
  * Builds the message that preserves `ours`, which `theirs` is about to replace. Undefined if `theirs` contains all its
  * changes.
  */
-export function gaveWay(ours: ReplicaState, theirs: ReplicaState): GaveWay | undefined {
+export function gaveWay(ours: ReplicaState, theirs: ReplicaState): SupersededMessage | undefined {
   const missing = changesMissingIn(theirs, ours, clusterAuthor);
   const last = missing.at(-1);
   if (last === undefined) return undefined;
@@ -50,14 +50,14 @@ export const wasInterrupted = (
  * Adds a superseded configuration to the history, identically on all members. Returns false if it is already there or
  * cannot be kept.
  */
-export function keepGaveWay(replica: Replica, { configuration, what, at }: GaveWay): boolean {
+export function recordSuperseded(replica: Replica, { configuration, what, at }: SupersededMessage): boolean {
   if (replica.state.records.some(({ command, user }) => user === clusterAuthor && command === what)) return false;
   const author = { at: at as Epoch, user: clusterAuthor };
   return replica.keep(configuration, { ...author, command: what }, { ...author, command: `${backMark}${what}` }).ok;
 }
 
 /** The epoch and description of the last superseded configuration, provided that nothing has been changed since. */
-export function unseenGaveWay({
+export function lastSuperseded({
   records,
 }: ReplicaState): { readonly epoch: number; readonly what: string } | undefined {
   const [there, back] = records.slice(-2);

@@ -22,7 +22,7 @@ export interface WrittenMessage {
   readonly msgwaitS: number;
 }
 
-export type ProofEstimate =
+export type ConfirmationEstimate =
   /** The reset is confirmed after waiting this long. */
   { readonly type: 'wait'; readonly ms: number } | { readonly type: 'useless'; readonly reason: string };
 
@@ -31,7 +31,11 @@ export const hasWatchdog = ({ taken: { watcher } }: WrittenMessage, isAssumed: b
   watcher?.isArmed ?? isAssumed;
 
 /** Checks rules 1 and 2. `isAssumed` is true if the configuration vouches for the watchdog (`watcher=assumed`). */
-export function estimateProof(written: readonly WrittenMessage[], disks: number, isAssumed: boolean): ProofEstimate {
+export function estimateConfirmation(
+  written: readonly WrittenMessage[],
+  disks: number,
+  isAssumed: boolean,
+): ConfirmationEstimate {
   const needed = neededToWrite(disks);
   if (written.length < needed) {
     const reason = `the message can be written to only ${written.length} of ${disks} disks, and ${needed} are needed`;

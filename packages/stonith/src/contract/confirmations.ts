@@ -16,7 +16,7 @@ const validMs = 30_000;
  */
 const withoutQuorumMs = 2500;
 
-export class Proofs {
+export class Confirmations {
   readonly #events = new Map<string, { readonly event: FencingEvent; readonly at: number }>();
   #noQuorumSince: number | undefined;
 

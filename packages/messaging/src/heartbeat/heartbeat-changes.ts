@@ -3,7 +3,7 @@ import type { HeartbeatFrame } from '../wire/frames.ts';
 import { sameTag } from '../view/view-tag.ts';
 
 /** Whether anything that affects the choice of members has changed. */
-export function isNews(before: HeartbeatFrame, after: HeartbeatFrame): boolean {
+export function hasChanges(before: HeartbeatFrame, after: HeartbeatFrame): boolean {
   if (!sameTag(before.view, after.view) || before.active !== after.active || before.quorate !== after.quorate)
     return true;
   if (before.leaving !== after.leaving || before.echoes.length !== after.echoes.length) return true;
@@ -19,7 +19,7 @@ export function isNews(before: HeartbeatFrame, after: HeartbeatFrame): boolean {
  * Whether anything that a receiver acts on has changed. Ignores fields that always change: numbers, ages and the clock.
  */
 export const isDifferent = (before: HeartbeatFrame, after: HeartbeatFrame): boolean =>
-  isNews(before, after) ||
+  hasChanges(before, after) ||
   before.state !== after.state ||
   before.diskFailed !== after.diskFailed ||
   before.applicationStalled !== after.applicationStalled ||

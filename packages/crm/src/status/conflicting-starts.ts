@@ -10,14 +10,14 @@ import { mayRun } from './may-run.ts';
 import { isLost } from './node-state.ts';
 import { isSingle } from './second-copies.ts';
 
-export const isAnyoneLost = ({ status }: Cib, self: string): boolean =>
+export const isAnyNodeLost = ({ status }: Cib, self: string): boolean =>
   status.nodes.some((state) => (state.name ?? state.id) !== self && isLost(state));
 
 /**
  * Whether none of `begun` conflicts with another node's resources. `cib` is the other members' CIB before the node
  * joins.
  */
-export function hasKeptRules(cib: Cib, node: string, begun: readonly Begun[]): boolean {
+export function isConflictFree(cib: Cib, node: string, begun: readonly Begun[]): boolean {
   const others = cib.status.nodes.filter(({ id, name = id }) => name !== node).flatMap(({ history }) => history);
   return !begun.some(({ resource, operation }) =>
     others.some((history) => {

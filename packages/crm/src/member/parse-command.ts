@@ -10,13 +10,16 @@ const agentFeatureSet = '3.20.0';
 /** The timeout for actions that specify none, as in Pacemaker. */
 const timeoutDefaultMs = 20_000;
 
-export type Order =
+export type LocalCommand =
   | { readonly type: 'leave' }
   | Extract<CrmEffect, { type: 'execute' | 'cancel' | 'forget' }>
   | Refused;
 
 /** `refusal` is the reason, if any, why the operation must not start on this node now. */
-export function readOrder({ operationId, transitionKey, action }: Perform, refusal: string | undefined): Order {
+export function parseCommand(
+  { operationId, transitionKey, action }: Perform,
+  refusal: string | undefined,
+): LocalCommand {
   if (action.kind === 'cluster' && action.operation === 'do_shutdown') return { type: 'leave' };
   const resource = historyName(action);
   if (action.operation === 'delete' || action.operation === 'lrm_delete') {
