@@ -82,11 +82,7 @@ const changed = ({ cib, mistake }: Submission): Cib => ({
 
 /** In XML, a misspelt attribute of an operation is an attribute of its element, not a parameter. */
 function sectionXml(submission: Submission): string {
-  const section = selectXml(
-    exportCib(changed(submission)),
-    `//${sections[submission.mistake.statement.keyword]}`,
-    false,
-  );
+  const section = selectXml(exportCib(changed(submission)), `//${sections[submission.mistake.statement.keyword]}`);
   if (!section.ok) throw new Error(section.error);
   return (section.value[0] ?? '').replaceAll(
     /(<op [^>]*)>\s*<instance_attributes [^>]*>\s*<nvpair id="[^"]*" name="([^"]*)" value="([^"]*)"\/>\s*<\/instance_attributes>\s*<\/op>/g,

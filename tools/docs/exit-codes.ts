@@ -19,8 +19,10 @@ const shell: Descriptions<typeof exitStatus> = {
 const tools: Descriptions<typeof exitCodes> = {
   0: 'Success.',
   1: 'Generic error.',
+  2: 'Invalid argument.',
   3: 'Not supported.',
   4: 'Permission denied.',
+  5: 'The agent is not installed.',
   64: 'Usage error, such as an unknown option.',
   65: 'The input could not be parsed.',
   66: 'The input file does not exist.',
@@ -30,6 +32,7 @@ const tools: Descriptions<typeof exitCodes> = {
   105: 'The object was not found.',
   107: 'The action is unsafe, and requires `--force`.',
   108: 'The object already exists.',
+  109: 'Several objects match.',
   110: 'No quorum.',
   124: 'Timeout.',
 };

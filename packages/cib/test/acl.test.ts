@@ -198,7 +198,7 @@ describe('permissions', () => {
   });
 
   test('that cannot be parsed grant nothing and deny everything', () => {
-    const strange = { xpath: '//primitive[position()=1]' };
+    const strange = { xpath: '//primitive[position(]' };
     expect(change(when(write(strange)), stopped)).toBeDefined();
     expect(change(when(write(all), deny(strange)), stopped)).toBeDefined();
     expect(change(when(write(all), write(strange)), stopped)).toBeUndefined();

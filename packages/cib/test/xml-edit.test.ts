@@ -22,8 +22,8 @@ describe('an edit of the CIB by an element of its XML', () => {
     const after = edited({ action: 'create', xml: fence });
     expect(constraints(after)).toEqual(['old', 'fence']);
     expect(after.version.epoch).toBe(5);
-    expect(() => edited({ action: 'create', xml: fence }, after)).toThrow(
-      'exists: there is a <rsc_location id="fence">',
+    expect(() => edited({ action: 'create', xml: fence, section: 'constraints' }, after)).toThrow(
+      'exists: <rsc_location id="fence"> already exists',
     );
   });
 
@@ -57,8 +57,8 @@ describe('an edit of the CIB by an element of its XML', () => {
   });
 
   test('refuses what would be no configuration', () => {
-    expect(() => edited({ action: 'create', xml: '<primitive id="half"/>' })).toThrow('unreadable');
-    expect(() => edited({ action: 'create', xml: '<rsc_location' })).toThrow('unreadable');
-    expect(() => edited({ action: 'create', xml: '<paint id="x"/>' })).toThrow('name the section');
+    expect(() => edited({ action: 'create', xml: '<primitive id="half"/>' })).toThrow('invalid');
+    expect(() => edited({ action: 'create', xml: '<rsc_location' })).toThrow('invalid');
+    expect(() => edited({ action: 'create', xml: '<paint id="x"/>' })).toThrow('specify the section');
   });
 });

@@ -3,9 +3,8 @@
  * stops a deleted or changed resource is therefore shown the definition that the resource was started with. Everything else in
  * the CIB stays current.
  */
-import { allPrimitives, type Cib, type Configuration, membersOf, type Resource } from '@systole/cib';
+import { resourceIdOf, allPrimitives, type Cib, type Configuration, membersOf, type Resource } from '@systole/cib';
 import type { StartedConfiguration } from '@systole/node';
-import { withoutInstance } from './attributes.ts';
 
 export interface Past {
   /** Absent if this daemon has given no order for the resource since it started. */
@@ -20,7 +19,7 @@ export function configurationAsStarted(
   instance: string,
   past: Past,
 ): Configuration | undefined {
-  const id = withoutInstance(instance);
+  const id = resourceIdOf(instance);
   const { started } = past;
   if (id === '') return undefined;
   if (definitionIn(current, id).length > 0) {
@@ -37,7 +36,7 @@ export function configurationAsStarted(
 
 /** The CIB with the definition of `instance`, and the defaults, taken from `old`. */
 export function withDefinition(cib: Cib, instance: string, old: Configuration): Cib {
-  const definition = definitionIn(old, withoutInstance(instance));
+  const definition = definitionIn(old, resourceIdOf(instance));
   const ids = new Set(definition.flatMap(idsIn));
   const others = cib.configuration.resources.filter((resource) => !idsIn(resource).some((id) => ids.has(id)));
   const { resourceDefaults, operationDefaults } = old;

@@ -1,13 +1,7 @@
 /** `crm_node`: the names, ids and membership of cluster nodes. */
 import type { Arguments } from './call/arguments.ts';
-import {
-  changeConfiguration,
-  type CommandContext,
-  type CommandOutput,
-  exitCodes,
-  failure,
-  success,
-} from './call/command-context.ts';
+import { changeCib } from './call/change.ts';
+import { type CommandContext, type CommandOutput, exitCodes, failure, success } from './call/command-context.ts';
 import { numericId } from './call/numeric-id.ts';
 import { type Call, defineProgram } from './call/program.ts';
 
@@ -64,9 +58,9 @@ async function remove(args: Arguments<keyof typeof options>, context: CommandCon
     const advice = `run "systole node delete ${node.name}", which also updates the voters and the network settings`;
     return failure(exitCodes.unsupported, `${node.name} is a cluster member; ${advice}`);
   }
-  return await changeConfiguration(context, `crm_node --remove ${node.name}`, (configuration) => ({
-    ...configuration,
-    nodes: configuration.nodes.filter(({ id }) => id !== node.id),
+  return await changeCib(context, { command: `crm_node --remove ${node.name}` }, (cib) => ({
+    ...cib,
+    configuration: { ...cib.configuration, nodes: cib.configuration.nodes.filter(({ id }) => id !== node.id) },
   }));
 }
 

@@ -1,5 +1,6 @@
 /** What a remote or guest node may read: the CIB without the credentials of fence devices, and without secrets that it does not need. */
 import {
+  resourceIdOf,
   allPrimitives,
   type AttributeSet,
   type Cib,
@@ -11,7 +12,6 @@ import {
   type Resource,
 } from '@systole/cib';
 import { nodeState } from '@systole/crm';
-import { withoutInstance } from './attributes.ts';
 
 /** Agents ask many times in each monitor, and most parts of the CIB stay the same objects in between. */
 const maskedConfigurations = new WeakMap<Configuration, Map<string, Configuration>>();
@@ -19,7 +19,7 @@ const maskedStates = new WeakMap<NodeState, NodeState>();
 
 export function cibForOutside(cib: Cib, node: string): Cib {
   const { configuration, status } = cib;
-  const own = (nodeState(cib, node)?.history ?? []).filter(hasRun).map(({ id }) => withoutInstance(id));
+  const own = (nodeState(cib, node)?.history ?? []).filter(hasRun).map(({ id }) => resourceIdOf(id));
   const byOwn = maskedConfigurations.get(configuration) ?? new Map<string, Configuration>();
   const key = own.join(' ');
   const masked = byOwn.get(key) ?? maskedConfiguration(configuration, new Set(own));

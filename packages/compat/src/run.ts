@@ -3,13 +3,17 @@
  * command line to the daemon, or to `offline-command.ts` if it works on a file. Both run it here.
  */
 import { fail, ok, type Result } from '@systole/kernel';
-import { attrdUpdater, crmAttribute, crmFailcount, crmMaster, crmStandby } from './attributes.ts';
+import { attrdUpdater } from './attributes/attrd-updater.ts';
+import { crmAttribute, crmMaster, crmStandby } from './attributes/crm-attribute.ts';
+import { crmFailcount } from './attributes/crm-failcount.ts';
 import { type AgentCall, type CommandContext, type CommandOutput, exitCodes, failure } from './call/command-context.ts';
 import { editCibFile } from './call/offline-cib.ts';
 import type { Program } from './call/program.ts';
 import { runProgram } from './call/run-program.ts';
-import { attributeOptions, failcountOptions, updaterOptions } from './attributes.ts';
-import { cibadmin, cibOptions, crmDiff, diffOptions } from './cib.ts';
+import { cibadmin } from './cib/cibadmin.ts';
+import { crmDiff } from './cib/patch.ts';
+import { crmResource } from './resource/crm-resource.ts';
+import { crmTicket } from './tickets.ts';
 import { crmError } from './crm-error.ts';
 import { crmNode } from './crm-node.ts';
 import { crmadmin } from './crmadmin.ts';
@@ -18,14 +22,22 @@ import { iso8601 } from './iso8601.ts';
 import { dlmTool } from './locks.ts';
 import { crmMon } from './monitor/crm-mon.ts';
 import { daemonMetadata } from './option-descriptions.ts';
-import { crmResource, resourceOptions } from './resources.ts';
 import { crmRule } from './rule.ts';
 import { crmSimulate } from './simulate/crm-simulate.ts';
 import { stonithAdmin } from './stonith-admin.ts';
-import { crmTicket, ticketOptions } from './tickets.ts';
 import { crmVerify } from './verify.ts';
 
 export const programs: ReadonlyMap<string, Program> = new Map([
+  ['attrd_updater', attrdUpdater],
+  ['cibadmin', cibadmin],
+  ['crm_attribute', crmAttribute],
+  ['crm_diff', crmDiff],
+  ['crm_failcount', crmFailcount],
+  ['crm_master', crmMaster],
+  ['crm_resource', crmResource],
+  ['crm_standby', crmStandby],
+  ['crm_ticket', crmTicket],
+
   ['corosync-cfgtool', cfgtool],
   ['corosync-quorumtool', quorumtool],
   ['crm_error', crmError],
@@ -50,19 +62,7 @@ type SelfParsing = readonly [
 ];
 
 /** Programs that still parse their own command line. */
-const selfParsing: ReadonlyMap<string, SelfParsing> = new Map<string, SelfParsing>([
-  ['attrd_updater', [attrdUpdater, updaterOptions]],
-  ['cibadmin', [cibadmin, cibOptions]],
-  ['crm_attribute', [crmAttribute, attributeOptions]],
-  ['crm_diff', [crmDiff, diffOptions]],
-  ['crm_failcount', [crmFailcount, failcountOptions]],
-  ['crm_master', [crmMaster, attributeOptions]],
-  ['crm_resource', [crmResource, resourceOptions]],
-  ['crm_standby', [crmStandby, attributeOptions]],
-  ['crm_ticket', [crmTicket, ticketOptions]],
-
-  ['corosync-cmapctl', [cmapctl]],
-]);
+const selfParsing: ReadonlyMap<string, SelfParsing> = new Map<string, SelfParsing>([['corosync-cmapctl', [cmapctl]]]);
 
 export async function runAgentCommand(call: AgentCall, context: CommandContext): Promise<CommandOutput> {
   // A helper script puts these before the user's arguments.

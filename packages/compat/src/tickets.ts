@@ -16,17 +16,12 @@ import {
   withoutTicketExpiry,
 } from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
-import { type Arguments, lastOf, type OptionTable, readArguments, textOf } from './call/old-arguments.ts';
-import {
-  type AgentCall,
-  changeCib,
-  type CommandContext,
-  type CommandOutput,
-  exitCodes,
-  failure,
-  success,
-} from './call/command-context.ts';
+import type { Arguments } from './call/arguments.ts';
+import { changeCib } from './call/change.ts';
+import { type CommandContext, type CommandOutput, exitCodes, failure, success } from './call/command-context.ts';
 import { calendarDate } from './call/dates.ts';
+import { withCibFile } from './call/offline-cib.ts';
+import { type Call, defineProgram } from './call/program.ts';
 
 /** Each is copied to every member at each renewal of any of them. */
 export const ticketsMax = 64;
@@ -36,7 +31,7 @@ export const ticketValueMax = 1024;
 /** XML's: what is written here is read as an attribute. `id` is the ticket's own. */
 const attributeName = /^(?!id$)[A-Za-z_][\w.-]{0,63}$/;
 
-export const ticketOptions: OptionTable = {
+const options = {
   ticket: ['value', '-t', '--ticket'],
   info: ['flag', '-l', '--info'],
   details: ['flag', '-L', '--details'],
@@ -49,33 +44,35 @@ export const ticketOptions: OptionTable = {
   revoke: ['flag', '-r', '--revoke'],
   standby: ['flag', '-s', '--standby'],
   activate: ['flag', '-a', '--activate'],
-  set: ['value', '-S', '--set-attr'],
+  set: ['value', '-S', '--set-attr', '--set'],
   value: ['value', '-v', '--attr-value'],
   delete: ['value', '-D', '--delete-attr'],
   cleanup: ['flag', '-C', '--cleanup'],
   force: ['flag', '-f', '--force'],
   quiet: ['flag', '-Q', '--quiet'],
-  verbose: ['flag', '-V', '--verbose'],
-};
+  cibFile: ['file', '-x', '--xml-file'],
+  obsolete: ['value', '-n', '--set-name', '-i', '--nvpair'],
+} as const;
+
+type TicketArguments = Arguments<keyof typeof options>;
 
 const queries = ['info', 'details', 'raw', 'state', 'constraints', 'get', 'cleanup'] as const;
 
-export function crmTicket(call: AgentCall, context: CommandContext): CommandOutput | Promise<CommandOutput> {
-  const read = readArguments(ticketOptions, call.argv);
-  if (!read.ok) return refusal(exitCodes.usage, read.error);
-  const { options } = read.value;
-  const id = textOf(options, 'ticket');
-  const last = lastOf(read.value, queries);
-  const query = queries.find((one) => one === last);
-  if (query !== undefined && query !== 'cleanup') return answer(context, query, id, options);
-  const edits = readEdits(read.value);
-  if (!edits.ok) return refusal(exitCodes.usage, edits.error);
+function run({ args }: Call<keyof typeof options>, live: CommandContext): CommandOutput | Promise<CommandOutput> {
+  const file = withCibFile(live, args.value('cibFile'));
+  if (!file.ok) return failure(exitCodes.invalidConfiguration, file.error);
+  const context = file.value;
+  const id = args.value('ticket');
+  const query = args.last(queries);
+  if (query !== undefined && query !== 'cleanup') return answer(context, query, id, args);
+  const edits = readEdits(args);
+  if (!edits.ok) return failure(exitCodes.usage, edits.error);
   if (query === undefined && edits.value.length === 0) {
-    return refusal(exitCodes.usage, 'what is to be done? --help lists what there is');
+    return failure(exitCodes.usage, 'what is to be done? --help lists what there is');
   }
-  if (id === undefined || id === '') return refusal(exitCodes.usage, 'which ticket? use --ticket');
+  if (id === undefined || id === '') return failure(exitCodes.usage, 'which ticket? use --ticket');
   const before = context.cib.status.tickets.find((ticket) => ticket.id === id);
-  if (!options.has('force')) {
+  if (!args.has('force')) {
     const at = Math.floor(context.wall / 1000);
     const after = query === 'cleanup' ? undefined : edited(before, id, edits.value, at);
     const refused = whyNot(before, after, at);
@@ -85,7 +82,11 @@ export function crmTicket(call: AgentCall, context: CommandContext): CommandOutp
   return change(context, id, edits.value);
 }
 
-const refusal = (code: number, text: string): CommandOutput => failure(code, `crm_ticket: ${text}`);
+export const crmTicket = defineProgram({
+  options,
+  ignored: { quiet: 'only the requested values are printed anyway', obsolete: 'Pacemaker ignores them too' },
+  run,
+});
 
 // ---- what is asked ------------------------------------------------------------------------------------------------
 
@@ -93,7 +94,7 @@ function answer(
   context: CommandContext,
   query: Exclude<(typeof queries)[number], 'cleanup'>,
   id: string | undefined,
-  options: Arguments['options'],
+  args: TicketArguments,
 ): CommandOutput {
   const { configuration, status } = context.cib;
   const isMeant = (one: string): boolean => id === undefined || one === id;
@@ -101,12 +102,12 @@ function answer(
     one.kind === 'ticket' && isMeant(one.ticket) ? [one] : [],
   );
   const known = status.tickets.filter((ticket) => isMeant(ticket.id));
-  const unknown = refusal(exitCodes.noSuch, id === undefined ? 'there are no tickets' : `there is no ticket ${id}`);
+  const unknown = failure(exitCodes.noSuch, id === undefined ? 'there are no tickets' : `there is no ticket ${id}`);
   if (query === 'get') {
-    const name = textOf(options, 'get') ?? '';
-    if (id === undefined) return refusal(exitCodes.usage, 'which ticket? use --ticket');
-    const value = attributeOf(known[0], name) ?? textOf(options, 'default');
-    return value === undefined ? refusal(exitCodes.noSuch, `the ticket ${id} has no ${name}`) : success(value);
+    const name = args.value('get') ?? '';
+    if (id === undefined) return failure(exitCodes.usage, 'which ticket? use --ticket');
+    const value = attributeOf(known[0], name) ?? args.value('default');
+    return value === undefined ? failure(exitCodes.noSuch, `the ticket ${id} has no ${name}`) : success(value);
   }
   if (query === 'state') return known.length === 0 ? unknown : stateXml(known, id !== undefined);
   if (query === 'constraints') return asking.length === 0 ? unknown : constraintsXml(asking);
@@ -171,13 +172,21 @@ const shorthands: Readonly<Record<string, AttributeEdit>> = {
 };
 
 /** In the order in which they were said: `-S` and `-v` belong together, whichever comes first. */
-function readEdits({ said }: Arguments): Result<readonly AttributeEdit[], string> {
+function readEdits(args: TicketArguments): Result<readonly AttributeEdit[], string> {
   const edits: AttributeEdit[] = [];
   let open: { name?: string; value?: string } = {};
-  for (const [option, text] of said) {
+  for (const { name: option, value: text } of args.inOrder([
+    'grant',
+    'revoke',
+    'standby',
+    'activate',
+    'delete',
+    'set',
+    'value',
+  ])) {
     const shorthand = Object.hasOwn(shorthands, option) ? shorthands[option] : undefined;
     if (shorthand !== undefined) edits.push(shorthand);
-    if (typeof text !== 'string') continue;
+    if (text === undefined) continue;
     if (option === 'delete') edits.push({ name: text });
     if (option === 'set') open = { ...open, name: text };
     if (option === 'value') open = { ...open, value: text };
@@ -232,12 +241,12 @@ function whyNot(before: TicketState | undefined, after: TicketState | undefined,
 }
 
 const grantNeedsForce: Warning = (id) => [
-  `crm_ticket: whether another site holds ${id} cannot be seen from here, and if one does its services run twice.`,
+  `whether another site holds ${id} cannot be seen from here, and if one does its services run twice.`,
   'To grant it to this site all the same, add --force.',
 ];
 
 const revokeNeedsForce: Warning = (id) => [
-  `crm_ticket: without ${id} what needs it is stopped, demoted or fenced, as its loss-policy says.`,
+  `without ${id} what needs it is stopped, demoted or fenced, as its loss-policy says.`,
   `To see what that is: crm_ticket --ticket ${id} --constraints. To stop it in order first: crm_ticket --ticket ${id} --standby.`,
   'To revoke it all the same, add --force.',
 ];
@@ -245,15 +254,15 @@ const revokeNeedsForce: Warning = (id) => [
 function change(context: CommandContext, id: string, edits: readonly AttributeEdit[]): Promise<CommandOutput> {
   const at = Math.floor(context.wall / 1000);
   const what = edits.map(({ name, value }) => (value === undefined ? `without ${name}` : `${name}=${value}`)).join(' ');
-  return changeCib(context, `ticket ${id}: ${what}`, (cib) => {
+  return changeCib(context, { command: `ticket ${id}: ${what}` }, (cib) => {
     const { tickets } = cib.status;
     const before = tickets.find((ticket) => ticket.id === id);
     const after = edited(before, id, edits, at);
     if (before === undefined && Object.keys(after).length === 1) return cib;
     if (before === undefined && tickets.length >= ticketsMax)
-      return refusal(exitCodes.error, `there are ${ticketsMax} tickets already, and no more can be`);
+      return failure(exitCodes.error, `there are ${ticketsMax} tickets already, and no more can be`);
     if (Object.keys(after.other ?? {}).length > ticketAttributesMax)
-      return refusal(exitCodes.error, `a ticket has at most ${ticketAttributesMax} attributes`);
+      return failure(exitCodes.error, `a ticket has at most ${ticketAttributesMax} attributes`);
     const changed = before === undefined ? [...tickets, after] : tickets.map((one) => (one === before ? after : one));
     return { ...cib, status: { ...cib.status, tickets: changed } };
   });
@@ -262,8 +271,8 @@ function change(context: CommandContext, id: string, edits: readonly AttributeEd
 async function forget(context: CommandContext, id: string): Promise<CommandOutput> {
   const isMentioned = context.cib.configuration.constraints.some((one) => one.kind === 'ticket' && one.ticket === id);
   const isKnown = context.cib.status.tickets.some((ticket) => ticket.id === id);
-  if (!isKnown) return isMentioned ? success() : refusal(exitCodes.noSuch, `there is no ticket ${id}`);
-  const output = await changeCib(context, `ticket ${id} forgotten`, (cib) => ({
+  if (!isKnown) return isMentioned ? success() : failure(exitCodes.noSuch, `there is no ticket ${id}`);
+  const output = await changeCib(context, { command: `ticket ${id} cleaned up` }, (cib) => ({
     ...cib,
     status: { ...cib.status, tickets: cib.status.tickets.filter((ticket) => ticket.id !== id) },
   }));

@@ -33,22 +33,28 @@ describe('cibadmin', () => {
     expect(context.cib.configuration.constraints).toEqual([]);
   });
 
-  test('warns of an attribute that it does not know', async () => {
+  test('refuses an unknown attribute, unless --force drops it', async () => {
     const xml = constraint.replace('/>', ' colour="red"/>');
-    expect(await run(new VirtualContext(), 'cibadmin', '-C', '-X', xml)).toMatchObject({
-      code: 0,
-      errors: [expect.stringContaining('colour="red" is not known')],
-    });
+    const errors = [expect.stringContaining('colour="red"')];
+    expect(await run(new VirtualContext(), 'cibadmin', '-C', '-X', xml)).toMatchObject({ code: 78, errors });
+    expect(await run(new VirtualContext(), 'cibadmin', '-C', '-X', xml, '--force')).toMatchObject({ code: 0, errors });
+  });
+
+  test('refuses to edit the status of a running cluster', async () => {
+    const context = new VirtualContext();
+    const { status } = context.cib;
+    expect(await run(context, 'cibadmin', '-D', '--xpath', '//lrm_resource')).toMatchObject({ code: 3 });
+    expect(context.cib.status).toBe(status);
   });
 
   test('says by its exit code what was wrong', async () => {
     const context = new VirtualContext();
     await run(context, 'cibadmin', '-C', '-X', constraint);
-    expect((await run(context, 'cibadmin', '-C', '-X', constraint)).code).toBe(108);
+    expect((await run(context, 'cibadmin', '-C', '-o', 'constraints', '-X', constraint)).code).toBe(108);
     expect((await run(context, 'cibadmin', '-R', '-X', constraint.replace('keep', 'send'))).code).toBe(105);
-    expect((await run(context, 'cibadmin', '-C', '-X', '<rsc_location')).code).toBe(65);
-    expect((await run(context, 'cibadmin', '-C')).code).toBe(64);
-    expect((await run(context, 'cibadmin', '--patch', '-X', '<diff format="2"/>')).code).toBe(65);
+    expect((await run(context, 'cibadmin', '-C', '-X', '<rsc_location')).code).toBe(78);
+    expect((await run(context, 'cibadmin', '-C')).code).toBe(2);
+    expect((await run(context, 'cibadmin', '--patch', '-X', '<diff format="1"/>')).code).toBe(65);
     expect((await run(context, 'cibadmin', '--patch', '-X', '<diff format="systole" change="%7B"/>')).code).toBe(65);
   });
 
@@ -56,12 +62,12 @@ describe('cibadmin', () => {
     const context = new VirtualContext();
     const before = text(await run(context, 'cibadmin', '-Q'));
     expect(before).toMatch(/^<cib [^>]*have-quorum="1"/u);
-    const after = text(await run(context, 'cibadmin', '-C', '-X', constraint, '--cib-text', before));
+    const after = (await run(context, 'cibadmin', '--edit-cib-text', before, '-C', '-X', constraint)).files?.cib ?? '';
     expect(context.cib.configuration.constraints).toEqual([]);
     expect(text(await run(context, 'crm_mon', '--as-xml', '--cib-text', after))).toContain('<ban id="keep-off"');
-    const difference = await run(context, 'crm_diff', '-o', before, '-n', after);
+    const difference = await run(context, 'crm_diff', '-u', '-O', before, '-N', after);
     expect(difference.code, 'tools send nothing where it is 0').toBe(1);
-    expect(await run(context, 'crm_diff', '-o', before, '-n', before)).toMatchObject({ code: 0 });
+    expect(await run(context, 'crm_diff', '-O', before, '-N', before)).toMatchObject({ code: 0 });
     const patch = text(difference);
     expect(await run(context, 'cibadmin', '--patch', '-X', patch)).toMatchObject({ code: 0 });
     expect(context.cib.configuration.constraints).toMatchObject([{ id: 'keep-off' }]);
@@ -74,10 +80,10 @@ test('cibadmin finds parents, and removes what a path selects', async () => {
   const bare = ['cibadmin', '-Q', '-n', '--xpath'] as const;
   expect(text(await run(context, ...bare, '//clone/primitive[@id="db"]/..'))).toBe('<clone id="dbs"/>');
   expect(text(await run(context, ...bare, '//resources/descendant::primitive[@id="db"]'))).toContain('id="db"');
-  expect((await run(context, ...bare, '/..')).code).toBe(64);
+  expect((await run(context, ...bare, '/[')).code).toBe(64);
   expect(await run(context, 'cibadmin', '-D', '--xpath', '//primitive[@id="web"]')).toMatchObject({ code: 0 });
   expect(context.cib.configuration.resources.map(({ id }) => id)).toEqual(['dbs']);
-  expect((await run(context, 'cibadmin', '-D', '--xpath', '//primitive[@id="web"]')).code).toBe(105);
+  expect((await run(context, 'cibadmin', '-D', '--xpath', '//primitive[@id="web"]')).code).toBe(0);
   expect((await run(context, 'cibadmin', '-d', '--xpath', '//clone')).code).toBe(107);
   expect(await run(context, 'cibadmin', '-d', '--force', '--xpath', '//clone')).toMatchObject({ code: 0 });
   expect(context.cib.configuration.resources).toEqual([]);
@@ -86,7 +92,7 @@ test('cibadmin finds parents, and removes what a path selects', async () => {
 test('cibadmin takes a whole CIB that was changed elsewhere, unless the configuration has changed since', async () => {
   const context = new VirtualContext();
   const before = text(await run(context, 'cibadmin', '-Q'));
-  const after = text(await run(context, 'cibadmin', '-C', '-X', constraint, '--cib-text', before));
+  const after = (await run(context, 'cibadmin', '--edit-cib-text', before, '-C', '-X', constraint)).files?.cib ?? '';
   expect(await run(context, 'cibadmin', '--replace', '-X', after)).toMatchObject({ code: 0 });
   expect(context.cib.configuration.constraints).toMatchObject([{ id: 'keep-off' }]);
   expect(await run(context, 'cibadmin', '--replace', '-X', before)).toMatchObject({ code: 103 });
@@ -115,7 +121,6 @@ describe('cibadmin --xpath', () => {
     }
     const remove = ['-d', '--force', '--xpath', "//primitive[@type='redis']//operations"];
     expect(await run(context, 'cibadmin', ...remove)).toMatchObject({ code: 0 });
-    expect(await run(context, 'cibadmin', ...remove)).toMatchObject({ code: 105 });
     expect(text(await run(context, 'cibadmin', '-Q')).match(/\w+-op\b/gu)).toEqual(['web-op']);
   });
 

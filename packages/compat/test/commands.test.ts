@@ -73,7 +73,11 @@ describe('attributes of nodes', () => {
   test('may be empty, and are missing with code 105 otherwise', async () => {
     const context = new VirtualContext();
     await run(context, 'crm_attribute -l reboot --name x --update=');
-    expect(await run(context, 'crm_attribute -l reboot --name x -G -q')).toEqual({ code: 0, out: [''], errors: [] });
+    expect(await run(context, 'crm_attribute -l reboot --name x -G -q')).toMatchObject({
+      code: 0,
+      out: [''],
+      errors: [],
+    });
     expect(await run(context, 'crm_attribute -l reboot --name y -G -q')).toEqual({ code: 105, out: [], errors: [] });
     expect(await out(context, 'crm_attribute -l reboot --name y -G -q -d none')).toEqual(['none']);
   });
@@ -121,13 +125,15 @@ describe('options of the whole cluster', () => {
     expect((await run(context, 'crm_attribute -t rsc_defaults -n resource-stickiness -G -q')).code).toBe(105);
   });
 
-  test('go into no set that a rule decides on', async () => {
+  test('are changed in a set with a rule if they exist there, and are never added to one', async () => {
     const context = new VirtualContext();
     const night = { id: 'night', rule: { expressions: [] }, pairs: [{ name: 'resource-stickiness', value: '0' }] };
     context.cib = { ...context.cib, configuration: { ...context.cib.configuration, resourceDefaults: [night] } };
-    await run(context, 'crm_attribute -t rsc_defaults -n resource-stickiness -v 100');
+    await run(context, 'crm_attribute -t rsc_defaults -n priority -v 1');
     expect(context.cib.configuration.resourceDefaults).toMatchObject([night, { id: 'rsc_defaults-options' }]);
-    expect(await out(context, 'crm_attribute -t rsc_defaults -n resource-stickiness -G -q')).toEqual(['100']);
+    const { errors } = await run(context, 'crm_attribute -t rsc_defaults -n resource-stickiness -v 100');
+    expect(errors).toEqual([expect.stringContaining('in the set night, which applies only while its rule')]);
+    expect(context.cib.configuration.resourceDefaults[0]?.pairs).toMatchObject([{ value: '100' }]);
   });
 
   test('of a section that is not there are refused, and nothing is written', async () => {
@@ -256,11 +262,11 @@ describe('cibadmin', () => {
       '<primitive id="web" class="ocf" provider="systole" type="dummy"/>',
     ]);
     expect((await run(context, "cibadmin -Q --xpath //nvpair[@name='nothing']")).code).toBe(105);
-    expect((await run(context, 'cibadmin -Q --xpath //nvpair[position()=1]')).code).toBe(64);
+    expect((await run(context, 'cibadmin -Q --xpath //nvpair[position(]')).code).toBe(64);
   });
 
   test('does not write', async () => {
-    expect((await run(new VirtualContext(), 'cibadmin --replace')).code).toBe(64);
+    expect((await run(new VirtualContext(), 'cibadmin --replace')).code).toBe(2);
   });
 });
 
@@ -271,7 +277,7 @@ describe('crm_resource', () => {
     await run(context, 'crm_resource -r web -z -p cpu -v 2');
     expect(await out(context, 'crm_resource -Q -r web -z -g cpu')).toEqual(['2']);
     await run(context, 'crm_resource -r web --utilization --delete-parameter=cpu');
-    expect((await run(context, 'crm_resource -Q -r web -z -g cpu')).code).toBe(105);
+    expect(await run(context, 'crm_resource -Q -r web -z -g cpu')).toMatchObject({ code: 0, out: [] });
     expect((await run(context, 'crm_resource -r nothing -g delay')).code).toBe(105);
   });
 
@@ -284,7 +290,9 @@ describe('crm_resource', () => {
     const resourceDefaults = [{ id: 'd', pairs: [{ name: 'priority', value: '7' }] }];
     const resources = [{ kind: 'clone', id: 'webs', member: web, meta, parameters: [] }] as const;
     context.cib = { ...context.cib, configuration: { ...configuration, resources, resourceDefaults } };
-    expect(await out(context, 'crm_resource --resource web:0 --meta --get-parameter notify')).toEqual(['true']);
+    expect(await out(context, 'crm_resource --resource web:5 --meta --get-parameter notify', 'web:5')).toEqual([
+      'true',
+    ]);
     expect(await out(context, 'crm_resource -r web -m -g priority')).toEqual(['7']);
     expect(await out(context, 'crm_resource -r webs -m -g notify')).toEqual(['true']);
   });
@@ -299,9 +307,9 @@ describe('crm_resource', () => {
     ];
     const nodes = context.cib.status.nodes.map((node) => ({ ...node, history: [{ id: 'db', agent, operations }] }));
     context.cib = { ...context.cib, status: { ...context.cib.status, nodes } };
-    expect(await out(context, 'crm_resource --list-operations -N beta')).toEqual([
-      'db\t(ocf:heartbeat:redis):\t Starting: db_start_0 (node=beta, call=-1, rc=193): pending',
+    expect(await out(context, 'crm_resource --list-all-operations -N beta')).toEqual([
       'db\t(ocf:heartbeat:redis):\t Starting: db_monitor_10000 (node=beta, call=5, rc=0): complete',
+      'db\t(ocf:heartbeat:redis):\t Starting: db_start_0 (node=beta, call=-1, rc=193): pending',
     ]);
   });
 
@@ -319,8 +327,8 @@ describe('crm_resource', () => {
     const context = new VirtualContext();
     await run(context, 'crm_resource --ban -r web -N beta');
     await run(context, 'crm_resource --move -r web -N beta');
-    await run(context, 'crm_resource -M -r db');
-    await run(context, 'crm_resource -B --promoted -r db:0 -N alpha');
+    await run(context, 'crm_resource -M --promoted -r db');
+    await run(context, 'crm_resource -B --promoted -r db:0 -N alpha', 'db:0');
     expect(context.cib.configuration.constraints).toMatchObject([
       { id: 'cli-prefer-web', node: 'beta', resource: 'web', score: 1_000_000 },
       { id: 'cli-ban-db-on-beta', node: 'beta', resource: 'db', score: -1_000_000, role: 'Promoted' },
@@ -351,7 +359,7 @@ describe('the rest', () => {
     await run(context, 'attrd_updater -n fail-count-web#start_0 -U INFINITY');
     expect(await out(context, 'crm_failcount -r web -G -Q')).toEqual(['INFINITY']);
     expect(await out(context, 'crm_failcount -r web -n monitor -I 10s -G')).toEqual([
-      'scope=status  name=fail-count-web value=2',
+      'scope=status  name=fail-count-web#monitor_10000 value=2',
     ]);
     for (const options of ['-D', '-v 0']) {
       await run(context, `crm_failcount -r web ${options}`);

@@ -83,7 +83,7 @@ describe('a helper program', () => {
     expect(await call('crm_attribute', ['-l', 'reboot', '-n', 'none', '-G'])).toEqual({
       code: 105,
       stdout: '',
-      stderr: 'there is no attribute none of alpha\n',
+      stderr: 'crm_attribute: attribute none is not set on alpha\n',
     });
   });
 

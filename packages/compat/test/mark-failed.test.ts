@@ -25,8 +25,8 @@ test('crm_resource --fail makes the cluster recover what runs, and is refused fo
   const ran = (): readonly (string | undefined)[] => one.processes.map(({ argv }) => argv.at(-1));
   expect(ran()).not.toContain('stop');
 
-  expect(await call('--fail', '-r', 'db')).toContain('db does not run on n1');
-  expect(await call('-F', '-r', 'web', '-N', 'n2')).toContain('web does not run on n2');
+  expect(await call('--fail', '-r', 'db')).toContain('resource db does not exist');
+  expect(await call('-F', '-r', 'web', '-N', 'n2')).toContain('node n2 does not exist');
   expect(await call('--fail', '--resource', 'web')).toContain('x 0');
   one.run(1000);
   expect(ran().at(-1)).toBe('stop');

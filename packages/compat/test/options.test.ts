@@ -17,6 +17,13 @@ const sampleValues: Readonly<Record<string, string>> = {
   cibText: exportCib(new VirtualContext().cib),
 };
 
+/** Calls that reach options which only count in a longer combination. */
+const longerCalls: Readonly<Record<string, readonly string[]>> = {
+  cibadmin: ['--query --xpath //node --node-path'],
+  crm_resource: ['--validate --class ocf --provider systole --agent dummy --option a=b --verbose'],
+  crm_ticket: ['-t gold --get-attr owner --default none', '-t gold --revoke --force'],
+};
+
 /** Tries each option alone, then with one other option, then with all of `resource`, `node`, `name` and `live` added. */
 async function neverRead(name: string, program: Program): Promise<readonly string[]> {
   const names = Object.keys(program.options);
@@ -26,15 +33,27 @@ async function neverRead(name: string, program: Program): Promise<readonly strin
     ...[...unread].map((one) => [one]),
     ...[[], usual].flatMap((more) => [...unread].flatMap((one) => names.map((other) => [...more, other, one]))),
   ];
+  const run = async (given: readonly GivenOption[]): Promise<void> => {
+    const args = new Arguments(given, name === 'dlm_tool' ? ['status'] : []);
+    const agents = { query: () => success(), run: () => undefined };
+    await program.run(
+      { program: name, instance: '', argv: [], args, format: 'text' },
+      Object.assign(new VirtualContext(), { agents }),
+    );
+    for (const one of given) if (!args.unread().includes(one.spelling)) unread.delete(one.name);
+  };
+  for (const line of longerCalls[name] ?? []) {
+    const parsed = parseCommandLine(program.options, line.split(' '));
+    if (!parsed.ok) throw new Error(parsed.error);
+    await run(parsed.value.given);
+  }
   for (const combination of combinations) {
     if (!unread.has(combination.at(-1) ?? '')) continue;
     const given = combination.map((one): GivenOption => {
       const isFlag = program.options[one]?.[0] === 'flag';
       return { name: one, spelling: one, value: isFlag ? undefined : (sampleValues[one] ?? 'alpha') };
     });
-    const args = new Arguments(given, name === 'dlm_tool' ? ['status'] : []);
-    await program.run({ program: name, instance: '', argv: [], args, format: 'text' }, new VirtualContext());
-    for (const one of combination) if (!args.unread().includes(one)) unread.delete(one);
+    await run(given);
   }
   return [...unread];
 }

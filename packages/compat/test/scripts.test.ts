@@ -54,7 +54,7 @@ describe('crm_resource', () => {
   test('sets meta attributes of groups and clones as well', async () => {
     expect(await run('crm_resource -m -p target-role -v Stopped -r dbs')).toMatchObject({ code: 0 });
     expect(await out('crm_resource -m -g target-role -r dbs')).toBe('Stopped');
-    expect(await run('crm_resource -z -p cpu -v 2 -r dbs')).toMatchObject({ code: 64 });
+    expect(await run('crm_resource -z -p cpu -v 2 -r dbs')).toMatchObject({ code: 78 });
   });
 
   test('waits until the cluster has nothing left to do, and no longer than it is told', async () => {
@@ -79,11 +79,11 @@ describe('crm_resource', () => {
     // Nothing carries it out here, so it still runs: that is told, and the role is put back.
     expect(await run('crm_resource --restart -r dbs')).toMatchObject({
       code: 1,
-      errors: [expect.stringContaining('dbs still runs on beta')],
+      errors: [expect.stringContaining('dbs is still running on beta')],
     });
     expect(roles).toEqual(['Stopped']);
-    expect((await run('crm_resource -m -g target-role -r dbs')).code).toBe(105);
-    expect(await run('crm_resource --restart -r web')).toMatchObject({ code: 1 });
+    expect(await out('crm_resource -m -g target-role -r dbs')).toBe('');
+    expect(await run('crm_resource --restart -r web')).toMatchObject({ code: 105 });
   });
 
   test('cleans up only what there is', async () => {
@@ -164,7 +164,7 @@ test('crm_resource shows by which digests a change of parameters is noticed', as
   await run('crm_resource -r web -p password -v secret');
   await run('crm_resource -r web -p ip -v 10.0.0.9');
   const lines = (await out('crm_resource --digests -r web -N beta')).split('\n');
-  expect(lines).toHaveLength(3);
+  expect(lines).toHaveLength(2);
   expect(lines[0]).toMatch(/^[0-9a-f]{32} \(all parameters\)$/u);
   expect(await out('crm_resource --digests -r web -N beta ip=10.0.0.9')).toBe(lines.join('\n'));
   expect(await out('crm_resource --digests -r web -N beta ip=10.0.0.8')).not.toContain(lines[0]?.slice(0, 32));

@@ -110,7 +110,7 @@ describe('bad input is refused, and nothing is written', () => {
     ['-t gold', /what is to be done/],
     ['-t gold -S owner', /needs a value/],
     ['-t gold -v 4', /needs a name/],
-    ['-t gold -S', /needs a value/],
+    ['-t gold -S', /requires a value/],
     ['-t gold -S 4x -v 1', /"4x" cannot be the name/],
     ['-t gold -S id -v 1', /"id" cannot be the name/],
     ['-t gold -S standby -v perhaps', /true or false/],

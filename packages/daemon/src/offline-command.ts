@@ -4,12 +4,14 @@
  */
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { join } from 'node:path';
 import process from 'node:process';
 import { buffer } from 'node:stream/consumers';
 import { offlineContext } from '@systole/compat/call/offline-cib';
 import { exitCodes, failure } from '@systole/compat/call/command-context';
 import { encodeOutput, readCall, runAgentCommand } from '@systole/compat/run';
 import { fail, ok, type Result } from '@systole/kernel';
+import { localAgents } from './local-agents.ts';
 
 /** The helper script passes its own standard input on this descriptor, because ours carries the call. */
 const callerInput = 3;
@@ -28,6 +30,7 @@ const context = offlineContext({
   timeZone: Intl.DateTimeFormat().resolvedOptions().timeZone,
   wall: Date.now(),
   readFile,
+  agents: localAgents(join(import.meta.dirname, '..', '..')),
 });
 const output = call.ok ? await runAgentCommand(call.value, context) : failure(exitCodes.usage, call.error);
 process.stdout.write(encodeOutput(output));

@@ -4,7 +4,7 @@ import type { Item } from './items.ts';
 
 export type ValueField = 'meta' | 'parameters' | 'utilization' | 'attributes';
 
-const setsOf = (item: Item, field: ValueField): readonly AttributeSet[] =>
+export const setsOf = (item: Item, field: ValueField): readonly AttributeSet[] =>
   (item.value as unknown as Partial<Record<ValueField, readonly AttributeSet[]>>)[field] ?? [];
 
 /** Whether items of this kind have such values. */
@@ -33,8 +33,11 @@ export function withValue(item: Item, field: ValueField, name: string, value: st
   const sets = setsOf(item, field);
   const assigned = withAssignment(sets, { name, value, table: field === 'meta' ? resourceMeta : undefined });
   const changed = value === undefined ? assigned.filter(isNeeded) : assigned;
-  return { ...item, value: { ...(item.value as object), [field]: changed } } as unknown as Item;
+  return withSets(item, field, changed);
 }
+
+export const withSets = (item: Item, field: ValueField, sets: readonly AttributeSet[]): Item =>
+  ({ ...item, value: { ...(item.value as object), [field]: sets } }) as unknown as Item;
 
 const isNeeded = ({ pairs, rule, idRef }: AttributeSet): boolean =>
   pairs.length > 0 || rule !== undefined || idRef !== undefined;

@@ -14,6 +14,7 @@ export {
   rank,
   topOf,
 } from './cluster-state/nodes-and-instances.ts';
+export { operationTimeoutMs } from './cluster-state/operation-meta.ts';
 export { parametersOn } from './cluster-state/parameters.ts';
 export { readConstraints } from './constraints/read-constraints.ts';
 export { ticketDependents, ticketUses } from './constraints/ticket-dependents.ts';

@@ -12,6 +12,8 @@ export LC_ALL
 cib_output=
 # The file that the daemon has asked for.
 wanted=
+# Set by a program whose command must run in the caller's process.
+offline=
 
 # A shadow copy that its user keeps as a file, as Puppet does for pcs.
 if [ -n "$CIB_shadow_dir" ] && [ -f "$CIB_shadow_dir/shadow.$CIB_shadow" ]; then
@@ -39,6 +41,7 @@ netstrings() {
 
 # Whether these arguments need no cluster: they bring their own CIB, or ask about the program itself.
 is_offline() {
+	[ -z "$offline" ] || return 0
 	case ${0##*/} in
 	crm_diff | crm_error | iso8601) return 0 ;;
 	crm_rule | crm_simulate | crm_verify) [ -S "$socket" ] && [ -z "$wanted" ] || return 0 ;;
@@ -69,12 +72,12 @@ run_offline() {
 ask_daemon() {
 	# Who means a copy must not change the cluster.
 	case ${CIB_file:+${0##*/}} in
-	crm_attribute | crm_resource | crm_standby | crm_rule | crm_simulate | crm_verify | crmadmin)
+	cibadmin | crm_attribute | crm_failcount | crm_master | crm_resource | crm_standby | crm_ticket | crm_rule | crm_simulate | crm_verify | crmadmin)
 		cib=$(cat "$CIB_file") || exit 66
-		cib_output=$CIB_file
+		[ "$CIB_file" = - ] || cib_output=$CIB_file
 		set -- --edit-cib-text "$cib" "$@"
 		;;
-	attrd_updater | crm_failcount | crm_master | crm_ticket | stonith_admin)
+	attrd_updater | stonith_admin)
 		echo "${0##*/}: works on the cluster, not on a file: unset CIB_file, or use cibadmin" >&2
 		exit 3
 		;;

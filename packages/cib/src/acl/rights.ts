@@ -11,7 +11,7 @@
  */
 import type { AclPermission, Acls } from '../model/configuration.ts';
 import type { Output } from '../xml/writer.ts';
-import { parseXPath, selectNodes, type XPath } from '../xml/xpath.ts';
+import { selectorFor } from '../xml/xpath.ts';
 
 /** The user who made a request, by the names of the operating system. */
 export interface AclUser {
@@ -42,9 +42,10 @@ export const permissionsOf = ({ roles }: Acls, held: ReadonlySet<string>): reado
 /** The rights on every element of a document. */
 export function rightsIn(root: Output, permissions: readonly AclPermission[]): ReadonlyMap<Output, Rights> {
   const marks = new Map<Output, Set<AclPermission['kind']>>();
+  const query = selectorFor(root);
   let isLocked = false;
   for (const permission of permissions) {
-    const selected = select(root, permission);
+    const selected = select(root, query, permission);
     if (selected === undefined) isLocked ||= permission.kind === 'deny';
     for (const element of selected ?? []) {
       const kinds = marks.get(element) ?? new Set();
@@ -68,18 +69,22 @@ function rightsBy(kinds: ReadonlySet<AclPermission['kind']> | undefined, around:
 }
 
 /** Undefined if what the permission is about cannot be understood. */
-function select(root: Output, permission: AclPermission): ReadonlySet<Output> | undefined {
-  const { xpath, reference, objectType, attribute } = permission;
+function select(
+  root: Output,
+  query: ReturnType<typeof selectorFor<Output>>,
+  { xpath, reference, objectType, attribute }: AclPermission,
+): readonly Output[] | undefined {
   if (xpath !== undefined) {
-    const parsed = parseXPath(xpath);
-    return parsed.ok ? selectNodes(root, parsed.value) : undefined;
+    const selected = query(xpath);
+    return selected.ok ? selected.value : undefined;
   }
   if (reference === undefined && objectType === undefined && attribute === undefined) return undefined;
-  const path: XPath = [[{ isDeep: true, name: objectType ?? '*', predicates: [] }]];
-  const found = [...selectNodes(root, path)].filter(
-    (element) =>
-      (reference === undefined || (element.attributes['id'] === reference && !mentions.has(element.name))) &&
-      (attribute === undefined || element.attributes[attribute] !== undefined),
+  return elementsIn(root).filter(
+    ({ name, attributes }) =>
+      (objectType === undefined || name === objectType) &&
+      (reference === undefined || (attributes['id'] === reference && !mentions.has(name))) &&
+      (attribute === undefined || attributes[attribute] !== undefined),
   );
-  return new Set(found);
 }
+
+const elementsIn = (element: Output): readonly Output[] => [element, ...(element.children ?? []).flatMap(elementsIn)];

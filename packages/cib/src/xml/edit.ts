@@ -1,170 +1,260 @@
 /**
- * Changes a CIB as Pacemaker's `cibadmin` is told to: by an element of its XML. What the element does not touch stays as it
- * is, because only the difference that it makes is applied.
+ * Edits a CIB through its XML, with the semantics of Pacemaker's `cibadmin`. Only the difference that an edit makes to the XML is
+ * applied to the CIB, so everything else keeps its stored form.
  */
-import { fail, type Result } from '@systole/kernel';
+import { fail, ok, type Result } from '@systole/kernel';
 import { applyChange, diff } from '../changes/change.ts';
 import type { Cib } from '../model/cib.ts';
+import { INFINITY, parseScore } from '../model/score.ts';
 import { withFencingAlias } from '../options/fencing-alias.ts';
-import { treeOf } from './export.ts';
-import { importCib, lossesOf } from './import.ts';
 import type { Element } from './element.ts';
+import { exportCib } from './export.ts';
+import { importCib, lossesOf } from './import.ts';
+import { describe } from './reading.ts';
+import { findSection, sectionNames, sectionOf, sectionPath } from './sections.ts';
 import { makeElement, parseTree } from './tree.ts';
 import { writeXml } from './writer.ts';
-import { selectNodes, type XPath } from './xpath.ts';
+import { selectNodes } from './xpath.ts';
 
 export interface XmlEdit {
   /**
-   * `create`: it must not be there yet. `modify`: attributes and children are added to those that are there. `replace`: it
-   * takes the place of the one that is there. `delete`: the first that has its name and all of its attributes goes.
+   * - `create` adds an element that must not exist yet.
+   * - `modify` merges attributes and children into the element with the same name and id.
+   * - `replace` substitutes that element.
+   * - `delete` removes the first element that has the name and all of the given attributes.
    */
   readonly action: 'create' | 'modify' | 'replace' | 'delete';
-  /** The section it belongs to, such as `constraints`; found by the element's name unless given. */
+  /** The element. Only `delete` with `xpath` needs none. */
+  readonly xml?: string | undefined;
+  /** The section to edit, such as `constraints`. */
   readonly section?: string | undefined;
-  /** The element, as XML. */
-  readonly xml: string;
-  /** `modify` creates what is not there. */
+  /** Edits the first element that this selects, instead of a section. */
+  readonly xpath?: string | undefined;
+  /** `delete` removes every element that `xpath` selects. */
+  readonly isAll?: boolean;
+  /** `modify` creates an element that does not exist. */
   readonly mayCreate?: boolean;
+  /** Unknown attributes are dropped with a warning instead of being refused. */
+  readonly isForced?: boolean;
 }
 
 export interface XmlEditProblem {
-  readonly code: 'unreadable' | 'invalid' | 'exists' | 'missing';
+  /** `argument`: the request itself makes no sense. `invalid`: the XML or the resulting CIB is invalid. */
+  readonly code: 'argument' | 'invalid' | 'exists' | 'missing';
   readonly message: string;
 }
 
-/** Receives what an edit contains that has no effect. */
+/** Receives the parts of an edit that have no effect. */
 type Warn = (text: string) => void;
 
-/** The CIB after an edit of its configuration; the same one if nothing changes. */
+/** Returns the same object if nothing changes. */
 export function editCib(cib: Cib, edit: XmlEdit, warn?: Warn): Result<Cib, XmlEditProblem> {
-  const wanted = parseTree(edit.xml);
-  if (!wanted.ok) return unreadable(wanted.error.message);
-  return editTree(cib, warn, (configuration) => change(configuration, wanted.value, edit));
+  const input = edit.xml === undefined ? undefined : parseTree(edit.xml);
+  if (input?.ok === false) return fail({ code: 'invalid', message: input.error.message });
+  const apply = (root: Element): XmlEditProblem | undefined => {
+    if (edit.xpath !== undefined) return editSelected(root, edit.xpath, edit, input?.value);
+    return input === undefined ? needsInput : editSection(root, edit, input.value);
+  };
+  return editCibTree(cib, apply, { warn, isStrict: edit.isForced !== true });
 }
 
-/** What is done to the first element that a path selects; `deleteAll`: to each. */
-export type SelectedEdit =
-  | { readonly action: 'delete' | 'deleteAll' }
-  | { readonly action: 'create' | 'modify' | 'replace'; readonly xml: string };
+const needsInput: XmlEditProblem = {
+  code: 'argument',
+  message: 'specify the XML with --xml-text, --xml-file or --xml-pipe',
+};
 
-/** The same at a place of the configuration. */
-export function editSelected(cib: Cib, path: XPath, edit: SelectedEdit, warn?: Warn): Result<Cib, XmlEditProblem> {
-  const wanted = 'xml' in edit ? parseTree(edit.xml) : undefined;
-  if (wanted?.ok === false) return unreadable(wanted.error.message);
-  return editTree(cib, warn, (configuration, root) => {
-    const selected = [...selectNodes(root, path)].slice(0, edit.action === 'deleteAll' ? undefined : 1);
-    if (selected.length === 0) return { code: 'missing', message: 'nothing in the CIB fits that path' };
-    for (const element of selected) {
-      const found = find(configuration, (one) => one === element);
-      if (wanted === undefined) found?.parent.children.splice(found.index, 1);
-      else if (found === undefined)
-        return { code: 'unreadable', message: `<${element.name}> is not inside of the configuration` };
-      else if (edit.action === 'replace') found.parent.children.splice(found.index, 1, wanted.value);
-      else if (edit.action === 'create') element.children.push(wanted.value);
-      else merge(element, wanted.value);
-    }
-    return undefined;
-  });
-}
-
-function editTree(
+/** Lets `edit` change the XML tree of a CIB in place. `isStrict` refuses attributes that the importer does not know. */
+export function editCibTree<Problem>(
   cib: Cib,
-  warn: Warn | undefined,
-  edit: (configuration: Element, root: Element) => XmlEditProblem | undefined,
-): Result<Cib, XmlEditProblem> {
-  const written = writeXml(treeOf(withFencingAlias(cib)));
-  const tree = parseTree(written);
-  const configuration = tree.ok ? tree.value.children.find(({ name }) => name === 'configuration') : undefined;
-  if (!tree.ok || configuration === undefined) return unreadable('the CIB has no configuration');
-  const problem = edit(configuration, tree.value);
+  edit: (root: Element) => Problem | undefined,
+  { warn, isStrict = false }: { readonly warn?: Warn | undefined; readonly isStrict?: boolean },
+): Result<Cib, Problem | XmlEditProblem> {
+  const invalid = (message: string): Result<never, XmlEditProblem> => fail({ code: 'invalid', message });
+  const original = exportCib(withFencingAlias(cib));
+  const tree = parseTree(original);
+  if (!tree.ok) return invalid(tree.error.message);
+  const problem = edit(tree.value);
   if (problem !== undefined) return fail(problem);
-  // Both go the same way, so that what is merely written otherwise is no difference.
-  const [before, after] = [importCib(written), importCib(writeXml(tree.value))];
-  if (!before.ok) return unreadable(before.error.message);
-  if (!after.ok) return unreadable(after.error.message);
+  const misplaced = structureProblem(tree.value);
+  if (misplaced !== undefined) return invalid(misplaced);
+  // Both sides are imported, so that a mere difference in notation is not a change.
+  const [before, after] = [importCib(original), importCib(writeXml(tree.value))];
+  if (!before.ok) return invalid(before.error.message);
+  if (!after.ok) return invalid(after.error.message);
   const { refusal, warnings } = lossesOf(after.value, before.value);
-  if (refusal !== undefined) return fail({ code: 'invalid', message: refusal });
+  if (refusal !== undefined) return invalid(refusal);
+  const unknown = isStrict ? warnings.find((text) => /: attribute \S+="/.test(text)) : undefined;
+  if (unknown !== undefined) return invalid(`${unknown}; correct it, or use --force to drop it`);
   for (const text of warnings) warn?.(text);
   const applied = applyChange(cib, diff(before.value.cib, after.value.cib));
-  return applied.ok ? applied : unreadable('the change does not fit what is there');
+  if (!applied.ok) return invalid('the change does not apply to the current configuration');
+  const [old, edited] = [before.value.cib, after.value.cib];
+  const isSame = (part: 'header' | 'version'): boolean => JSON.stringify(old[part]) === JSON.stringify(edited[part]);
+  const withHeader = isSame('header') ? applied.value : { ...applied.value, header: edited.header };
+  return ok(isSame('version') ? withHeader : { ...withHeader, version: edited.version });
 }
 
-const unreadable = (message: string): Result<never, XmlEditProblem> => fail({ code: 'unreadable', message });
+/** The importer tolerates a missing or repeated section, but an edit that causes one is a mistake. */
+function structureProblem(root: Element): string | undefined {
+  const required = ['configuration', 'crm_config', 'nodes', 'resources', 'constraints'];
+  const missing = required.find((name) => findSection(root, name) === undefined);
+  if (missing !== undefined) return `the CIB must have a <${missing}> section`;
+  const names = [...root.children, ...(findSection(root, 'configuration')?.children ?? [])].map(({ name }) => name);
+  const repeated = names.find((name, index) => names.indexOf(name) !== index);
+  return repeated === undefined ? undefined : `the CIB would have two <${repeated}> sections`;
+}
 
-function change(configuration: Element, wanted: Element, edit: XmlEdit): XmlEditProblem | undefined {
-  const section = edit.section ?? sectionOf(wanted.name);
-  if (wanted.name === section && edit.action === 'replace') {
-    const others = configuration.children.filter(({ name }) => name !== section);
-    configuration.children = section === 'configuration' ? wanted.children : [...others, wanted];
-    return undefined;
+function editSection(root: Element, edit: XmlEdit, input: Element): XmlEditProblem | undefined {
+  const name = edit.section === undefined || edit.section === 'all' || input.name === 'cib' ? 'cib' : edit.section;
+  const section = ensureSection(root, name);
+  if (section === undefined) {
+    const message = `"${name}" is not a section; use one of ${sectionNames.join(', ')}`;
+    return { code: edit.action === 'replace' ? 'missing' : 'argument', message };
   }
-  if (wanted.name === section) {
-    for (const child of wanted.children) {
-      const problem = change(configuration, child, { ...edit, section });
-      if (problem !== undefined) return problem;
+  // An empty section is not stored, so an edit must be able to address it as if it existed.
+  const own = sectionOf(input.name);
+  if (own === input.name && edit.action !== 'delete') ensureSection(root, own);
+  const missing: XmlEditProblem = { code: 'missing', message: `${describe(input)} does not exist` };
+  const items = input.name === name ? input.children : [input];
+  switch (edit.action) {
+    case 'delete':
+      for (const item of items)
+        remove(
+          root,
+          descendants(section).find((one) => hasAttributesOf(one, item)),
+        );
+      return undefined;
+    case 'replace': {
+      const { id } = input.attributes;
+      const found = [section, ...descendants(section)].find(
+        (one) => one.name === input.name && (id === undefined || one.attributes['id'] === id),
+      );
+      if (found === undefined) return missing;
+      replace(root, found, input);
+      return undefined;
     }
-    return undefined;
+    case 'create':
+      if (section !== root) return create(section, items);
+      // Without a section Pacemaker can only modify. We also accept an element whose section is evident.
+      if (modify(root, input)) return undefined;
+      if (own === undefined) return { ...missing, message: `specify the section of ${describe(input)} with --scope` };
+      return create(ensureSection(root, own) ?? root, [input]);
+    case 'modify':
+      if (modify(section, input)) return undefined;
+      if (edit.mayCreate !== true) return missing;
+      return create((section === root && own !== undefined ? ensureSection(root, own) : undefined) ?? section, [input]);
   }
-  const found = find(configuration, (one) => (edit.action === 'delete' ? isLike(one, wanted) : isSame(one, wanted)));
-  const called = `<${wanted.name} id="${wanted.attributes['id'] ?? ''}">`;
-  if (edit.action === 'create' && found !== undefined)
-    return { code: 'exists', message: `there is a ${called} already` };
+}
+
+function editSelected(
+  root: Element,
+  xpath: string,
+  edit: XmlEdit,
+  input: Element | undefined,
+): XmlEditProblem | undefined {
+  const selected = selectNodes(root, xpath);
+  if (!selected.ok) return { code: 'argument', message: selected.error };
+  const [first] = selected.value;
   if (edit.action === 'delete') {
-    found?.parent.children.splice(found.index, 1);
-  } else if (found === undefined) {
-    if (edit.action === 'replace' || (edit.action === 'modify' && edit.mayCreate !== true)) {
-      return { code: 'missing', message: `there is no ${called}` };
-    }
-    if (section === undefined) {
-      return { code: 'unreadable', message: `name the section that <${wanted.name}> belongs to (--scope)` };
-    }
-    let home = configuration.children.find(({ name }) => name === section);
-    if (home === undefined) configuration.children.push((home = makeElement(section, {})));
-    home.children.push(wanted);
-  } else if (edit.action === 'replace') {
-    found.parent.children.splice(found.index, 1, wanted);
-  } else {
-    merge(found.element, wanted);
+    if (first === root) return { code: 'argument', message: 'the whole CIB cannot be deleted; use --erase' };
+    for (const element of edit.isAll === true ? selected.value : [first]) remove(root, element);
+    return undefined;
+  }
+  if (first === undefined) return { code: 'missing', message: `nothing in the CIB matches ${xpath}` };
+  if (input === undefined) return needsInput;
+  if (edit.action === 'create') return create(first, [input]);
+  if (edit.action === 'replace') replace(root, first, input);
+  else if (!selected.value.some((element) => modify(element, input)))
+    return { code: 'missing', message: `${xpath} does not contain ${describe(input)}` };
+  return undefined;
+}
+
+function ensureSection(root: Element, name: string): Element | undefined {
+  const path = sectionPath(name);
+  if (path === undefined) return undefined;
+  let section = root;
+  for (const step of path) {
+    const child = section.children.find((one) => one.name === step) ?? makeElement(step, {});
+    if (!section.children.includes(child)) section.children.push(child);
+    section = child;
+  }
+  return section;
+}
+
+const descendants = (element: Element): readonly Element[] =>
+  element.children.flatMap((child) => [child, ...descendants(child)]);
+
+function parentOf(root: Element, element: Element): Element | undefined {
+  if (root.children.includes(element)) return root;
+  for (const child of root.children) {
+    const parent = parentOf(child, element);
+    if (parent !== undefined) return parent;
   }
   return undefined;
 }
 
-const sections: Readonly<Record<string, RegExp>> = {
-  constraints: /^(?:constraints|rsc_.*)$/,
-  resources: /^(?:resources|primitive|group|clone|master|bundle|template)$/,
-  nodes: /^nodes?$/,
-  tags: /^tags?$/,
-  crm_config: /^(?:crm_config|cluster_property_set)$/,
-};
-const sectionOf = (name: string): string | undefined =>
-  Object.entries(sections).find(([, names]) => names.test(name))?.[0];
-
-const isSame = (one: Element, other: Element): boolean =>
-  one.name === other.name && one.attributes['id'] === other.attributes['id'];
-
-const isLike = (one: Element, wanted: Element): boolean =>
-  one.name === wanted.name &&
-  Object.entries(wanted.attributes).every(([name, value]) => one.attributes[name] === value);
-
-interface Found {
-  readonly parent: Element;
-  readonly index: number;
-  readonly element: Element;
+function remove(root: Element, element: Element | undefined): void {
+  const parent = element && parentOf(root, element);
+  if (parent !== undefined) parent.children = parent.children.filter((child) => child !== element);
 }
 
-function find(parent: Element, fits: (element: Element) => boolean): Found | undefined {
-  for (const [index, element] of parent.children.entries()) {
-    const found = fits(element) ? { parent, index, element } : find(element, fits);
-    if (found !== undefined) return found;
+function replace(root: Element, element: Element, replacement: Element): void {
+  const parent = parentOf(root, element);
+  if (parent === undefined) Object.assign(element, replacement);
+  else parent.children = parent.children.map((child) => (child === element ? replacement : child));
+}
+
+const hasAttributesOf = (element: Element, pattern: Element): boolean =>
+  element.name === pattern.name &&
+  Object.entries(pattern.attributes).every(([name, value]) => {
+    const own = element.attributes[name];
+    return name === 'id' ? own === value : own?.toLowerCase() === value.toLowerCase();
+  });
+
+/** The child that `wanted` refers to: by its id or id-ref, else the first of its name. */
+function counterpart(parent: Element, wanted: Element): Element | undefined {
+  const key = ['id', 'id-ref'].find((name) => wanted.attributes[name] !== undefined);
+  return parent.children.find(
+    ({ name, attributes }) => name === wanted.name && (key === undefined || attributes[key] === wanted.attributes[key]),
+  );
+}
+
+function create(parent: Element, elements: readonly Element[]): XmlEditProblem | undefined {
+  for (const element of elements) {
+    const existing = counterpart(parent, element);
+    const isEmptySection = existing?.children.length === 0 && sectionOf(existing.name) === existing.name;
+    if (existing === undefined) parent.children.push(element);
+    else if (isEmptySection) merge(existing, element);
+    else return { code: 'exists', message: `${describe(element)} already exists` };
   }
   return undefined;
 }
 
-function merge(element: Element, wanted: Element): void {
-  Object.assign(element.attributes, wanted.attributes);
-  for (const child of wanted.children) {
-    const own = element.children.find((one) => isSame(one, child));
+/** Returns false if neither `scope` nor any element inside it has the name and id of `update`. */
+function modify(scope: Element, update: Element): boolean {
+  const found = [scope, ...descendants(scope)].find(
+    ({ name, attributes }) => name === update.name && attributes['id'] === update.attributes['id'],
+  );
+  if (found !== undefined) merge(found, update);
+  return found !== undefined;
+}
+
+function merge(element: Element, update: Element): void {
+  for (const [name, value] of Object.entries(update.attributes)) {
+    const old = element.attributes[name];
+    element.attributes[name] = old === undefined ? value : expandIncrement(name, value, old);
+  }
+  for (const child of update.children) {
+    const own = counterpart(element, child);
     if (own === undefined) element.children.push(child);
     else merge(own, child);
   }
+}
+
+/** `NAME++` and `NAME+=N`, as the new value of the attribute NAME, add to its old value. Any other text is returned unchanged. */
+export function expandIncrement(name: string, text: string, old: string): string {
+  if (!text.startsWith(`${name}++`) && !text.startsWith(`${name}+=`)) return text;
+  const amount = text[name.length + 1] === '+' ? 1 : (parseScore(text.slice(name.length + 2)) ?? 0);
+  const start = parseScore(old) ?? (Number.parseInt(old, 10) || 0);
+  return String(Math.min(start + amount, INFINITY));
 }

@@ -1,49 +1,29 @@
-/** The part of XPath that agents use to look into the CIB (`xpath.ts`), answered with XML. */
-import { parseXml, type XmlElement } from '@rgrove/parse-xml';
-import { ok, type Result } from '@systole/kernel';
+/** Queries of an XML document by XPath, answered as text. */
+import { fail, ok, type Result } from '@systole/kernel';
+import { parseTree } from './tree.ts';
 import { type Output, writeXml } from './writer.ts';
-import { parseXPath, selectNodes } from './xpath.ts';
+import { selectNodes } from './xpath.ts';
 
-const children = (element: XmlElement): readonly XmlElement[] =>
-  element.children.filter((node): node is XmlElement => node.type === 'element');
-
-const outputOf = (element: XmlElement): Output => ({
-  name: element.name,
-  attributes: element.attributes,
-  children: children(element).map(outputOf),
-});
-
-/** The elements of a document that `path` selects, each as XML, in the document's order; `isBare` leaves out what is in them. */
-export function selectXml(xml: string, path: string, isBare = false): Result<readonly string[], string> {
-  const found = select(xml, path);
-  if (!found.ok) return found;
-  return ok(found.value.selected.map((node) => writeXml(isBare ? { ...node, children: [] } : node)));
+/** The selected elements as XML, in document order. */
+export function selectXml(xml: string, expression: string): Result<readonly string[], string> {
+  const root = parseTree(xml);
+  if (!root.ok) return fail(root.error.message);
+  const selected = selectNodes(root.value, expression);
+  return selected.ok ? ok(selected.value.map((element) => writeXml(element))) : selected;
 }
 
-/** Where these elements are: from the root down, each with its id if it has one. */
-export function selectPaths(xml: string, path: string): Result<readonly string[], string> {
-  const found = select(xml, path);
-  if (!found.ok) return found;
-  const { root, selected } = found.value;
+/** The step that leads to an element from its parent: its name, and its id if it has one. */
+export const stepTo = ({ name, attributes: { id } }: Output): string =>
+  `/${name}${id === undefined ? '' : `[@id='${id}']`}`;
+
+/** The absolute path of every element of a tree. */
+export function pathsIn(root: Output): ReadonlyMap<Output, string> {
   const paths = new Map<Output, string>();
-  const walk = (node: Output, above: string): void => {
-    const id = node.attributes['id'];
-    const here = `${above}/${node.name}${id === undefined ? '' : `[@id='${id}']`}`;
-    paths.set(node, here);
-    for (const child of node.children ?? []) walk(child, here);
+  const visit = (element: Output, parentPath: string): void => {
+    const path = parentPath + stepTo(element);
+    paths.set(element, path);
+    for (const child of element.children ?? []) visit(child, path);
   };
-  if (root !== undefined) walk(root, '');
-  return ok(selected.map((node) => paths.get(node) ?? ''));
-}
-
-function select(
-  xml: string,
-  path: string,
-): Result<{ readonly root?: Output; readonly selected: readonly Output[] }, string> {
-  const parsed = parseXPath(path);
-  if (!parsed.ok) return parsed;
-  const document = parseXml(xml);
-  if (document.root === null) return ok({ selected: [] });
-  const root = outputOf(document.root);
-  return ok({ root, selected: [...selectNodes(root, parsed.value)] });
+  visit(root, '');
+  return paths;
 }

@@ -1,12 +1,12 @@
 /** What the commands of agents may ask of the node, and what they answer with. */
 import type { StatusReport } from '@systole/api';
-import { type Cib, type Configuration, diff, writeXml, type XmlOutput } from '@systole/cib';
+import type { AttributeSet, Cib, Pair, XmlOutput } from '@systole/cib';
 import type { Answer } from '@systole/crm';
-import { resultElement } from './result-xml.ts';
 import type { Result } from '@systole/kernel';
 import type { Change, ClusterState } from '@systole/pe';
 import type { NodeRequest } from '@systole/node';
 import type { Membership } from '@systole/status/membership';
+import type { LocalAgents } from './local-agents.ts';
 
 export interface CommandContext {
   /** The node that is asked. */
@@ -20,6 +20,9 @@ export interface CommandContext {
   readonly refusesFiles?: boolean;
   /** Reads a file of the caller; `-` is standard input. Absent in the daemon, which asks the helper script for the content. */
   readonly readFile?: (path: string) => Result<string, string>;
+  /** Present if `cib` is a file (`CIB_file`): replaces its content. */
+  readonly saveFile?: (cib: Cib) => CommandOutput;
+  readonly agents?: LocalAgents;
   /** For dates in rules. */
   readonly timeZone: string;
   /** The CIB is the cluster's present one; while the node starts it is what was left on its disk. */
@@ -82,8 +85,10 @@ export interface CommandOutput {
 export const exitCodes = {
   ok: 0,
   error: 1,
+  invalidArgument: 2,
   unsupported: 3,
   denied: 4,
+  notInstalled: 5,
   usage: 64,
   unreadable: 65,
   noInput: 66,
@@ -93,6 +98,7 @@ export const exitCodes = {
   noSuch: 105,
   unsafe: 107,
   exists: 108,
+  multiple: 109,
   quorum: 110,
   timeout: 124,
 } as const;
@@ -103,13 +109,31 @@ export const unnamedCaller = 'unknown';
 export const success = (...out: readonly string[]): CommandOutput => ({ code: exitCodes.ok, out, errors: [] });
 export const failure = (code: number, ...errors: readonly string[]): CommandOutput => ({ code, out: [], errors });
 
+export const needsCluster = failure(
+  exitCodes.unsupported,
+  'this command works on the cluster, not on a file: unset CIB_file',
+);
+
+/** Refuses to guess which of several pairs is meant. `idOption` is the option that selects one. */
+export const multipleMatches = (
+  name: string,
+  matches: readonly { readonly set: AttributeSet; readonly pair: Pair }[],
+  idOption: string,
+): CommandOutput =>
+  failure(
+    exitCodes.multiple,
+    `${name} is set more than once; select one with ${idOption} or --set-name:`,
+    ...matches.map(({ set, pair }) => `  value=${pair.value ?? ''} (id=${pair.id ?? ''}, set=${set.id ?? ''})`),
+  );
+
+/** As in Pacemaker, an existing pair is changed where it is, even if that does not always apply. */
+export const ruleWarnings = (name: string, matches: readonly { readonly set: AttributeSet }[]): readonly string[] =>
+  matches
+    .filter(({ set }) => set.rule !== undefined)
+    .map(({ set }) => `warning: ${name} is in the set ${set.id ?? ''}, which applies only while its rule is satisfied`);
+
 /** The release of Pacemaker whose programs these are like. */
 export const likeVersion = '2.1.5';
-
-export function resultXml({ program, argv }: AgentCall, ...children: readonly XmlOutput[]): CommandOutput {
-  const xml = writeXml(resultElement([program, ...argv].join(' '), children));
-  return success(...xml.trimEnd().split('\n'));
-}
 
 /** An answer of the node as an exit code: 0, or the code that fits and the reason. */
 export function outputOf(answer: Answer, ...out: readonly string[]): CommandOutput {
@@ -129,36 +153,4 @@ export function outputOf(answer: Answer, ...out: readonly string[]): CommandOutp
             ? exitCodes.usage
             : exitCodes.error;
   return failure(code, answer.message);
-}
-
-/** So often another change of the same place may have come first. */
-const changeAttemptsMax = 5;
-
-/** Changes the configuration on behalf of an agent. `edit` answers with a refusal, or with the configuration as it is to be. */
-export const changeConfiguration = (
-  context: CommandContext,
-  command: string,
-  edit: (configuration: Configuration) => Configuration | CommandOutput,
-): Promise<CommandOutput> =>
-  changeCib(context, command, (cib) => {
-    const configuration = edit(cib.configuration);
-    return 'code' in configuration ? configuration : { ...cib, configuration };
-  });
-
-/**
- * Changes the CIB on behalf of an agent. Agents write on several nodes at once and do not try again, some wait for ever
- * until they read what they wrote: where another was quicker the same is done to what is there now.
- */
-export async function changeCib(
-  context: CommandContext,
-  command: string,
-  edit: (cib: Cib) => Cib | CommandOutput,
-): Promise<CommandOutput> {
-  for (let attempt = 1; ; attempt++) {
-    const { cib } = context;
-    const after = edit(cib);
-    if ('code' in after) return after;
-    const answer = await context.request({ type: 'change', change: diff(cib, after), user: unnamedCaller, command });
-    if (answer.ok || answer.code !== 'conflict' || attempt === changeAttemptsMax) return outputOf(answer);
-  }
 }

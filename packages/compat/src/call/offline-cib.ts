@@ -1,12 +1,17 @@
 /** Commands that are asked about a CIB in a file (`CIB_file`) instead of the cluster's own. */
-import { applyChange, emptyCib, exportCib, formatVersion, importCib } from '@systole/cib';
+import { applyChange, type Cib, diff, emptyCib, exportCib, formatVersion, importCib } from '@systole/cib';
 import { checkChangedCib } from '@systole/cib/schema';
-import type { Answer } from '@systole/crm';
 import { fail, ok, type Result } from '@systole/kernel';
 import { type ClusterState, readClusterState } from '@systole/pe';
-import type { NodeRequest } from '@systole/node';
 import { statusRows } from '@systole/status/status-rows';
-import { type CommandContext, type CommandOutput, exitCodes, failure } from './command-context.ts';
+import {
+  type CommandContext,
+  type CommandOutput,
+  exitCodes,
+  failure,
+  needsCluster,
+  success,
+} from './command-context.ts';
 
 /** What the command is told as the CIB in `text` shows it; the live one without a text. */
 export function withCibFile(live: CommandContext, text: string | true | undefined): Result<CommandContext, string> {
@@ -24,6 +29,7 @@ export function withCibFile(live: CommandContext, text: string | true | undefine
     isQuorate: cib.header.hasQuorum ?? false,
     clusterState,
     lastChange: () => undefined,
+    saveFile: () => failure(exitCodes.unsupported, 'this file is only read; to change a file, set CIB_file'),
     status: () => {
       const state = clusterState();
       const dc = state.nodes.find(({ isDc }) => isDc)?.name;
@@ -37,7 +43,9 @@ export function withCibFile(live: CommandContext, text: string | true | undefine
 }
 
 /** The context of a command that runs without a daemon: an empty cluster, in whose place the command puts its file. */
-export function offlineContext(place: Pick<CommandContext, 'self' | 'timeZone' | 'wall' | 'readFile'>): CommandContext {
+export function offlineContext(
+  place: Pick<CommandContext, 'self' | 'timeZone' | 'wall' | 'readFile' | 'agents'>,
+): CommandContext {
   return {
     ...place,
     cib: emptyCib,
@@ -73,26 +81,37 @@ export async function editCibFile(
   const given = withCibFile(live, text);
   if (!given.ok) return failure(exitCodes.unreadable, given.error);
   let { cib } = given.value;
-  let needsCluster = false;
-  const answer = (request: NodeRequest): Answer => {
-    if (request.type !== 'change') {
-      needsCluster = true;
-      return { ok: false, code: 'invalid', message: 'that works on the cluster, not on a file: unset CIB_file' };
-    }
-    const applied = applyChange(cib, request.change);
-    if (!applied.ok) return { ok: false, code: 'conflict', message: 'the change does not fit the file' };
-    const checked = checkChangedCib(cib, applied.value);
-    if (!checked.ok) return { ok: false, code: 'invalid', message: checked.error.map((one) => one.message).join('; ') };
-    cib = applied.value;
-    return { ok: true, value: {} };
+  let hasRequested = false;
+  const saveFile = (edited: Cib): CommandOutput => {
+    const applied = applyChange(cib, diff(cib, edited));
+    const after = applied.ok ? applied.value : edited;
+    // A file never reaches admission control, but it must stay valid.
+    const checked = checkChangedCib(cib, after);
+    if (!checked.ok)
+      return failure(
+        exitCodes.invalidConfiguration,
+        ...checked.error.map(({ path, message }) => `${path}: ${message}`),
+      );
+    const isSame = after === cib && edited.header === cib.header && edited.version === cib.version;
+    if (!isSame)
+      cib = {
+        ...after,
+        header: edited.header,
+        version: edited.version === cib.version ? after.version : edited.version,
+      };
+    return success();
   };
   const output = await run({
     ...given.value,
     get cib() {
       return cib;
     },
-    request: (request) => Promise.resolve(answer(request)),
+    saveFile,
+    request: (request) => {
+      hasRequested = true;
+      return given.value.request(request);
+    },
   });
-  if (needsCluster) return { ...output, code: exitCodes.unsupported };
-  return cib === given.value.cib ? output : { ...output, files: { cib: exportCib(cib) } };
+  if (hasRequested) return needsCluster;
+  return cib === given.value.cib ? output : { ...output, files: { ...output.files, cib: exportCib(cib) } };
 }

@@ -97,10 +97,11 @@ function named({ program }: AgentCall, output: CommandOutput): CommandOutput {
 function formatted({ program, argv }: AgentCall, format: string, output: CommandOutput): CommandOutput {
   if (format === 'none') return { ...output, out: [] };
   if (format !== 'xml' || output.isDocument === true) return output;
-  const isFailure = output.code !== exitCodes.ok;
+  const warnings = output.errors.filter((text) => text.startsWith('warning: '));
+  const errors = output.errors.filter((text) => !warnings.includes(text));
   const request = [program, ...argv].join(' ');
-  const document = writeXml(resultElement(request, output.xml ?? [], output.code, isFailure ? output.errors : []));
-  return { ...output, out: document.trimEnd().split('\n'), errors: isFailure ? [] : output.errors };
+  const document = writeXml(resultElement(request, output.xml ?? [], output.code, errors));
+  return { ...output, out: document.trimEnd().split('\n'), errors: warnings };
 }
 
 /** Scripts decide by the version which options they may use. */

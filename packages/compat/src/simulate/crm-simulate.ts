@@ -3,7 +3,8 @@ import { type Cib, exportCib, parseDateTime, withQuorum } from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
 import { parseResultSpec, readClusterState, type Simulation, simulate, timeFor } from '@systole/pe';
 import type { Arguments } from '../call/arguments.ts';
-import { changeCib, type CommandContext, type CommandOutput, exitCodes, failure } from '../call/command-context.ts';
+import { changeCib } from '../call/change.ts';
+import { type CommandContext, type CommandOutput, exitCodes, failure } from '../call/command-context.ts';
 import { dateWithOffset } from '../call/dates.ts';
 import { cibFromText, forPlanning, inputText, isOffline } from '../call/input-cib.ts';
 import { withNumericNodeIds } from '../call/numeric-id.ts';
@@ -91,7 +92,7 @@ async function run({ args }: Call<keyof typeof options>, context: CommandContext
   if (input.isLive || args.has('xmlPipe')) {
     return { ...output, errors: ['warning: --in-place only updates a file; the cluster was not changed'] };
   }
-  const stored = await changeCib(context, 'crm_simulate', () => resultingCib(outcome));
+  const stored = await changeCib(context, { command: 'crm_simulate' }, () => resultingCib(outcome));
   return stored.code === exitCodes.ok ? output : stored;
 }
 

@@ -100,7 +100,7 @@ describe('an agent that reads its own definition', () => {
     await configure();
     expect(await read('interleave')).toBe('o true\nx 0');
     expect(await call('crm_resource --resource db --locate --quiet', { instance: 'db:0' })).toBe('o n1\nx 0');
-    expect(await read('interleave', '')).toContain('there is no resource db');
+    expect(await read('interleave', '')).toContain("'interleave' not found");
   });
 
   test('is shown a change while it runs, and the old definition while it stops', async () => {

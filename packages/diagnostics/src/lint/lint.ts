@@ -7,7 +7,7 @@ import {
   clusterOption,
   type Configuration,
   metaAttribute,
-  parseXPath,
+  checkXPath,
   unconditionalValues,
 } from '@systole/cib';
 import { problemsOf } from '@systole/language/checks';
@@ -66,7 +66,7 @@ function traps(configuration: Configuration, now: number, facts: LintFacts): rea
 function permissions({ acls }: Configuration): readonly Finding[] {
   return acls.roles.flatMap(({ id, permissions: list }) =>
     list.flatMap(({ kind, xpath }): readonly Finding[] => {
-      const parsed = xpath === undefined ? undefined : parseXPath(xpath);
+      const parsed = xpath === undefined ? undefined : checkXPath(xpath);
       if (parsed === undefined || parsed.ok) return [];
       const effect = kind === 'deny' ? 'users with this role are denied all access' : 'the permission grants nothing';
       return [
@@ -74,7 +74,7 @@ function permissions({ acls }: Configuration): readonly Finding[] {
           level: kind === 'deny' ? 'error' : 'warning',
           id,
           text: `role ${id}: ${parsed.error}, so ${effect}`,
-          advice: 'use only path steps, element names and attribute conditions, or use ref:ID or type:NAME',
+          advice: 'correct the XPath 1.0 expression, or use ref:ID or type:NAME',
         },
       ];
     }),

@@ -10,21 +10,25 @@ import { findResource, namesWithin } from './find.ts';
 export const preferId = (resource: string): string => `cli-prefer-${resource}`;
 export const banId = (resource: string, node: string): string => `cli-ban-${resource}-on-${node}`;
 
-interface Target {
+export interface Placement {
   /** Milliseconds since 1970; absent: until it is cleared. */
-  readonly until?: number;
+  readonly until?: number | undefined;
+  /** The role that the constraint applies to. If it is given, the resource may also be a member of a group or clone. */
+  readonly role?: 'Started' | 'Promoted';
 }
 
 /** To `node`, or without one away from where it is (`at`). Answers with the ids of the constraints that say so. */
 export function moveResource(
   draft: Draft,
   id: string,
-  { node, at, until }: Target & { readonly node?: string; readonly at: readonly string[] },
+  { node, at, ...placement }: Placement & { readonly node?: string; readonly at: readonly string[] },
 ): readonly string[] {
-  const item = subjectOf(draft, id);
+  const item = subjectOf(draft, id, placement);
   for (const old of inTheWay(draft, item.id, node, at)) draft.remove([old]);
   const constraints =
-    node === undefined ? at.map((each) => banOf(item, each, until)) : [preferenceOf(item, node, until)];
+    node === undefined
+      ? at.map((each) => locationOf(item, each, -INFINITY, placement))
+      : [locationOf(item, node, INFINITY, placement)];
   for (const constraint of constraints) draft.update({ kind: 'constraint', id: constraint.id, value: constraint });
   return constraints.map((constraint) => constraint.id);
 }
@@ -37,8 +41,12 @@ function inTheWay(draft: Draft, id: string, node: string | undefined, at: readon
   return earlier.filter((old) => hasNoNode || old === preferId(id) || (node !== undefined && old === banId(id, node)));
 }
 
-export function banResource(draft: Draft, id: string, { node, until }: Target & { readonly node: string }): void {
-  const constraint = banOf(subjectOf(draft, id), node, until);
+export function banResource(
+  draft: Draft,
+  id: string,
+  { node, ...placement }: Placement & { readonly node: string },
+): void {
+  const constraint = locationOf(subjectOf(draft, id, placement), node, -INFINITY, placement);
   draft.update({ kind: 'constraint', id: constraint.id, value: constraint });
 }
 
@@ -46,17 +54,18 @@ export function banResource(draft: Draft, id: string, { node, until }: Target & 
 export function clearPlacement(draft: Draft, id: string, node?: string): void {
   findResource(draft, id);
   const leftFor = (names: readonly string[]): readonly string[] =>
-    names.flatMap((name) =>
-      temporary(draft, name).filter(
-        (each) =>
-          node === undefined || each === banId(name, node) || (each === preferId(name) && nodeOf(draft, each) === node),
-      ),
-    );
+    names.flatMap((name) => placementsOf(draft, name, node));
   // Other shells leave constraints on members; and what keeps a member somewhere may be its group's.
   const own = leftFor(namesWithin(draft, [id]));
   const ids = own.length > 0 ? own : leftFor(containersOf(draft, id));
   if (ids.length > 0) draft.remove(ids);
 }
+
+/** The ids of the constraints that moves and bans of this one resource created; with a node, only those about that node. */
+export const placementsOf = (draft: Draft, id: string, node?: string): readonly string[] =>
+  temporary(draft, id).filter(
+    (each) => node === undefined || each === banId(id, node) || (each === preferId(id) && nodeOf(draft, each) === node),
+  );
 
 function containersOf(draft: Draft, id: string): readonly string[] {
   const outer = draft.containerOf(id);
@@ -84,10 +93,10 @@ const temporary = (draft: Draft, resource: string): readonly string[] =>
   );
 
 /** What is to be moved: a member of a group or clone moves with the whole. */
-function subjectOf(draft: Draft, id: string): Item {
+function subjectOf(draft: Draft, id: string, { role }: Placement): Item {
   const item = findResource(draft, id);
   const container = draft.containerOf(id);
-  if (container !== undefined && container.kind !== 'bundle') {
+  if (role === undefined && container !== undefined && container.kind !== 'bundle') {
     throw new SystoleError('refused', `${id} is in ${container.id}, which moves as a whole: name ${container.id}`);
   }
   return item;
@@ -100,39 +109,25 @@ const roleOf = (item: Item): { readonly role?: 'Promoted' } =>
     ? { role: 'Promoted' }
     : {};
 
-const preferenceOf = (item: Item, node: string, until: number | undefined): Constraint =>
-  locationOf(preferId(item.id), item, node, INFINITY, until, roleOf(item));
-
-const banOf = (item: Item, node: string, until: number | undefined): Constraint =>
-  locationOf(banId(item.id, node), item, node, -INFINITY, until, roleOf(item));
-
-/** With an end the constraint holds until then, by a rule. */
-export function locationOf(
-  id: string,
-  item: Pick<Item, 'id'>,
-  node: string,
-  score: number,
-  until: number | undefined,
-  role: { readonly role?: 'Promoted' },
-): Constraint {
-  if (until === undefined) return { kind: 'location', id, resource: item.id, ...role, node, score, rules: [] };
+/** A preference or a ban. One that expires has a rule, whose ids are those that Pacemaker's `crm_resource --clear` looks for. */
+function locationOf(item: Item, node: string, score: number, { until, role }: Placement): Constraint {
+  const resource = item.id;
+  const id = score > 0 ? preferId(resource) : banId(resource, node);
+  const location = { kind: 'location', id, resource, ...(role === undefined ? roleOf(item) : { role }) } as const;
+  if (until === undefined) return { ...location, node, score, rules: [] };
+  const [ruleId, expressionId, lifetimeId] =
+    score > 0
+      ? ([preferId(`rule-${resource}`), preferId(`expr-${resource}`), preferId(`lifetime-end-${resource}`)] as const)
+      : ([`${id}-rule`, `${id}-expr`, `${id}-lifetime`] as const);
   const end = new Date(until).toISOString().replace(/\.\d+Z$/, 'Z');
   const rule: Rule = {
-    id: `${id}-rule`,
+    id: ruleId,
     score,
-    ...role,
     booleanOp: 'and',
     expressions: [
-      {
-        type: 'attribute',
-        id: `${id}-expression`,
-        attribute: '#uname',
-        operation: 'eq',
-        value: node,
-        valueType: 'string',
-      },
-      { type: 'date', id: `${id}-lifetime`, operation: 'lt', end },
+      { type: 'attribute', id: expressionId, attribute: '#uname', operation: 'eq', value: node, valueType: 'string' },
+      { type: 'date', id: lifetimeId, operation: 'lt', end },
     ],
   };
-  return { kind: 'location', id, resource: item.id, rules: [rule] };
+  return { ...location, rules: [rule] };
 }

@@ -12,7 +12,7 @@ import {
   parseDateTime,
   type RuleContext,
 } from '@systole/cib';
-import { isProbe, isPromotedMonitor, type OperationConfig } from '../config/operations.ts';
+import { findOperation, isProbe, isPromotedMonitor, type OperationConfig } from '../config/operations.ts';
 import { durationOf } from '../config/values.ts';
 import type { PrimitiveInstance, Node } from './nodes-and-instances.ts';
 import { parametersOn, type ParameterSource } from './parameters.ts';
@@ -136,3 +136,16 @@ function setStartDelay(source: ParameterSource, intervalMs: number, meta: Map<st
     meta.set('start-delay', String(((since <= 0 ? 0 : interval) - since) * 1000));
   }
 }
+
+/** The configured or default timeout of an operation, on any node. */
+export const operationTimeoutMs = (
+  source: ParameterSource,
+  owner: PrimitiveInstance,
+  name: string,
+  intervalMs: number,
+): number =>
+  Number(
+    metaOf(source, owner, undefined, name, intervalMs, findOperation(owner.operations, name, intervalMs)).get(
+      'timeout',
+    ),
+  );

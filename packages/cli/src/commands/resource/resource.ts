@@ -11,10 +11,12 @@ import { table } from '../../render/table.ts';
 import { formatSpan, formatTime } from '@systole/diagnostics/text/time';
 import { type ResourceRole, setResourceMeta, setRole } from '@systole/language/edits/resource-meta';
 import { findResource, namesWithin, untagged } from '@systole/language/edits/find';
+import { cleanUpTargets } from '@systole/language/edits/clean-up';
+import { beginRestart, type EndRestart } from '@systole/language/edits/restart';
 import { changeConfiguration, liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
-import { readValue, withValue } from '@systole/language/values';
+import { readValue } from '@systole/language/values';
 import { waitIfAsked, waitUntilIdle, waitUntilReached } from '../../shell/wait.ts';
 import {
   promoted,
@@ -176,11 +178,8 @@ export async function restart(context: Context, given: readonly string[]): Promi
   const cib = await context.client.cib();
   const draft = new Draft(cib.configuration);
   const ids = untagged(draft, given);
-  const roles = new Map(
-    namesWithin(draft, ids).map((id) => [id, readValue(findResource(draft, id), 'meta', 'target-role')]),
-  );
   for (const id of ids) {
-    if (roles.get(id)?.toLowerCase() === 'stopped')
+    if (readValue(findResource(draft, id), 'meta', 'target-role')?.toLowerCase() === 'stopped')
       throw new SystoleError('refused', `${id} is stopped; start it with: systole resource start ${id}`);
   }
   const before = await context.client.status();
@@ -188,10 +187,13 @@ export async function restart(context: Context, given: readonly string[]): Promi
   // This function does the waiting for both halves, so `changeConfiguration` must not wait.
   const { waitMs = RESTART_WAIT_MS, ...options } = context.options;
   const immediate = context.withOptions(options);
+  let endRestart: EndRestart | undefined;
   const halfway = await changeConfiguration(
     immediate,
     `resource restart ${ids.join(' ')} (stop)`,
-    (edit) => setRole(edit, ids, 'Stopped'),
+    (edit) => {
+      endRestart = beginRestart(edit, ids);
+    },
     ids,
   );
   if (halfway === undefined) return;
@@ -203,7 +205,7 @@ export async function restart(context: Context, given: readonly string[]): Promi
     throw error;
   } finally {
     const done = await changeConfiguration(immediate, `resource restart ${ids.join(' ')} (start)`, (edit) => {
-      for (const [id, role] of roles) edit.update(withValue(findResource(edit, id), 'meta', 'target-role', role));
+      endRestart?.(edit);
     });
     context.committed = done?.version;
   }
@@ -261,15 +263,11 @@ async function forget(context: Context, args: readonly string[], isWhole: boolea
   const where = isNode ? given : node;
   const rows = resource === undefined ? resources : isGuest ? [] : rowsOf(resources, resource);
   const ids = resource === undefined || isGuest ? [resource] : [...new Set(rows.map((row) => row.id))];
-  for (const id of ids) {
-    await context.client.cleanUp({
-      isWhole,
-      ...(id === undefined ? {} : { resource: id }),
-      ...(where === undefined ? {} : { node: where }),
-    });
-  }
-  if (resource !== undefined)
-    for (const part of partsOfReplicas(rows, where)) await context.client.cleanUp({ isWhole, ...part });
+  const targets =
+    resource === undefined || isGuest
+      ? [{ ...(resource === undefined ? {} : { resource }), ...(where === undefined ? {} : { node: where }) }]
+      : cleanUpTargets(rows, where);
+  for (const target of targets) await context.client.cleanUp({ isWhole, ...target });
   for (const { name } of nodes.filter(({ state }) => state === 'offline')) {
     const kept = rows.filter((row) => row.nodes.includes(name) && (where ?? name) === name).map((row) => row.id);
     if (kept.length === 0) continue;
@@ -285,16 +283,6 @@ async function forget(context: Context, args: readonly string[], isWhole: boolea
   if (context.options.waitMs !== undefined) await waitIfAsked(context, withoutFailures(subjects, where));
   context.answer({ resources: ids, node: where ?? null }, '');
 }
-
-/** Returns the implicit resources of bundle replicas, restricted to the given host or replica. */
-const partsOfReplicas = (
-  rows: readonly ResourceRow[],
-  node: string | undefined,
-): readonly { readonly resource: string; readonly node?: string }[] =>
-  rows.flatMap(({ id, nodes, parts = [], inside }) => [
-    ...parts.map((resource) => ({ resource, ...(node === undefined ? {} : { node }) })),
-    ...(inside !== undefined && [id, ...nodes].includes(node ?? id) ? [{ resource: inside, node: id }] : []),
-  ]);
 
 export async function failCount(context: Context, args: readonly string[]): Promise<void> {
   const [id = '', action = '', node, value] = args;

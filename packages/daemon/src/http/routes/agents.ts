@@ -3,7 +3,7 @@ import { routes, type StatusReport } from '@systole/api';
 import { type Cib, type Configuration, nodesOutside, type Replica, withClusterFacts, withQuorum } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import { type ClusterState, readClusterState, schedule, summarize } from '@systole/pe';
-import { withAdmission } from '@systole/compat/admission';
+import { withAdmissionWarnings } from '@systole/compat/admission';
 import { configurationAsStarted, withDefinition } from '@systole/compat/as-started';
 import type { CommandContext } from '@systole/compat/call/command-context';
 import { cibForOutside } from '@systole/compat/reads-from-outside';
@@ -88,8 +88,7 @@ async function answered(
     planningCib,
     request,
   });
-  const output = await withAdmission(
-    call.value,
+  const output = await withAdmissionWarnings(
     (request) => access.request(request),
     (request) => runAgentCommand(call.value, contextWith(request)),
   );
