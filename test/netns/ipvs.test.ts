@@ -64,6 +64,22 @@ describe.skipIf(reason !== undefined)('an IPVS director and its real servers, on
         0,
         0,
       ]);
+      const reportWith = (second: object): unknown => [
+        { scheduler: 'rr', servers: [{ weight: 2, activeConnections: 0 }, second] },
+      ];
+      // A word in `drain` that is not an address fails validation, and never reaches the ruleset.
+      expect(found.get('drain')).toMatchObject([
+        0,
+        6,
+        0,
+        0,
+        reportWith({ weight: 0, configuredWeight: 3, drainedBy: 'parameter' }),
+        0,
+        0,
+        reportWith({ weight: 3 }),
+        0,
+        7,
+      ]);
       expect(found.get('reload')).toEqual([
         0,
         { code: 0, said: '' },

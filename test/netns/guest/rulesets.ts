@@ -87,6 +87,29 @@ reloaded.push((await act('ipvs', 'changed', { rules: 'nonsense' }, 'reload-agent
 for (const action of ['monitor', 'stop']) reloaded.push((await act('ipvs', 'changed', after, action)).code);
 found('reload', reloaded);
 
+// Draining: by parameter, applied by a reload, and visible in the report. The ruleset has no health checks.
+const pool = {
+  rules:
+    '-A -t 10.0.0.100:80 -s rr; -a -t 10.0.0.100:80 -r 10.0.0.11:80 -g -w 2; -a -t 10.0.0.100:80 -r 10.0.0.12:80 -g -w 3',
+};
+const invalid = { ...pool, drain: '10.0.0.12;notify' };
+const reportOf = async (): Promise<unknown> =>
+  JSON.parse(
+    await run([join(agents, 'ipvs', 'ipvs'), 'report'], {
+      environment: { ...process.env, OCF_RESOURCE_INSTANCE: 'pool' },
+    }),
+  );
+const draining: unknown[] = [
+  (await act('ipvs', 'pool', pool, 'start')).code,
+  (await act('ipvs', 'pool', invalid, 'validate-all')).code,
+];
+for (const parameters of [{ ...pool, drain: '10.0.0.12' }, invalid]) {
+  for (const action of ['reload-agent', 'monitor']) draining.push((await act('ipvs', 'pool', parameters, action)).code);
+  draining.push(await reportOf());
+}
+for (const action of ['stop', 'report']) draining.push((await act('ipvs', 'pool', pool, action)).code);
+found('drain', draining);
+
 // The connection sync: both daemons, or one; again and again; and undone.
 const sync = { interface: 'lo', syncid: '7', ttl: '2' };
 const steps: unknown[] = [];

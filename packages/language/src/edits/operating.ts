@@ -12,6 +12,14 @@ const free: Readonly<Partial<Record<SetKind, readonly string[]>>> = {
   options: ['maintenance-mode', 'stop-all-resources'],
 };
 
+/** The IPVS agent's `drain` parameter takes real servers out of service, which is operating, as long as it only lists addresses. */
+const isDrainList = ({ kind, value: resource }: Item, { name, value = '' }: AttributeSet['pairs'][number]): boolean =>
+  kind === 'primitive' &&
+  resource.agent?.provider === 'systole' &&
+  resource.agent.type === 'ipvs' &&
+  name === 'drain' &&
+  /^[\da-f.:[\] ,]*$/i.test(value);
+
 /** The first thing that is more than that; undefined: nothing is. */
 export function beyondOperating(before: Configuration, after: Configuration): string | undefined {
   const [old, now] = [before, after].map(definitions) as [Map<string, Definition>, Map<string, Definition>];
@@ -40,6 +48,8 @@ const definitions = (configuration: Configuration): Map<string, Definition> =>
 function withoutFree(item: Item): unknown {
   const isOperation = (owner: string): boolean => owner !== item.id && item.kind !== 'node';
   const { value } = mapSets(item, (set, kind, owner) => {
+    if (kind === 'parameters' && !isOperation(owner))
+      return { ...set, pairs: set.pairs.filter((pair) => !isDrainList(item, pair)) };
     const names = free[kind];
     if (names === undefined || (kind === 'meta' && isOperation(owner))) return set;
     const pairs = set.pairs.filter(({ name, idRef }) => idRef !== undefined || !names.includes(name ?? ''));
@@ -59,7 +69,7 @@ function withoutFree(item: Item): unknown {
 
 function withoutEmptySets(value: unknown): unknown {
   const fields = Object.entries(value as object).map(([name, field]: [string, unknown]) => {
-    if ((name !== 'meta' && name !== 'attributes') || !Array.isArray(field)) return [name, field] as const;
+    if (!['meta', 'attributes', 'parameters'].includes(name) || !Array.isArray(field)) return [name, field] as const;
     return [
       name,
       (field as AttributeSet[]).filter(({ pairs, idRef }) => pairs.length > 0 || idRef !== undefined),

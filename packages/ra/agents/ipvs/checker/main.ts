@@ -4,17 +4,18 @@
  * also remembers what the kernel then has, so that the agent's monitor knows what to expect. The file HEALTH has a line for
  * each server that is down, for the monitor to tell. `main.ts --check` only says whether the ruleset on standard input is
  * understood; `main.ts --changes KERNEL HEALTH` prints the lines that lead from the kernel's rules to the ruleset on standard
- * input.
+ * input. `main.ts --report RULES HEALTH` prints the real servers as JSON, given `ipvsadm -L -n` on standard input.
  */
 import { execFile } from 'node:child_process';
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { changes, readHealth } from './changes.ts';
 import type { Check } from './check-line.ts';
 import { endPrograms, perform } from './checks.ts';
 import { withDeadline } from './deadline.ts';
 import { commands, Pool, type PoolEvent, type WantedServer } from './pool.ts';
-import { checksOf, parseRules, type RealServer, type Rules } from './rules.ts';
+import { report } from './report.ts';
+import { checksOf, isNamedIn, parseRules, type RealServer, type Rules } from './rules.ts';
 
 const [first = '', second = '', ...rest] = process.argv.slice(2);
 
@@ -35,6 +36,12 @@ const poolsOf = (rules: Rules, health: string): readonly Pool[] =>
 
 if (first === '--check') {
   readRules(0);
+  process.exit(0);
+}
+if (first === '--report') {
+  const filesIn = (directory: string): readonly string[] => (existsSync(directory) ? readdirSync(directory) : []);
+  const services = report(readRules(second), readFileSync(0, 'utf8'), readIfThere(rest[0] ?? ''), filesIn);
+  await new Promise((resolve) => process.stdout.write(JSON.stringify(services), resolve));
   process.exit(0);
 }
 if (first === '--changes') {
@@ -150,9 +157,7 @@ function watchMaintenance(one: Watched, folder: string): void {
     const names = await withDeadline(`maintenance ${folder}`, maintenanceMs / 2, undefined, list);
     if (names === undefined) return;
     for (const { address } of one.pool.service.servers) {
-      const host = address.replace(/:\d+$/u, '').replaceAll(/[[\]]/gu, '');
-      const isResting = [address, host].some((name) => names.includes(name));
-      tell(one, one.pool.rest(address, isResting));
+      tell(one, one.pool.rest(address, isNamedIn([...names, ...one.pool.service.drained], address)));
     }
     update(one);
   };
@@ -166,6 +171,8 @@ for (const one of watched) {
     for (const [index, check] of checksOf(service, server).entries()) watch(one, server, check, index);
   }
   if (service.slowStartMs > 0) setInterval(() => update(one), service.slowStartMs / 10);
+  // Keeps the checker alive in a ruleset without health checks, and retries a failed update.
+  if (service.drained.length > 0) setInterval(() => update(one), applyMs);
   if (service.maintenance !== undefined) watchMaintenance(one, service.maintenance);
 }
 writeHealth();

@@ -4,7 +4,7 @@
  */
 import type { Check } from './check-line.ts';
 import type { CheckResult } from './result.ts';
-import { checksOf, type RealServer, type SorryServer, type VirtualService } from './rules.ts';
+import { checksOf, isNamedIn, type RealServer, type SorryServer, type VirtualService } from './rules.ts';
 
 interface CheckState {
   /** Results in a row that were like the last one. */
@@ -60,7 +60,8 @@ export class Pool {
       const isUp = !isChecked || (!service.isDownAtFirst && before === undefined);
       const checks = checksOf(service, server).map(() => ({ streak: 0, last: undefined, isUp, weight: undefined }));
       const reason = before ?? 'not checked yet';
-      this.#servers.set(server.address, { checks, isUp, upSince: Number.NEGATIVE_INFINITY, isResting: false, reason });
+      const isResting = isNamedIn(service.drained, server.address);
+      this.#servers.set(server.address, { checks, isUp, upSince: Number.NEGATIVE_INFINITY, isResting, reason });
     }
     this.#hasQuorum = this.#weightUp() >= service.quorum;
   }

@@ -37,6 +37,8 @@ export interface VirtualService {
   readonly isDownAtFirst: boolean;
   /** A folder: a server gets no new connections while a file there has its name, with its port or without. */
   readonly maintenance?: string;
+  /** The servers that the agent's `drain` parameter names; they get no new connections. */
+  readonly drained: readonly string[];
   /** Run with `up` or `down`, the service and (for servers) the server as arguments. */
   readonly notify?: string;
 }
@@ -74,6 +76,7 @@ export function parseRules(text: string): Rules {
   const byName = new Map<string, ServiceBuilding>();
   let latest: { checks: Check[] } | undefined;
   let current: ServiceBuilding | undefined;
+  const drained: string[] = [];
 
   for (const [index, raw] of text.split(/[\n;]/u).entries()) {
     const number = index + 1;
@@ -100,6 +103,8 @@ export function parseRules(text: string): Rules {
       latest = server;
     } else if (current === undefined || latest === undefined) {
       throw new RulesError(number, `"${word}" must stand below a service (-A …)`);
+    } else if (word === 'drain') {
+      drained.push(...rest);
     } else if (word === 'check') {
       latest.checks.push(parseCheck(rest, number));
     } else {
@@ -107,8 +112,12 @@ export function parseRules(text: string): Rules {
     }
   }
   for (const service of services) demandPorts(service);
-  return { services };
+  return { services: services.map((service) => ({ ...service, drained })) };
 }
+
+/** Whether `names` has the address of a server, with or without its port. */
+export const isNamedIn = (names: readonly string[], address: string): boolean =>
+  names.includes(address) || names.includes(address.replace(/:\d+$/u, '').replaceAll(/[[\]]/gu, ''));
 
 /** A server's own checks, or else its service's. */
 export const checksOf = (service: VirtualService, server: RealServer): readonly Check[] =>
@@ -138,6 +147,7 @@ function newService(name: string, line: string): ServiceBuilding {
     onDown: 'remove',
     slowStartMs: 0,
     isDownAtFirst: false,
+    drained: [],
   };
 }
 
