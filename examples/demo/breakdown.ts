@@ -1,4 +1,7 @@
-/** What an outage was made of, from the survivors' logs and the client's answers. All clocks are one machine's. */
+/**
+ * Splits an outage into phases, using the surviving nodes' logs and the client's requests. All times come from one
+ * host's clock.
+ */
 import type { LogLine } from '../../test/lab/cluster.ts';
 
 export interface Phase {
@@ -6,39 +9,39 @@ export interface Phase {
   readonly ms: number;
 }
 
-export interface Story {
+export interface Recording {
   readonly log: readonly LogLine[];
-  /** When the plug was pulled, and when the service was back. */
+  /** When the node lost power, and when the service was available again. */
   readonly fault: number;
   readonly back: number;
-  /** The resource whose start is told as a phase of its own. */
+  /** The resource whose start is reported as a separate phase. */
   readonly resource: string;
 }
 
-/** Phases from the fault until the service was back. A phase whose end nobody logged is told with the one after it. */
-export function breakdown({ log, fault, back, resource }: Story): readonly Phase[] {
+/** The phases from the fault to the recovery. A phase whose end was not logged is merged with the next one. */
+export function breakdown({ log, fault, back, resource }: Recording): readonly Phase[] {
   const ends: readonly (readonly [string, (line: LogLine) => boolean])[] = [
-    ['detect: silence until the others agree that the node is lost', (line) => line.event === 'node.lost'],
-    ['decide: until fencing is asked for', (line) => line.event === 'fencing.requested'],
-    ['fence: until the power switch has proved it', (line) => line.event === 'node.fenced'],
+    ['detect: until the other nodes agree that the node is lost', (line) => line.event === 'node.lost'],
+    ['decide: until fencing is requested', (line) => line.event === 'fencing.requested'],
+    ['fence: until the power switch confirms it', (line) => line.event === 'node.fenced'],
     [
-      `start ${resource}: until its agent is done and all know`,
+      `start ${resource}: until its agent has finished and all nodes have the result`,
       (line) => line.event === 'operation.done' && line['operation'] === 'start' && line['resource'] === resource,
     ],
   ];
   const phases: Phase[] = [];
   let from = fault;
-  let untold = '';
+  let unlogged = '';
   for (const [name, isEnd] of ends) {
     const line = log.find((one) => one.time >= fault && one.time <= back && isEnd(one));
     if (line === undefined) {
-      untold += `${name}, and `;
+      unlogged += `${name}, and `;
     } else {
-      phases.push({ name: untold + name, ms: Math.max(0, line.time - from) });
-      untold = '';
+      phases.push({ name: unlogged + name, ms: Math.max(0, line.time - from) });
+      unlogged = '';
       from = Math.max(from, line.time);
     }
   }
-  if (back > from) phases.push({ name: `${untold}start the rest: until the service is back`, ms: back - from });
+  if (back > from) phases.push({ name: `${unlogged}start the rest: until the service is back`, ms: back - from });
   return phases;
 }

@@ -1,6 +1,6 @@
-/** How the demo gets into namespaces of its own, and knows that it is there. */
+/** The flags that put the demo into private namespaces, and the check whether it already runs in them. */
 
-/** For `unshare`: users without root become root of a user namespace; root needs none. */
+/** Flags for `unshare`. An unprivileged user becomes root in a user namespace; root does not need one. */
 export const namespaceFlags = (): readonly string[] => [
   ...(process.getuid?.() === 0 ? [] : ['--user', '--map-root-user']),
   '--net',

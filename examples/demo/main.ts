@@ -1,32 +1,41 @@
 /**
- * A failover to look at: three machines made of namespaces, a web server behind a floating address, a client that asks
- * for a page every 10 ms, and the plug of the active machine pulled.
+ * Demonstrates a failover: three machines made of namespaces, a web server behind a floating IP address, and a client that
+ * requests a page every 10 ms while the active machine loses power.
  *
- * Everything runs inside namespaces of its own, those of an ordinary user where the kernel allows that, and is gone when
- * the program ends, however it ends. Where namespaces are not to be had, the cluster runs on loopback, without the
- * floating address, and says so.
+ * Everything runs in private namespaces, unprivileged ones where the kernel allows that, and disappears when the program
+ * exits. Without namespaces the cluster runs on loopback, without the floating IP address.
+ *
+ * With `--console`, a cluster on loopback keeps running instead, and can be explored in a browser.
  */
 import { spawn, spawnSync } from 'node:child_process';
+import { parseArgs } from 'node:util';
 import { isDemoInside, namespaceFlags } from './inside.ts';
 import { loopbackDemo } from './loopback.ts';
 import { namespacesDemo } from './namespaces.ts';
 
-if (isDemoInside()) {
+const { values } = parseArgs({ options: { console: { type: 'boolean' } } });
+
+if (values.console === true) {
+  // `systole-console` refuses to run as root, so root runs the demo as an ordinary user of a private user namespace.
+  if (process.getuid?.() === 0) process.exitCode = await runInside(['--user', '--map-user=65534', '--map-group=65534']);
+  // Exits explicitly, because standard input may still be open.
+  else process.exit(await (await import('./console.ts')).consoleDemo());
+} else if (isDemoInside()) {
   process.exitCode = await namespacesDemo();
 } else {
   const problem = whyNoNamespaces();
   if (problem === undefined) {
-    process.exitCode = await runInside();
+    process.exitCode = await runInside(namespaceFlags());
   } else {
     process.stdout.write(
-      `Three machines cannot be made out of this one: ${problem}.\n` +
-        'So the cluster runs on loopback: real daemons and a real service, but no floating address to move.\n\n',
+      `Cannot simulate three machines on this host: ${problem}.\n` +
+        'The cluster runs on loopback instead, with real daemons but without a floating IP address.\n\n',
     );
     process.exitCode = await loopbackDemo();
   }
 }
 
-/** Why namespaces cannot be made here, or undefined if they can. */
+/** The reason why namespaces cannot be created here, or undefined if they can. */
 function whyNoNamespaces(): string | undefined {
   if (process.platform !== 'linux') return `this is ${process.platform}, not Linux`;
   if (spawnSync('ip', ['-V']).error !== undefined) return 'the program ip (package iproute2) is not installed';
@@ -41,15 +50,15 @@ function whyNoNamespaces(): string | undefined {
   return `the system refuses to make namespaces${reason === '' ? '' : ` (${reason})`}`;
 }
 
-/** Runs this program again inside; when it ends, whatever it has made is gone. */
-function runInside(): Promise<number> {
-  const child = spawn(
-    'unshare',
-    [...namespaceFlags(), process.execPath, import.meta.filename, ...process.argv.slice(2)],
-    { stdio: 'inherit', env: { ...process.env, SYSTOLE_DEMO_INSIDE: '1' } },
-  );
-  // The terminal's Ctrl-C reaches the one inside as well; this one waits for it.
+/** Runs this program again under `unshare`. The namespaces disappear when it exits. */
+function runInside(flags: readonly string[]): Promise<number> {
+  const child = spawn('unshare', [...flags, process.execPath, import.meta.filename, ...process.argv.slice(2)], {
+    stdio: 'inherit',
+    env: { ...process.env, SYSTOLE_DEMO_INSIDE: '1' },
+  });
+  // Ctrl-C also reaches the child process, so the parent only waits for it to exit.
   process.on('SIGINT', () => undefined);
+  process.on('SIGTERM', () => child.kill('SIGTERM'));
   return new Promise((resolve, reject) => {
     child.once('error', reject);
     child.once('exit', (code) => resolve(code ?? 1));

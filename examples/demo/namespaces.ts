@@ -8,51 +8,51 @@ import { longestOutage } from '../../test/lab/outage.ts';
 import type { Answer } from '../../test/lab/probe.ts';
 import { root } from '../../test/support/repository.ts';
 import { breakdown } from './breakdown.ts';
-import { Story } from './story.ts';
+import { Narrator } from './narrator.ts';
 
 const nodes = ['n1', 'n2', 'n3'] as const;
 const page = 'http://10.77.0.100:8080/';
 const probeEveryMs = 10;
 
 export async function namespacesDemo(): Promise<number> {
-  const story = new Story();
-  story.chapter('Three machines, a switch between them, a client, and a power switch');
+  const narrator = new Narrator();
+  narrator.heading('Starting three machines, a network switch, a client and a power switch');
   const lab = await Lab.open({
     nodes: [...nodes],
-    onLog: (line) => story.hear(line),
-    onText: (node, text) => story.say(`${node}: ${text}`),
-    // The example's init script is found among these machines' own.
+    onLog: (line) => narrator.logLine(line),
+    onText: (node, text) => narrator.print(`${node}: ${text}`),
+    // Adds the example's init script to the machines' own agents.
     agents: ['/usr/lib/ocf', join(root, 'examples', 'web', 'init.d'), '/etc/init.d'],
   });
   process.once('SIGINT', () => void lab.close().finally(() => process.exit(130)));
   try {
-    return await tell(lab, story);
+    return await play(lab, narrator);
   } finally {
     await lab.close();
-    story.say('everything is taken down again');
+    narrator.print('the demo cluster has been removed');
   }
 }
 
-async function tell(lab: Lab, story: Story): Promise<number> {
+async function play(lab: Lab, narrator: Narrator): Promise<number> {
   await Promise.all(nodes.map((node) => lab.startDaemon(node)));
   await lab.settled(nodes);
 
-  story.chapter('examples/web/web.crm: a web server behind a floating address, fencing by power');
-  story.begin();
+  narrator.heading('Loading examples/web/web.crm: a web server behind a floating IP address, with power fencing');
+  narrator.resetClock();
   await configure(lab);
   const first = await until('the service runs', async () => activeNode(await lab.status('n1')), 60_000);
   const answers = probe(lab);
-  await until('the client is answered', () => answers.some((answer) => answer.from !== undefined), 20_000);
+  await until('the client gets a response', () => answers.some((answer) => answer.from !== undefined), 20_000);
   await sleep(500);
-  story.say(`a client asks ${page} every ${probeEveryMs} ms; ${styleText('green', first)} answers`);
+  narrator.print(`a client requests ${page} every ${probeEveryMs} ms; ${styleText('green', first)} responds`);
 
-  story.chapter(`The plug of ${first} is pulled`);
-  story.begin();
+  narrator.heading(`Cutting the power of ${first}`);
+  narrator.resetClock();
   const fault = Date.now();
   await lab.powerOff(first);
   const survivors = nodes.filter((node) => node !== first);
   const second = await until(
-    'another node answers',
+    'another node responds',
     () =>
       answers.findLast((answer) => answer.asked > fault && answer.from !== undefined && answer.from !== first)?.from,
     30_000,
@@ -60,22 +60,22 @@ async function tell(lab: Lab, story: Story): Promise<number> {
   );
   await sleep(500);
   const outage = longestOutage(answers, fault);
-  if (outage === undefined) throw new Error('the client noticed nothing; that cannot be');
-  story.chapter(
-    `${styleText('green', second)} answers. The client waited ${styleText('bold', `${outage.durationMs} ms`)}:`,
+  if (outage === undefined) throw new Error('the client saw no outage, although the active node lost power');
+  narrator.heading(
+    `${styleText('green', second)} responds. The client waited ${styleText('bold', `${outage.durationMs} ms`)}:`,
   );
   for (const { name, ms } of breakdown({ log: lab.log, fault, back: outage.firstGood, resource: 'address' })) {
-    story.say(`${String(ms).padStart(5)} ms  ${name}`);
+    narrator.print(`${String(ms).padStart(5)} ms  ${name}`);
   }
   await lab.settled(survivors);
 
-  story.chapter(`${first} comes back`);
-  story.begin();
-  // The power switch may be booting it already: fencing is a reboot.
+  narrator.heading(`Restarting ${first}`);
+  narrator.resetClock();
+  // Fencing is a reboot, so the power switch may already be booting the node.
   if (!lab.machine(first).isOn) await lab.boot(first);
   await lab.settled(nodes);
   const now = activeNode(await lab.status(second));
-  story.say(
+  narrator.print(
     now === second
       ? `the service stays on ${second}: stickiness (100) is more than the preference for n1 (50)`
       : `the service went back to ${now ?? 'nowhere'}`,
@@ -84,9 +84,7 @@ async function tell(lab: Lab, story: Story): Promise<number> {
 
   const holders = new Set(answers.filter((answer) => answer.asked > fault).map(({ from }) => from));
   holders.delete(undefined);
-  story.say(
-    `${answers.length} pages were asked for; after the fault ${[...holders].join(', ')} answered, and nobody else`,
-  );
+  narrator.print(`${answers.length} requests were sent; after the fault only ${[...holders].join(', ')} responded`);
   return now === second && holders.size === 1 ? 0 : 1;
 }
 
@@ -97,7 +95,7 @@ async function configure(lab: Lab): Promise<void> {
   await lab.systole('n1', 'configure', 'load', 'update', await file);
 }
 
-/** Starts the client; its answers appear in the list. */
+/** Starts the client. Its results are appended to the returned list. */
 function probe(lab: Lab): readonly Answer[] {
   const answers: Answer[] = [];
   lab.client.start(

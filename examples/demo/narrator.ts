@@ -1,9 +1,9 @@
-/** Tells the story on the terminal: what the cluster says, in the order in which it happened, with times since the fault. */
+/** Prints the progress of the demo, and the cluster's log lines with the time since the fault. */
 import { styleText } from 'node:util';
 import type { LogLine } from '../../test/lab/cluster.ts';
 
-/** Log lines that a person wants to see; several nodes say the same thing, the first to say it is heard. */
-const told = new Set([
+/** The events that are worth showing. Several nodes log the same event; only the first is printed. */
+const shownEvents = new Set([
   'node.lost',
   'node.left',
   'node.joined',
@@ -20,29 +20,29 @@ const told = new Set([
   'quorum.held',
 ]);
 
-export class Story {
+export class Narrator {
   #origin = Date.now();
-  #said = new Set<string>();
+  #printed = new Set<string>();
 
-  /** Times are told from here on; what was said before may be said again. */
-  begin(): void {
+  /** Measures times from now on, and allows lines that were already printed to be printed again. */
+  resetClock(): void {
     this.#origin = Date.now();
-    this.#said = new Set();
+    this.#printed = new Set();
   }
 
-  chapter(text: string): void {
+  heading(text: string): void {
     process.stdout.write(`\n${styleText('bold', text)}\n`);
   }
 
-  say(text: string): void {
+  print(text: string): void {
     process.stdout.write(`  ${text}\n`);
   }
 
-  hear(line: LogLine): void {
-    if (!told.has(line.event)) return;
+  logLine(line: LogLine): void {
+    if (!shownEvents.has(line.event)) return;
     const key = `${line.event} ${line.msg}`;
-    if (this.#said.has(key)) return;
-    this.#said.add(key);
+    if (this.#printed.has(key)) return;
+    this.#printed.add(key);
     const seconds = ((line.time - this.#origin) / 1000).toFixed(3).padStart(8);
     const colour = line['level'] === 'info' ? 'gray' : 'yellow';
     process.stdout.write(`  ${seconds}s  ${line.node.padEnd(6)} ${styleText(colour, line.msg)}\n`);

@@ -1,0 +1,169 @@
+/** Three real daemons on the loopback interface, each with its own directory, and a simulated power switch. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { consoleFiles } from '@systole/api';
+import type { LogLine, NodeStatus } from '../../test/lab/cluster.ts';
+import { run, tryRun, until } from '../../test/lab/command.ts';
+import { PowerSwitch } from '../../test/lab/power-switch.ts';
+import { root } from '../../test/support/repository.ts';
+
+export const nodes = ['n1', 'n2', 'n3'] as const;
+
+const binaries = join(root, 'node_modules', '.bin');
+const environment = { ...process.env, PATH: `${binaries}:${process.env['PATH'] ?? ''}` };
+const timeoutMs = 120_000;
+
+interface Options {
+  readonly onLog: (line: LogLine) => void;
+  /** The address on which a node serves the console. Without it, no consoles are started. */
+  readonly consoleAddressOf?: (node: string) => string;
+}
+
+export class LoopbackCluster {
+  readonly #directory: string;
+  readonly #options: Options;
+  readonly #power: PowerSwitch;
+  /** The processes of each node that is powered on. */
+  readonly #processes = new Map<string, ChildProcess[]>();
+
+  private constructor(directory: string, options: Options) {
+    this.#directory = directory;
+    this.#options = options;
+    this.#power = new PowerSwitch(join(directory, 'power.sock'), {
+      off: (node) => this.powerOff(node),
+      on: (node) => this.powerOn(node),
+      isOn: (node) => this.#processes.has(node),
+      has: (node) => nodes.some((name) => name === node),
+    });
+  }
+
+  /** The caller must call `close`, even if `start` fails. */
+  static async create(options: Options): Promise<LoopbackCluster> {
+    return new LoopbackCluster(await mkdtemp(join(tmpdir(), 'systole-demo-')), options);
+  }
+
+  /** Starts all nodes, and loads `configuration` together with a fence device. */
+  async start(configuration: string): Promise<void> {
+    await run([join(binaries, 'systole'), 'key', 'generate', join(this.#directory, 'key')], { environment });
+    await this.#power.open();
+    await Promise.all(nodes.map((node) => this.powerOn(node)));
+    await this.waitFor(
+      'all nodes are online',
+      'n1',
+      (status) => status.nodes.filter(({ state }) => state === 'online').length === nodes.length,
+    );
+    const file = join(this.#directory, 'demo.crm');
+    const device = `primitive power stonith:fence_netns params socket=${this.#power.socketPath} op monitor interval=60s`;
+    await writeFile(file, `${device}\nproperty fencing-enabled=true\n${configuration}`);
+    await this.systole('n1', 'configure', 'load', 'update', file);
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(nodes.map((node) => this.powerOff(node)));
+    await this.#power.close();
+    await rm(this.#directory, { recursive: true, force: true });
+  }
+
+  get poweredOn(): readonly string[] {
+    return nodes.filter((node) => this.#processes.has(node));
+  }
+
+  /** Where the agents of a node keep their state. It is erased when the node loses power. */
+  agentDirectory(node: string): string {
+    return join(this.#directory, node, 'agents');
+  }
+
+  async powerOn(node: string): Promise<void> {
+    if (this.#processes.has(node)) return;
+    const processes: ChildProcess[] = [];
+    this.#processes.set(node, processes);
+    const own = join(this.#directory, node);
+    const listen = this.#options.consoleAddressOf?.(node);
+    await mkdir(this.agentDirectory(node), { recursive: true });
+    await writeFile(
+      this.configurationFile(node),
+      JSON.stringify({
+        cluster: 'demo',
+        node,
+        nodes,
+        state: join(own, 'state'),
+        run: join(own, 'run'),
+        key: join(this.#directory, 'key'),
+        links: [{ address: '127.0.0.1', multicast: '239.255.77.1', port: 15_405, loopback: true }],
+        api: { socket: join(own, 'systole.sock') },
+        agents: [join(import.meta.dirname, 'resource.d')],
+        // A cluster that stays up on a busy laptop must not mistake a stall for a failure.
+        ...(listen === undefined ? {} : { console: { listen, may: 'configure' }, timing: { profile: 'wan' } }),
+      }),
+    );
+    const env = { ...environment, HA_RSCTMP: this.agentDirectory(node) };
+    const daemon = spawn(join(binaries, 'systoled'), ['--config', this.configurationFile(node)], {
+      stdio: ['ignore', 'pipe', 'inherit'],
+      env,
+    });
+    processes.push(daemon);
+    createInterface({ input: daemon.stdout }).on('line', (text) => {
+      const line = JSON.parse(text) as Omit<LogLine, 'time'> & { readonly time: string };
+      this.#options.onLog({ ...line, node, time: Date.parse(line.time) } as LogLine);
+    });
+    if (listen === undefined) return;
+    // The console process reads the settings that the daemon publishes, so it starts when they exist.
+    const directory = join(own, 'run', 'console');
+    const waitForSettings = setInterval(() => {
+      const isOff = this.#processes.get(node) !== processes;
+      if (!isOff && !existsSync(join(directory, consoleFiles.settings))) return;
+      clearInterval(waitForSettings);
+      if (!isOff)
+        processes.push(
+          spawn(join(binaries, 'systole-console'), ['--folder', directory], {
+            stdio: ['ignore', 'ignore', 'inherit'],
+            env,
+          }),
+        );
+    }, 100);
+  }
+
+  async powerOff(node: string): Promise<void> {
+    const running = (this.#processes.get(node) ?? []).filter(
+      ({ exitCode, signalCode }) => exitCode === null && signalCode === null,
+    );
+    this.#processes.delete(node);
+    const exits = running.map((child) => once(child, 'exit'));
+    for (const child of running) child.kill('SIGKILL');
+    await Promise.all(exits);
+    for (const volatile of [this.agentDirectory(node), join(this.#directory, node, 'run')])
+      await rm(volatile, { recursive: true, force: true, maxRetries: 5 });
+  }
+
+  configurationFile(node: string): string {
+    return join(this.#directory, node, 'systole.yaml');
+  }
+
+  /** Runs the shell against a node. @throws Error if the command fails. */
+  systole(node: string, ...words: readonly string[]): Promise<string> {
+    return run([join(binaries, 'systole'), '--config', this.configurationFile(node), ...words], { environment });
+  }
+
+  /** Polls the status on `node` until `select` returns a value. */
+  waitFor<T>(what: string, node: string, select: (status: NodeStatus) => T | undefined | false): Promise<T> {
+    const command = [join(binaries, 'systole'), '--config', this.configurationFile(node), '--format', 'json', 'status'];
+    const poll = async (): Promise<T | undefined | false> => {
+      const { code, stdout } = await tryRun(command, { environment });
+      return code === 0 ? select(JSON.parse(stdout) as NodeStatus) : undefined;
+    };
+    return until(what, poll, timeoutMs, 200);
+  }
+
+  /** Waits until the cluster is idle and a resource runs on a node other than `except`, and returns that node. */
+  nodeOf(resource: string, except?: string): Promise<string> {
+    return this.waitFor(`${resource} is running`, this.poweredOn[0] ?? 'n1', ({ resources, transition }) => {
+      const [node] = resources.find(({ id, role }) => id === resource && role === 'Started')?.nodes ?? [];
+      return transition.state === 'idle' && node !== except && node;
+    });
+  }
+}
