@@ -1,4 +1,4 @@
-/** The user that speaks to the network, on machines that share the files of this one: shell text for a machine's boot. */
+/** A boot script that adds the user `systole-console` to a lab machine, which otherwise shares the host's files. */
 export const withConsoleUser = [
   ['passwd', 'systole-console:x:64017:64017::/nonexistent:/usr/sbin/nologin'],
   ['group', 'systole-console:x:64017:'],

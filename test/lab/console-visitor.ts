@@ -1,6 +1,6 @@
-/** Somebody at the console: on a phone by touch, or on a wide screen by keyboard alone. */
+/** A user of the console: on a phone by touch, or on a wide screen by keyboard only. */
 import type { Locator, Page } from 'playwright-core';
-import { findings, picture } from '../../packages/console/test/chromium.ts';
+import { accessibilityProblems, picture } from '../../packages/console/test/chromium.ts';
 
 export const devices = {
   touch: { viewport: { width: 360, height: 640 }, hasTouch: true, isMobile: true, colorScheme: 'light' },
@@ -43,20 +43,30 @@ export class Visitor {
     return this.page.getByText(text).filter({ visible: true }).first().waitFor();
   }
 
-  /** The page of a resource or node. */
+  /** Opens the navigation menu, if the screen is narrow enough to have one. */
+  async openMenu(): Promise<void> {
+    if (this.#by === 'touch') await this.press('Menu');
+  }
+
+  async navigate(section: string): Promise<void> {
+    await this.openMenu();
+    await this.follow(section);
+  }
+
+  /** Opens the page of a resource or node. */
   async goTo(name: string): Promise<void> {
-    await this.follow('Now');
+    await this.navigate('Overview');
     await this.follow(name);
     await this.page.getByRole('heading', { level: 1, name }).waitFor();
   }
 
-  async plan(button: string): Promise<void> {
+  async preview(button: string): Promise<void> {
     await this.press(button);
-    await this.dialog.getByText('In a shell').waitFor();
+    await this.dialog.getByText('Equivalent command').waitFor();
   }
 
-  async doIt(): Promise<void> {
-    await this.press('Do it');
+  async apply(): Promise<void> {
+    await this.press('Apply');
     await this.sees(/Done in/);
   }
 
@@ -65,11 +75,11 @@ export class Visitor {
     await this.dialog.waitFor({ state: 'detached' });
   }
 
-  /** What hinders people on the page as it is now, with its text at 200 %. */
+  /** The accessibility problems of the current page, with its text enlarged to 200%. */
   async barriers(name: string): Promise<readonly string[]> {
     await picture(this.page, `${this.#by}-${name}`);
     await this.page.evaluate('document.documentElement.style.fontSize = "200%"');
-    const found = await findings(this.page);
+    const found = await accessibilityProblems(this.page);
     await this.page.evaluate('document.documentElement.style.fontSize = ""');
     return found;
   }
@@ -78,7 +88,7 @@ export class Visitor {
     if (this.#by === 'touch') return await control.first().tap();
     await control.first().waitFor();
     for (let tabs = 0; (await control.and(this.page.locator(':focus')).count()) === 0; tabs += 1) {
-      if (tabs === tabsMax) throw new Error(`Tab does not lead to ${String(control)}`);
+      if (tabs === tabsMax) throw new Error(`Tab never reaches ${String(control)}`);
       await this.page.keyboard.press('Tab');
     }
   }

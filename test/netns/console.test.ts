@@ -1,6 +1,6 @@
 /**
- * What people do in the console, in Debian's Chromium and against three real daemons. All of it on a phone by touch, and again on a
- * wide screen by keyboard alone; each flow goes on where the one before has ended.
+ * The console in Debian's Chromium against three real daemons: on a phone by touch, and optionally on a wide screen by keyboard
+ * only. Each flow continues where the previous one ended.
  */
 import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import process from 'node:process';
 import { type Availability, type ConsoleAccess, type ConsoleLink, routes } from '@systole/api';
 import type { Browser, Page } from 'playwright-core';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { lengthOf } from '../../packages/console/page/times.ts';
+import { durationOf } from '../../packages/console/page/format.ts';
 import { openPage, startChromium } from '../../packages/console/test/chromium.ts';
 import { readKeys } from '../../packages/daemon/src/configuration/key-file.ts';
 import { openPass, sealPass } from '../../packages/daemon/src/http/passes/pass.ts';
@@ -16,12 +16,13 @@ import type { Lab } from '../lab/cluster.ts';
 import { withConsoleUser } from '../lab/console-user.ts';
 import { devices, Visitor } from '../lab/console-visitor.ts';
 import { needs } from '../support/needs.ts';
+import { root as repository } from '../support/repository.ts';
 import { notHere, openCluster, type TestCluster } from './cluster.ts';
 
 const { areMissing, note } = needs('chromium', 'openssl');
 const reason = notHere === undefined ? note : ` (${notHere})`;
 
-/** Who may only start and stop one service; a user of each machine, with a password. */
+/** A user with a password on every machine, whose role only allows starting and stopping one service. */
 const carol = { id: 64018, password: 'grüner Tee' };
 const withCarol = [
   `echo 'carol:x:${carol.id}:${carol.id}::/nonexistent:/bin/sh' >>/etc/passwd`,
@@ -32,22 +33,22 @@ const withCarol = [
 
 const configuration = `
 primitive power stonith:fence_netns params socket=POWER op monitor interval=60s
-primitive www ocf:systole:dummy op monitor interval=1s
+primitive www ocf:demo:webserver op monitor interval=1s
 primitive db ocf:systole:dummy op monitor interval=5s
 location www-on-n1 www 50: n1
 location db-on-n1 db 50: n1
-rsc_defaults resource-stickiness=100 migration-threshold=1
+rsc_defaults resource-stickiness=100
 role restarter read cib write meta:www:target-role
 acl_target carol restarter
 property fencing-enabled=false enable-acl=true
 `;
 
 const nodes = ['n1', 'n2', 'n3'];
-/** Each takes a minute and a half. */
+/** Each input method takes about 90 s. */
 const ways = process.env['LAB_CONSOLE'] === undefined ? (['touch'] as const) : (['touch', 'keyboard'] as const);
 const waitMs = 60_000;
 
-/** By the words that the shell says. */
+/** Starts `systole-console` with the command that `console enable` prints. */
 async function startConsole(lab: Lab, node: string): Promise<void> {
   const { start = '' } = JSON.parse(
     await lab.systole(node, 'console', 'enable', '--may', 'configure', '--json'),
@@ -62,17 +63,18 @@ describe.skipIf(areMissing || notHere !== undefined).for(ways)(
   (by) => {
     let cluster: TestCluster;
     let browser: Browser;
-    /** Stays open through all that happens. */
+    /** Stays open during all flows. */
     let root: Visitor;
-    const complaints: string[] = [];
+    const browserLog: string[] = [];
 
     beforeEach(async () => {
       cluster = await openCluster(configuration, {
         prepare: withConsoleUser + withCarol,
+        agents: [join(repository, 'examples/demo/resource.d')],
         settings: { api: { socket: '/run/systole/systole.sock', group: 'carol' } },
       });
       const { lab } = cluster;
-      // On the client's machine: it shares the files of this one, and has another network.
+      // Chromium runs in the network namespace of the lab's client.
       const inside = await lab.file(
         'chromium',
         `#!/bin/sh\nexec nsenter -t ${lab.client.pid} -n /usr/bin/chromium "$@"\n`,
@@ -88,7 +90,7 @@ describe.skipIf(areMissing || notHere !== undefined).for(ways)(
     const link = async (node: string): Promise<string> =>
       (JSON.parse(await cluster.lab.systole(node, 'console', 'link', '--json')) as ConsoleLink).url;
 
-    /** The same for Carol, whom the daemon knows by the socket. */
+    /** A sign-in link for Carol, whom the daemon identifies by the socket's peer credentials. */
     async function linkForCarol(): Promise<string> {
       const asCarol = ['setpriv', `--reuid=${carol.id}`, `--regid=${carol.id}`, '--clear-groups'];
       const ask = ['curl', '-sS', '--unix-socket', '/run/systole/systole.sock', '-H', 'content-type: application/json'];
@@ -99,7 +101,7 @@ describe.skipIf(areMissing || notHere !== undefined).for(ways)(
     }
 
     async function open(url: string): Promise<Visitor> {
-      const page = await openPage(browser, { waitMs, complaints }, devices[by]);
+      const page = await openPage(browser, { waitMs, browserLog }, devices[by]);
       await page.goto(url);
       return new Visitor(page, by);
     }
@@ -107,251 +109,262 @@ describe.skipIf(areMissing || notHere !== undefined).for(ways)(
     const isAccessible = async (name: string, visitor = root): Promise<void> =>
       expect.soft(await visitor.barriers(name), name).toEqual([]);
     const configured = (id: string): Promise<string> => cluster.lab.systole('n2', 'configure', 'show', id);
-    const calm = 'Everything is as it should be.';
+    const healthy = 'Cluster is healthy';
 
-    // One test: after a failure the rest would only wait, and a second attempt needs a new cluster.
+    // A single test: after a failure the other flows would only time out, and a retry needs a new cluster.
     const flows = new Map<string, () => Promise<void>>();
     const flow = (name: string, run: () => Promise<void>): void => void flows.set(name, run);
-    test('takes people from the first link to the morning after', async () => {
-      complaints.length = 0;
+    test('supports an operator from the first sign-in to the review of an incident', async () => {
+      browserLog.length = 0;
       for (const [name, run] of flows) {
         await run().catch(async (cause: unknown) => {
           const shown = await browser.contexts().at(-1)?.pages()[0]?.locator('body').innerText();
-          throw new Error(`not so: it ${name}. The page says:\n${shown}`, { cause });
+          throw new Error(`failed: it ${name}. The page shows:\n${shown}`, { cause });
         });
       }
-      // Browsers log each request that was refused or cut off.
-      expect(complaints.filter((text) => !text.startsWith('Failed to load resource'))).toEqual([]);
+      // Chromium logs every request that is refused or interrupted.
+      expect(browserLog.filter((text) => !text.startsWith('Failed to load resource'))).toEqual([]);
     });
 
-    flow('is opened by a link that is good once', async () => {
+    flow('signs in with a single-use link', async () => {
       const url = await link('n1');
       root = await open(url);
-      await root.sees(calm);
+      await root.sees(healthy);
       const late = await open(url);
-      await late.sees(/the link was used just now from 10\.77\.0\.250/);
+      await late.sees(/link was used just now from 10\.77\.0\.250/);
       await isAccessible('sign-in', late);
       await late.page.goto((await link('n1')).replace('#', '?wall#'));
-      await late.sees('Everything is as it should be');
+      await late.sees(healthy);
       await isAccessible('wall', late);
       await late.page.context().close();
     });
 
-    flow('mends a service that has failed', async () => {
+    flow('shows why a service failed, as the shell does, and cleans up the failure', async () => {
       const { lab } = cluster;
-      await lab.machine('n1').run('rm', '/run/resource-agents/dummy-www.state');
-      await root.sees('monitor of www failed on n1');
-      await root.sees(/^not running/);
-      await cluster.runsOn('www', 'n1', 'n1');
-      await isAccessible('now');
-      await root.plan('Clean up www on n1');
-      await root.doIt();
+      const mistake = '/run/resource-agents/webserver.broken';
+      await lab.machine('n1').run('touch', mistake);
+      await root.sees(/www is running on n[23] after a failure/);
+      await root.sees('unknown directive "lisen"');
+      expect(await root.page.getByRole('article').filter({ hasText: 'www' }).count()).toBe(1);
+      expect(await lab.systole('n3', 'status')).toContain('| webserver: [emerg] unknown directive "lisen"');
+      await isAccessible('overview');
+      await lab.machine('n1').run('rm', mistake);
+      await root.preview('Clean up www on n1');
+      await root.apply();
       await root.close();
-      await root.sees(calm);
+      await root.sees(healthy);
       expect(lab.log.map(({ msg }) => msg)).toContain('root: clean up www on n1');
+      await lab.systole('n1', '--wait', 'resource', 'move', 'www', 'n1');
+      await lab.systole('n1', '--wait', 'resource', 'clear', 'www');
     });
 
-    flow('says what the death of a node would cost, empties it, and brings it back', async () => {
+    flow('simulates the failure of a node, puts it in standby, and brings it back', async () => {
       await root.goTo('n1');
-      await root.plan('What if n1 dies?');
+      await root.preview('Simulate failure of n1');
       await root.sees(/db .*n[23]/);
       await root.close();
       await isAccessible('node');
-      await root.plan('Put n1 in standby…');
+      await root.preview('Put n1 in standby');
       await root.use(root.dialog.getByRole('listitem').filter({ hasText: 'move db from n1' }).getByText('Why?'));
       await root.sees(/^db .*n[23]/);
       await isAccessible('plan');
-      await root.doIt();
+      await root.apply();
       await root.close();
       expect(await cluster.runsOn('db')).not.toBe('n1');
-      await root.plan('Bring n1 back');
-      await root.doIt();
+      await root.preview('End standby of n1');
+      await root.apply();
       await root.close();
-      await root.sees('Put n1 in standby…');
+      await root.page.getByRole('button', { name: 'Put n1 in standby' }).waitFor();
     });
 
-    flow('says why a service runs nowhere, and takes the ban back', async () => {
-      await root.follow('Now');
+    flow('explains why a service is not running, and removes the ban', async () => {
+      await root.navigate('Overview');
       for (const node of nodes) await cluster.lab.systole('n1', 'resource', 'ban', 'www', node);
-      await root.sees('www is not running');
-      await root.follow('Why? www');
-      await root.sees(/www will not run: .*cli-ban-www-on-n1/);
+      await root.sees('www is not running on any node');
+      await root.follow('Details of www');
+      await root.sees(/cli-ban-www-on-n1/);
       await isAccessible('resource');
-      await root.plan('Take the ban back');
-      await root.doIt();
+      await root.use(root.page.getByRole('button', { name: /\bban\b/ }).filter({ hasText: 'ban' }));
+      await root.apply();
       await root.close();
       expect(await cluster.runsOn('www')).toBe('n1');
     });
 
-    flow('says what a parameter should be, changes it, and takes that back', async () => {
-      await root.follow('Configuration');
+    flow('validates a parameter, changes it, and undoes the change', async () => {
+      await root.navigate('Configuration');
       await root.sees('primitive db');
       await isAccessible('configuration');
-      await root.follow('Change db');
+      await root.follow('Edit db');
       await root.type('delay', 'soon');
-      await root.sees('delay is "soon", but ocf:systole:dummy expects a number');
+      await root.sees(/delay is "soon".*a number/);
       await isAccessible('form');
       await root.type('delay', '0');
       await root.type('monitor interval', '7s');
-      await root.plan('Show the plan…');
+      await root.preview('Preview changes');
       await root.sees(/\+.*delay=0/);
-      await root.doIt();
+      await root.apply();
       expect(await configured('db')).toMatch(/delay=0.*interval=7s/s);
-      await root.plan('Take it back');
-      await root.doIt();
+      await root.preview('Undo');
+      await root.apply();
       await root.close();
       expect(await configured('db')).not.toContain('delay');
     });
 
-    flow('adds a resource by a form, changes it as text, and deletes it when its name is typed', async () => {
-      await root.follow('Configuration');
-      await root.follow('Add…');
-      await root.type('Name of the resource', 'cache');
+    flow('adds a resource with the form, edits it as text, and deletes it after its name is typed', async () => {
+      await root.navigate('Configuration');
+      await root.follow('Add');
+      await root.type('Resource name', 'cache');
       await root.type('Agent', 'ocf:systole:dummy');
       await root.type('state', '/run/two words');
-      await root.plan('Show the plan…');
-      await root.doIt();
+      await root.preview('Preview changes');
+      await root.apply();
       await root.close();
       await cluster.lab.machine(await cluster.runsOn('cache')).run('test', '-e', '/run/two words');
-      await root.follow('Configuration');
-      await root.follow('Change cache');
-      await root.follow('As text');
+      await root.navigate('Configuration');
+      await root.follow('Edit cache');
+      await root.follow('Edit as text');
       await root.type(
         /^Statements/,
         `${(await configured('cache')).trim()} meta priority=3\nlocation near cache 5: n2`,
       );
       await isAccessible('text');
-      await root.plan('Show the plan…');
-      await root.doIt();
+      await root.preview('Preview changes');
+      await root.apply();
       await root.close();
       expect(await configured('cache')).toContain('priority=3');
-      await root.plan('Delete cache…');
-      await root.type(/type the name/, 'cache');
-      await root.doIt();
+      await root.preview('Delete cache');
+      await root.type(/To confirm, type/, 'cache');
+      await root.apply();
       await root.close();
       await root.sees('cache is not in the configuration');
     });
 
-    flow('does nothing where somebody else was faster', async () => {
+    flow('applies nothing if another user has changed the cluster since the preview', async () => {
       const other = await open(await link('n2'));
       await other.goTo('www');
-      await other.plan('Stop www…');
+      await other.preview('Stop www');
       await root.goTo('n1');
-      await root.plan('Put n1 in standby…');
-      await other.doIt();
-      await root.press('Do it');
-      await root.sees('it would do something else now than what was shown');
-      expect(await root.dialog.innerText()).not.toContain('move www');
-      await root.close('Drop it');
+      await root.preview('Put n1 in standby');
+      await other.apply();
+      await root.press('Apply');
+      await root.dialog.getByRole('alert').waitFor();
+      expect(await root.dialog.innerText()).not.toContain('Move www');
+      await root.close('Cancel');
       expect(JSON.stringify(await cluster.status())).not.toContain('"standby":true');
-      await other.plan('Take it back');
-      await other.doIt();
+      await other.preview('Undo');
+      await other.apply();
       await other.page.context().close();
     });
 
-    flow(
-      'lets a user do what her role allows, asks her password an hour later, and signs her out everywhere',
-      async () => {
-        const [first, second] = [await open(await linkForCarol()), await open('https://10.77.0.2:5417/')];
-        const signIn = async (visitor: Visitor): Promise<void> => {
-          await visitor.type('Name', 'carol');
-          await visitor.type('Password', carol.password);
-          await visitor.press('Sign in');
-        };
-        await first.goTo('db');
-        await first.plan('Stop db…');
-        await first.sees(/It cannot be done: carol may not add target-role/);
-        expect(await first.dialog.getByRole('button', { name: 'Do it' }).isDisabled()).toBe(true);
-        await first.close('Drop it');
+    flow('enforces a role, asks for the password after an hour, and signs a user out everywhere', async () => {
+      const [first, second] = [await open(await linkForCarol()), await open('https://10.77.0.2:5417/')];
+      const signIn = async (visitor: Visitor): Promise<void> => {
+        await visitor.type('User name', 'carol');
+        await visitor.type('Password', carol.password);
+        await visitor.press('Sign in');
+      };
+      await first.goTo('db');
+      await first.preview('Stop db');
+      await first.sees(/Cannot apply: carol .*target-role/);
+      expect(await first.dialog.getByRole('button', { name: 'Apply' }).isDisabled()).toBe(true);
+      await first.close('Cancel');
 
-        await age(first.page, join(cluster.lab.folder, 'n1', 'key'));
-        await first.goTo('www');
-        await first.plan('Restart www…');
-        await first.press('Do it');
-        await first.sees(/you signed in too long ago/);
-        await signIn(first);
-        await first.sees(/Done in/);
-        expect(await configured('www')).not.toContain('target-role');
+      await age(first.page, join(cluster.lab.folder, 'n1', 'key'));
+      await first.goTo('www');
+      await first.preview('Restart www');
+      await first.press('Apply');
+      await first.sees(/sign in again/i);
+      await signIn(first);
+      await first.sees(/Done in/);
+      expect(await configured('www')).not.toContain('target-role');
 
-        await signIn(second);
-        await second.use(second.page.getByRole('banner').getByText('carol'));
-        await isAccessible('user', second);
-        await second.press('Sign out everywhere');
-        await first.sees('You were signed out');
-        for (const { page } of [first, second]) await page.context().close();
-      },
-    );
+      await signIn(second);
+      await second.openMenu();
+      await second.use(second.page.getByRole('banner').getByText('carol'));
+      await isAccessible('user', second);
+      await second.press('Sign out everywhere');
+      await first.sees('You were signed out');
+      for (const { page } of [first, second]) await page.context().close();
+    });
 
-    flow(
-      'says who is missing without quorum, and goes on by itself; passes ended meanwhile end here, too',
-      async () => {
-        const { lab } = cluster;
-        const ended = await open(await linkForCarol());
-        await ended.sees('n1 answers');
-        await root.goTo('db');
-        await root.plan('Stop db…');
-        for (const other of ['n2', 'n3']) {
-          await lab.network.block('n1', other);
-          await lab.network.block(other, 'n1');
-        }
-        const button = root.dialog.getByRole('button', { name: 'Do it' });
-        await root.sees('It cannot be done: without quorum');
-        expect(await button.isDisabled()).toBe(true);
-        await ended.sees('n1 hears no other node');
-        await ended.sees('n2, n3 are missing');
-        await isAccessible('cut-off', ended);
-        expect(await lab.systole('n3', 'console', 'end', 'carol')).toContain('not yet applied on n1:');
-        await lab.network.unblock();
-        await root.dialog.getByText('It cannot be done').waitFor({ state: 'detached' });
-        expect(await button.isEnabled()).toBe(true);
-        await root.close('Drop it');
-        await ended.sees('You were signed out');
-        await ended.page.context().close();
-        await lab.settled(nodes);
-        const [db] = JSON.parse(await lab.systole('n1', 'availability', 'db', '--json')) as [Availability];
-        expect(db.outages.filter(({ cause }) => cause.includes('is lost'))).toEqual([]);
-      },
-    );
+    flow('reports a loss of quorum, recovers by itself, and applies sign-outs that happened meanwhile', async () => {
+      const { lab } = cluster;
+      const ended = await open(await linkForCarol());
+      await ended.sees('Live from n1');
+      await root.goTo('db');
+      await root.preview('Stop db');
+      for (const other of ['n2', 'n3']) {
+        await lab.network.block('n1', other);
+        await lab.network.block(other, 'n1');
+      }
+      const button = root.dialog.getByRole('button', { name: 'Apply' });
+      await root.sees(/Cannot apply: .*quorum/);
+      expect(await button.isDisabled()).toBe(true);
+      await ended.sees('n1 cannot reach any other node');
+      await isAccessible('cut-off', ended);
+      expect(await lab.systole('n3', 'console', 'end', 'carol')).toMatch(/not yet.* n1\b/);
+      await lab.network.unblock();
+      await root.dialog.getByText('Cannot apply').waitFor({ state: 'detached' });
+      expect(await button.isEnabled()).toBe(true);
+      await root.close('Cancel');
+      await ended.sees('You were signed out');
+      await ended.page.context().close();
+      await lab.settled(nodes);
+      const [db] = JSON.parse(await lab.systole('n1', 'availability', 'db', '--json')) as [Availability];
+      expect(db.outages.filter(({ cause }) => cause.includes('lost'))).toEqual([]);
+    });
 
-    flow('leads on to the nodes that have a console when its own dies, without signing in there', async () => {
+    flow('continues on another node when its own dies, and powers that node on without a new sign-in', async () => {
       const { lab } = cluster;
       await lab.systole('n2', 'configure', 'property', 'fencing-enabled=true', 'fencing-action=off');
       await lab.systole('n2', '--wait', 'configure', 'location', 'back', 'www', '500:', 'n1');
       expect(await cluster.runsOn('www')).toBe('n1');
       await lab.powerOff('n1');
-      await root.sees(/n1 has been silent since/);
-      expect(await root.page.getByRole('link', { name: 'Go on at' }).allInnerTexts()).toEqual(['Go on at n2']);
-      await root.follow('Go on at n2');
-      await root.sees('n2 answers');
+      await root.sees('Lost connection to n1');
+      expect(await root.page.getByRole('button', { name: /^Open / }).count()).toBe(1);
+      await isAccessible('stale');
+      await root.press('Open n2');
+      await root.sees('Live from n2');
       expect(root.page.url()).toBe('https://10.77.0.2:5417/resource/db');
+      await cluster.runsOn('www', 'n2', 'n1');
+      await root.goTo('n1');
+      await root.preview('Power on n1');
+      await root.apply();
+      await root.close();
+      await lab.settled(nodes);
     });
 
-    flow('tells the morning after what the time went into, with the numbers of the shell', async () => {
+    flow('shows the phases of the failover, with the same numbers as the shell', async () => {
       await cluster.runsOn('www', 'n2');
       const [www] = JSON.parse(await cluster.lab.systole('n2', 'availability', 'www', '--json')) as [Availability];
-      const { from = 0, to = 0 } = www.outages.findLast(({ cause }) => cause.includes('n1 is lost')) ?? {};
-      await root.follow('Timeline');
-      await root.type('About', 'www');
-      const failover = root.page.locator('.failover').filter({ hasText: 'n1 is lost' }).first();
-      await root.use(failover.locator('summary').first());
-      await failover.getByRole('row', { name: /^Fence .* by power/ }).waitFor();
-      expect(await failover.innerText()).toContain(lengthOf(to - from));
+      const { from = 0, to = 0 } = www.outages.findLast(({ cause }) => /n1 .*lost/.test(cause)) ?? {};
+      await root.navigate('Timeline');
+      await root.type('Resource or node', 'www');
+      const failover = root.page
+        .locator('.incident')
+        .filter({ hasText: /n1 .*lost/ })
+        .first();
+      await root.use(failover.getByRole('button').first());
+      await failover.getByRole('row', { name: /^Fencing .* by power/ }).waitFor();
+      expect(await failover.innerText()).toContain(durationOf(to - from));
       await isAccessible('timeline');
-      await root.follow('Availability');
-      await root.type('Target in %', '99.9');
-      await root.press(`${www.outages.length} outages, ${lengthOf(www.downMs)}`);
-      await root.sees('missed 99.9 %');
+      await root.navigate('Availability');
+      await root.type('Target (%)', '99.9');
+      await root.use(
+        root.page.getByRole('button', { name: `${www.outages.length} outages, ${durationOf(www.downMs)}` }),
+      );
+      await root.sees('missed 99.9%');
       await isAccessible('availability');
     });
   },
 );
 
-/** As if the user of the page had done nothing for two hours: its pass is sealed anew, with the key of the cluster. */
+/** Makes the session look idle for two hours, by signing a modified token with the lab cluster's key. */
 async function age(page: Page, keyFile: string): Promise<void> {
   const keys = await readKeys(keyFile);
   const cookie = (await page.context().cookies()).find(({ name }) => name === '__Host-systole');
   const pass = openPass(cookie?.value ?? '', keys, Date.now());
-  if (cookie === undefined || !pass.ok) throw new Error('the page has no pass');
+  if (cookie === undefined || !pass.ok) throw new Error('the page has no session token');
   const value = sealPass({ ...pass.value, doneAt: pass.value.doneAt - 2 * 3_600_000 }, keys);
   await page.context().addCookies([{ ...cookie, value }]);
 }

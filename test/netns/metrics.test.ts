@@ -78,8 +78,8 @@ test.skipIf(reason !== undefined)(
       const { code, stderr } = await lab.trySystole('n1', ['metrics', 'enable', '--listen', listen]);
       return `${code} ${stderr}`;
     };
-    expect(await refusal('80')).toMatch(/^1 .*port 80 is for root alone/);
-    expect(await refusal('10.77.0.2:5418')).toMatch(/^1 .*10\.77\.0\.2 is no address of this machine/);
+    expect(await refusal('80')).toMatch(/^1 .*port 80 is privileged/);
+    expect(await refusal('10.77.0.2:5418')).toMatch(/^1 .*10\.77\.0\.2 is not an address of this machine/);
     expect(await refusal('n1:5418')).toMatch(/^1 .*--listen is "n1:5418"; it must be/);
     expect(await listening()).toBe('');
 
@@ -106,7 +106,7 @@ test.skipIf(reason !== undefined)(
     await until('Prometheus sees that www runs nowhere', async () => (await query(isDown)).length === 1);
 
     // Browsers have a port of their own, which the same process opens.
-    expect((await lab.trySystole('n1', ['console', 'link'])).stderr).toContain('the console is off here');
+    expect((await lab.trySystole('n1', ['console', 'link'])).stderr).toContain('the console is disabled on this node');
     const opened = JSON.parse(await lab.systole('n1', 'console', 'enable', '--json')) as ConsoleLink;
     expect(opened).toMatchObject({
       isUp: true,

@@ -161,7 +161,12 @@ describe('the source', () => {
 
   test('has a page that knows nothing of clusters but the interface', () => {
     const foreign = pageImports.map(({ target }) => target).filter((target) => !target.startsWith('.'));
-    expect([...new Set(foreign.map(packageOf))].toSorted()).toEqual(['@systole/api', 'preact']);
+    expect([...new Set(foreign.map(packageOf))].toSorted()).toEqual([
+      '@dagrejs/dagre',
+      '@systole/api',
+      'lucide',
+      'preact',
+    ]);
   });
 
   test('uses what it declares', () => {

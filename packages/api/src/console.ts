@@ -3,7 +3,7 @@
  * types, so that it can be bundled into the page.
  */
 import type { InstanceAnswer, NodeAnswer } from './explanation.ts';
-import type { Availability, ConfigurationRow, Failover, TimelineRow } from './history.ts';
+import type { Availability, ConfigurationRow, Failover, NodeOutages, TimelineRow } from './history.ts';
 import type { EventRow, NodeRow, ResourceRow, StatusReport } from './status.ts';
 import type { Draft, Trouble } from './trouble.ts';
 
@@ -21,7 +21,7 @@ export const consoleRoutes = {
   why: '/v1/console/why',
   plan: '/v1/console/plan',
   do: '/v1/console/do',
-  /** Parameters: `?before=` (milliseconds since the Unix epoch), `&about=`, `&level=`, `&limit=`. */
+  /** Parameters: `?before=` (milliseconds since the Unix epoch), `&about=`, `&level=`, `&limit=`, `&protocol=hide`. */
   timeline: '/v1/console/timeline',
   /** Parameter: `?since=` (milliseconds since the Unix epoch). */
   failovers: '/v1/console/failovers',
@@ -36,6 +36,8 @@ export const consoleRoutes = {
   node: '/v1/console/node',
   /** Lists agent names. With `?name=`, returns the parameter form of one agent. */
   agents: '/v1/console/agents',
+  dependencies: '/v1/console/dependencies',
+  loadBalancers: '/v1/console/load-balancers',
 } as const;
 
 // --- identity and sessions ---
@@ -58,6 +60,8 @@ export interface KnownHello {
   /** When `mayDo` expires, in milliseconds since the Unix epoch. */
   readonly doUntil?: number;
   readonly nodes: readonly NodeConsole[];
+  /** The interval of `alive` messages in the status stream. Absent in older releases, where it is 5 seconds. */
+  readonly heartbeatMs?: number;
 }
 
 export interface NodeConsole {
@@ -112,7 +116,7 @@ export interface StreamMessages {
   readonly status: ConsoleStatus;
   readonly rows: StatusRows;
   readonly event: EventRow;
-  /** Keep-alive, sent every 5 s. `at` is in milliseconds since the Unix epoch. */
+  /** The heartbeat. `at` is in milliseconds since 1970; `nodes` is sent every five seconds. */
   readonly alive: { readonly at: number; readonly nodes?: readonly NodeConsole[] };
 }
 
@@ -252,6 +256,10 @@ export interface Failovers {
 
 export interface Availabilities {
   readonly resources: readonly Availability[];
+  /** For the whole history, whatever period was requested. */
+  readonly nodes?: readonly NodeOutages[];
+  /** When it was measured, in milliseconds since 1970. */
+  readonly at?: number;
 }
 
 export interface Changes {

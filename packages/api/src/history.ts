@@ -53,3 +53,11 @@ export interface ConfigurationRow {
   readonly user: string;
   readonly command?: string;
 }
+
+/** The periods in which a node was not a member of the cluster. */
+export interface NodeOutages {
+  readonly node: string;
+  /** Its first recorded event, in milliseconds since 1970. */
+  readonly since: number;
+  readonly outages: readonly Outage[];
+}

@@ -1,6 +1,7 @@
 /** The response to `GET /v1/status`, in the format `systole-status/1`. Fields may be added but never removed. */
 import type { ConsoleNotice } from './console-notice.ts';
 import type { InputRow, StoredInput } from './inputs.ts';
+import type { DirectorReport } from './load-balancers.ts';
 import type { TakeoverFacts } from './takeover.ts';
 import type { Trouble } from './trouble.ts';
 
@@ -398,6 +399,7 @@ export interface GatheredPart {
   readonly likeness?: Readonly<Record<string, string>>;
   readonly takeover?: TakeoverFacts;
   readonly remote?: RemoteReach;
+  readonly directors?: readonly DirectorReport[];
   readonly console?: ConsoleNotice;
   /** Why the member could not answer the query. */
   readonly problem?: string;

@@ -16,6 +16,8 @@ export interface Trouble {
   readonly since?: number;
   /** Manual steps that no remedy can perform. */
   readonly advice?: string;
+  /** The last lines that the failed agent printed, with secrets removed. For a systemd unit, its last journal lines. */
+  readonly output?: readonly string[];
   readonly about: { readonly resource?: string; readonly node?: string };
   /** At most two remedies, the more likely first. */
   readonly cures: readonly Cure[];

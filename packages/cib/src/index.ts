@@ -80,6 +80,7 @@ export {
   secretsIn,
   withoutValues,
 } from './acl/secrets.ts';
+export { withoutLoggedSecrets, withoutSecrets } from './acl/redaction.ts';
 export type { AttributeSet, DateExpression, Expression, Pair, Role, Rule } from './model/attributes.ts';
 export { valueLengthMax } from './model/attributes.ts';
 export { parseBoolean } from './model/boolean.ts';

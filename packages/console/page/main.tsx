@@ -1,179 +1,151 @@
-/** The console: one page that follows the cluster, and shows what the address asks for. */
+/** Entry point of the console: a single-page application that follows the cluster live. */
+import type { ConsoleStatus, KnownHello } from '@systole/api/console';
 import { type JSX, render } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
-import { post } from './interface.ts';
-import { OpenDraft, type Proposal } from './open-draft.ts';
-import { type Place, usePlace } from './place.ts';
-import { type Known, Session } from './session.ts';
-import { OpenDrafts } from './views/act.tsx';
+import { useCallback, useEffect, useMemo, useState } from 'preact/hooks';
+import { ActionFlow, type Proposal } from './action-flow.ts';
+import { post } from './api.ts';
+import { ClusterContext, StaleContext } from './cluster.ts';
+import { OpenActionContext } from './components/action.tsx';
+import { Announcements } from './components/announcements.tsx';
+import { PageHeader } from './components/layout.tsx';
+import { useClock } from './hooks.ts';
+import { classify } from './model/states.ts';
+import { type Route, useRoute } from './router.ts';
+import { Session, type SessionState } from './session.ts';
+import { applyStoredTheme } from './theme.ts';
+import { ActionDialog } from './views/action-dialog.tsx';
 import { Availability } from './views/availability.tsx';
-import { Heading } from './views/common.tsx';
 import { Configuration } from './views/configuration.tsx';
-import { DraftDialog } from './views/draft.tsx';
+import { ConnectionBanner } from './views/connection-banner.tsx';
+import { Dependencies } from './views/dependencies.tsx';
 import { Edit } from './views/edit.tsx';
+import { LoadBalancers } from './views/load-balancers.tsx';
+import { Navigation, titleOf } from './views/navigation.tsx';
 import { Node } from './views/node.tsx';
-import { Notices } from './views/notices.tsx';
-import { Now } from './views/now.tsx';
+import { Overview } from './views/overview.tsx';
 import { Resource } from './views/resource.tsx';
-import { SignIn } from './views/sign-in.tsx';
-import { Spoken } from './views/spoken.tsx';
+import { Resources } from './views/resources.tsx';
+import { Connecting, SignIn } from './views/sign-in.tsx';
 import { Timeline } from './views/timeline.tsx';
 import { Wall } from './views/wall.tsx';
 
 const session = new Session();
 
-function useKnown(): Known {
-  const [known, setKnown] = useState(session.known);
-  useEffect(() => session.listen(() => setKnown(session.known)), []);
-  return known;
+function App(): JSX.Element {
+  const [state, setState] = useState(session.state);
+  useEffect(() => {
+    setState(session.state);
+    return session.subscribe(() => setState(session.state));
+  }, []);
+  const { phase, status, hello, signInMethods, problem } = state;
+  if (phase === 'signIn') return <SignIn methods={signInMethods} problem={problem} onDone={() => session.signedIn()} />;
+  if (status === undefined || hello === undefined) return <Connecting problem={problem} />;
+  return <Console state={state} status={status} hello={hello} />;
 }
 
-/** One at a time, whatever page is shown. */
-function useDraft(): {
-  readonly draft: OpenDraft | undefined;
+/** At most one action is open at a time, on whichever page. */
+function useActionFlow(): {
+  readonly flow: ActionFlow | undefined;
   readonly open: (proposal: Proposal) => void;
   readonly close: () => void;
 } {
-  const [draft, setDraft] = useState<OpenDraft>();
-  const [, setStage] = useState<OpenDraft['stage']>();
-  useEffect(() => session.listen(() => draft?.look()), [draft]);
-  const open = (proposal: Proposal): void => {
-    const status = (): Known['status'] => session.known.status;
-    const pause = (): Promise<unknown> => new Promise((go) => setTimeout(go, 1000));
-    const next = new OpenDraft(proposal, { post, status, now: Date.now, pause }, () => setStage(next.stage));
-    setDraft(next);
-  };
-  return { draft, open, close: () => setDraft(undefined) };
-}
-
-/** Ages of things grow while nothing else happens. */
-function useNow(): number {
-  const [now, setNow] = useState(Date.now());
-  useEffect(() => {
-    const timer = setInterval(() => setNow(Date.now()), 30_000);
-    return () => clearInterval(timer);
+  const [flow, setFlow] = useState<ActionFlow>();
+  const [, setStage] = useState<ActionFlow['stage']>();
+  useEffect(() => session.subscribe(() => flow?.statusChanged()), [flow]);
+  const open = useCallback((proposal: Proposal): void => {
+    const status = (): SessionState['status'] => session.state.status;
+    const pause = (): Promise<unknown> => new Promise((resolve) => setTimeout(resolve, 1000));
+    const next = new ActionFlow(proposal, { post, status, now: Date.now, pause }, () => setStage(next.stage));
+    setFlow(next);
   }, []);
-  return Math.max(now, Date.now());
+  return { flow, open, close: () => setFlow(undefined) };
 }
 
-function App(): JSX.Element {
-  const known = useKnown();
-  const { place, chosen } = usePlace();
-  const now = useNow();
-  const { draft, open, close } = useDraft();
-  const { phase, status, hello, ways, silentSince, problem, events } = known;
-  const errors = status?.troubles.filter(({ level }) => level === 'error') ?? [];
-  const name = titleOf(place);
+interface ConsoleProps {
+  readonly state: SessionState;
+  readonly status: ConsoleStatus;
+  readonly hello: KnownHello;
+}
+
+function Console({ state, status, hello }: ConsoleProps): JSX.Element {
+  const { route, query } = useRoute();
+  const { flow, open, close } = useActionFlow();
+  const { eventCount, staleSince, isOutdated, signInMethods } = state;
+  const isStale = staleSince !== undefined;
+  const tick = useClock(30_000);
+  const instances = useMemo(() => classify(status.resources), [status.resources]);
+  const cluster = useMemo(() => {
+    const resources = instances.flatMap(({ name, row }) => [name, row.within ?? name]);
+    const names = new Set([...resources, ...status.nodes.map(({ name }) => name)]);
+    return { status, instances, names, eventCount, now: Date.now() };
+  }, [status, instances, eventCount, tick]);
   useEffect(() => {
-    document.title = `${errors.length === 0 ? '' : `✖ ${errors.length} · `}${name}${status?.cluster ?? 'Systole'}`;
+    const errors = status.troubles.filter(({ level }) => level === 'error').length;
+    const prefix = isStale ? 'Disconnected · ' : errors === 0 ? '' : `✖ ${errors} · `;
+    document.title = `${prefix}${titleOf(route)} · ${status.cluster} · Systole`;
+    if (isOutdated === true && flow === undefined && route.page !== 'edit') location.reload();
   });
-  useEffect(() => {
-    if (known.isOutdated === true && draft === undefined && place.page !== 'edit') location.reload();
-  });
-  if (phase === 'signIn')
-    return <SignIn ways={ways} done={() => session.signedIn()} {...(problem === undefined ? {} : { problem })} />;
-  if (status === undefined || hello === undefined) return <Loading {...(problem === undefined ? {} : { problem })} />;
-  if (place.page === 'now' && chosen.has('wall')) return <Wall status={status} silentSince={silentSince} />;
-  const configured = status.cibVersion.replace(/\.\d+$/, '');
-  const online = status.nodes.filter(({ state }) => state === 'online').length;
+  const isWall = route.page === 'overview' && query.has('wall');
   return (
-    <OpenDrafts.Provider value={silentSince === undefined ? open : undefined}>
-      <header>
-        <a href="/" class="home">
-          {status.cluster}
-        </a>
-        <span class="facts">
-          {hello.node} answers · {online} of {status.nodes.length} nodes ·{' '}
-          {status.quorate ? 'quorum' : <strong class="bad">no quorum</strong>}
-        </span>
-        <Pages page={place.page} />
-        <User name={hello.user} />
-      </header>
-      <Notices {...known} hello={hello} status={status} urlAt={(url) => session.urlAt(url)} />
-      <Spoken troubles={status.troubles} />
-      <main key={`${place.page} ${name}`}>
-        {place.page === 'now' && <Now status={status} events={events} now={now} />}
-        {place.page === 'resource' && <Resource name={place.name} status={status} now={now} />}
-        {place.page === 'node' && <Node name={place.name} status={status} now={now} />}
-        {place.page === 'timeline' && <Timeline chosen={chosen} status={status} events={events} />}
-        {place.page === 'availability' && <Availability chosen={chosen} cluster={status.cluster} />}
-        {place.page === 'configuration' && (
-          <Configuration chosen={chosen} present={configured} mayConfigure={hello.may === 'configure'} now={now} />
-        )}
-        {place.page === 'edit' && <Edit chosen={chosen} version={configured} />}
-        {place.page === 'unknown' && <Heading>There is no such page</Heading>}
-      </main>
-      {draft !== undefined && (
-        <DraftDialog
-          key={draft}
-          draft={draft}
-          status={status}
-          ways={ways}
-          isSilent={silentSince !== undefined}
-          open={open}
-          close={close}
-        />
-      )}
-    </OpenDrafts.Provider>
+    <ClusterContext.Provider value={cluster}>
+      <StaleContext.Provider value={isStale}>
+        <OpenActionContext.Provider value={isStale ? undefined : open}>
+          {isWall ? (
+            <Wall staleSince={staleSince} />
+          ) : (
+            <div class={isStale ? 'app stale' : 'app'}>
+              <Navigation route={route} hello={hello} signOut={(everywhere) => session.signOut(everywhere)} />
+              <main>
+                <ConnectionBanner state={state} hello={hello} openAt={(origin) => session.openAt(origin)} />
+                <div class="page" key={`${route.page} ${titleOf(route)}`}>
+                  <Page route={route} query={query} hello={hello} />
+                </div>
+                <Announcements />
+              </main>
+              {flow !== undefined && (
+                <ActionDialog key={flow} flow={flow} signInMethods={signInMethods} open={open} close={close} />
+              )}
+            </div>
+          )}
+        </OpenActionContext.Provider>
+      </StaleContext.Provider>
+    </ClusterContext.Provider>
   );
 }
 
-const pages = {
-  now: 'Now',
-  timeline: 'Timeline',
-  availability: 'Availability',
-  configuration: 'Configuration',
-} as const;
-
-const Pages = ({ page }: Pick<Place, 'page'>): JSX.Element => (
-  <nav aria-label="Pages">
-    {Object.entries(pages).map(([name, text]) => (
-      <a key={name} href={name === 'now' ? '/' : `/${name}`} {...(name === page ? { 'aria-current': 'page' } : {})}>
-        {text}
-      </a>
-    ))}
-  </nav>
-);
-
-/** What stands before the name of the cluster in the title of the window. */
-function titleOf(place: Place): string {
-  if (place.page === 'resource' || place.page === 'node') return `${place.name} · `;
-  return place.page === 'now' || place.page === 'unknown'
-    ? ''
-    : `${pages[place.page === 'edit' ? 'configuration' : place.page]} · `;
+interface PageProps {
+  readonly route: Route;
+  readonly query: URLSearchParams;
+  readonly hello: KnownHello;
 }
 
-const Loading = ({ problem }: { readonly problem?: string }): JSX.Element => (
-  <main>
-    <p role="status" class="quiet">
-      {problem ?? `${location.hostname} is asked…`}
-    </p>
-  </main>
-);
-
-function User({ name }: { readonly name: string }): JSX.Element {
-  const [problem, setProblem] = useState<string>();
-  const leave = (everywhere: boolean): void =>
-    void session.leave(everywhere).catch((error: unknown) => setProblem((error as Error).message));
-  return (
-    <details class="user">
-      <summary>{name}</summary>
-      <div>
-        <button type="button" onClick={() => leave(false)}>
-          Sign out
-        </button>
-        <button type="button" onClick={() => leave(true)}>
-          Sign out everywhere
-        </button>
-        {problem !== undefined && (
-          <p role="alert" class="bad">
-            You may still be signed in elsewhere: {problem}
-          </p>
-        )}
-      </div>
-    </details>
-  );
+function Page({ route, query, hello }: PageProps): JSX.Element {
+  switch (route.page) {
+    case 'overview':
+      return <Overview />;
+    case 'resources':
+      return <Resources query={query} />;
+    case 'resource':
+      return <Resource name={route.name} />;
+    case 'node':
+      return <Node name={route.name} />;
+    case 'dependencies':
+      return <Dependencies query={query} />;
+    case 'load-balancers':
+      return <LoadBalancers />;
+    case 'timeline':
+      return <Timeline query={query} />;
+    case 'availability':
+      return <Availability query={query} />;
+    case 'configuration':
+      return <Configuration query={query} mayConfigure={hello.may === 'configure'} />;
+    case 'edit':
+      return <Edit query={query} />;
+    case 'unknown':
+      return <PageHeader title="Page not found" description={<a href="/">Go to the overview</a>} />;
+  }
 }
 
+applyStoredTheme();
 render(<App />, document.body);
-void session.begin();
+void session.start();

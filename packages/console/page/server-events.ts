@@ -1,15 +1,15 @@
-/** Server-sent events, read from a response: `EventSource` sends no headers of ours. */
+/** Parses server-sent events from a fetch response. `EventSource` cannot be used, because it cannot send custom headers. */
 
 export interface ServerEvent {
   readonly event: string;
   readonly data: string;
 }
 
-/** Takes text as it arrives, and hands out what is complete. */
+/** Buffers text as it arrives, and returns each event once it is complete. */
 export class ServerEventReader {
   #rest = '';
 
-  take(text: string): readonly ServerEvent[] {
+  push(text: string): readonly ServerEvent[] {
     const blocks = (this.#rest + text).split('\n\n');
     this.#rest = blocks.pop() ?? '';
     return blocks.flatMap((block) => {

@@ -1,7 +1,4 @@
-/**
- * What this page knows: who answers, who asks, the cluster as it was last told, and since when nobody tells. Everything on the
- * screen is drawn from here.
- */
+/** The connection to the serving node: sign-in, the status stream, and whether the status is stale. All views render this state. */
 import {
   applyRows,
   type ConsoleStatus,
@@ -11,175 +8,209 @@ import {
   type StatusRows,
   type StreamMessages,
 } from '@systole/api/console';
-import { forget, handover, hello, Refusal, send, signIn, signOut } from './interface.ts';
-import { isSeen, whenHidden } from './seen.ts';
+import { ApiError, clearPageToken, handover, hello, send, signIn, signOut } from './api.ts';
 import { ServerEventReader } from './server-events.ts';
+import { onLongHidden, untilVisible } from './visibility.ts';
 
-type Event = StreamMessages['event'];
-
-export interface Known {
-  readonly phase: 'loading' | 'signIn' | 'here';
+export interface SessionState {
+  readonly phase: 'loading' | 'signIn' | 'ready';
   readonly hello?: KnownHello;
   readonly status?: ConsoleStatus;
-  /** Newest first. */
-  readonly events: readonly Event[];
-  /** The node does not answer since then; milliseconds since 1970. */
-  readonly silentSince?: number;
-  /** The node that answered at this address until a moment ago. */
+  /** Grows with each cluster event. Views of the history reload when it changes. */
+  readonly eventCount: number;
+  /** Set while `status` is stale: when data last arrived, in milliseconds since 1970. */
+  readonly staleSince?: number | undefined;
+  /** The status is stale only because the tab was hidden; the node has not failed to respond. */
+  readonly isResuming?: boolean;
+  /** The node that served this address until a moment ago. */
   readonly previousNode?: string | undefined;
-  /** The node has another release than this page. */
+  /** The node runs a different release than the one that served this page. */
   readonly isOutdated?: true;
-  /** How one signs in here. */
-  readonly ways: Hello['signIn'];
-  /** Why signing in is needed, or why the node refuses. */
-  readonly problem?: string;
+  readonly signInMethods: Hello['signIn'];
+  /** Why sign-in is required, or why the node refuses requests. */
+  readonly problem?: string | undefined;
 }
 
-const eventsMax = 50;
-/** The node says each five seconds that it lives. */
-const silenceMs = 12_000;
+/** The status is stale after this many heartbeat intervals without data. */
+const missedHeartbeatsMax = 3;
+/** The heartbeat interval of daemons that do not report theirs. */
+const legacyHeartbeatMs = 5000;
+/** After the browser itself was busy, data that is already queued gets this long to be processed. */
+const recheckMs = 100;
+/** A TCP connection to a machine that lost power never closes, so a silent one is abandoned after this long. */
+const abandonMs = 12_000;
 const previousNodeMs = 10_000;
-const retriesMs = [1000, 2000, 4000, 8000];
-const handoverEveryMs = 5 * 60_000;
+const retriesMs = [500, 1000, 2000, 4000];
+const handoverEveryMs = 2 * 60_000;
 
 export class Session {
-  #known: Known = { phase: 'loading', ways: ['link'], events: [] };
+  #state: SessionState = { phase: 'loading', signInMethods: ['link'], eventCount: 0 };
   readonly #listeners = new Set<() => void>();
-  #heardAt = Date.now();
-  #handover = '';
-  /** Ended where nobody sees the page. */
-  #stream = new AbortController();
-  /** Ended where nothing comes: the connection to a machine that is off does not end by itself. */
-  #attempt = { at: Date.now(), end: new AbortController() };
+  #receivedAt = Date.now();
+  #staleTimer: ReturnType<typeof setTimeout> | undefined;
+  #handoverToken = '';
+  /** Aborted when the tab has been hidden for a while. */
+  #visible = new AbortController();
+  #attempt = { at: Date.now(), controller: new AbortController() };
 
-  get known(): Known {
-    return this.#known;
+  get state(): SessionState {
+    return this.#state;
   }
 
-  listen(listener: () => void): () => void {
+  subscribe(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
-  #learn(more: Partial<Known>): void {
-    this.#known = { ...this.#known, ...more };
+  #update(changes: Partial<SessionState>): void {
+    this.#state = { ...this.#state, ...changes };
     for (const listener of this.#listeners) listener();
   }
 
-  async begin(): Promise<void> {
-    const [, way, secret] = /^#(in|go)=([\w.-]+)$/.exec(location.hash) ?? [];
-    if (secret !== undefined) {
-      // Neither in the history nor in a copied address.
-      history.replaceState(null, '', location.pathname + location.search);
-      try {
-        await signIn(way === 'in' ? { code: secret } : { pass: secret });
-      } catch (error) {
-        this.#learn({ problem: (error as Error).message });
-      }
+  async start(): Promise<void> {
+    await this.#signInFromUrl();
+    onLongHidden(() => this.#visible.abort());
+    setInterval(() => {
+      if (Date.now() - Math.max(this.#receivedAt, this.#attempt.at) > Math.max(abandonMs, this.#staleAfterMs))
+        this.#attempt.controller.abort();
+    }, 1000);
+    // Timers do not run while a phone sleeps.
+    document.addEventListener('visibilitychange', () => {
+      if (!document.hidden && Date.now() - this.#receivedAt > this.#staleAfterMs) this.#resume();
+    });
+    setInterval(() => void this.#refreshHandover(), handoverEveryMs);
+    await this.#run();
+  }
+
+  async #signInFromUrl(): Promise<void> {
+    const [, kind, secret] = /^#(in|go)=([\w.-]+)$/.exec(location.hash) ?? [];
+    if (secret === undefined) return;
+    // Keep the secret out of the history and of copied URLs.
+    history.replaceState(null, '', location.pathname + location.search);
+    try {
+      if (kind === 'in') await signIn({ code: secret });
+      // A handover token that was used before is read-only, and must not replace a session that can make changes.
+      else if ((await hello()).known?.mayDo !== true) await signIn({ pass: secret });
+    } catch (error) {
+      this.#update({ problem: (error as Error).message });
     }
-    whenHidden(() => this.#stream.abort());
-    setInterval(() => this.#watch(), 1000);
-    setInterval(() => void this.#prepareHandover(), handoverEveryMs);
-    await this.#go();
   }
 
-  /** Whoever has to sign in has done so: the page goes on where it was. */
+  /** Continues on the same page after the user has signed in. */
   signedIn(): void {
-    const { problem: _problem, ...rest } = this.#known;
-    this.#known = rest;
-    this.#learn({ phase: rest.status === undefined ? 'loading' : 'here' });
-    void this.#go();
+    this.#update({ problem: undefined, phase: this.#state.status === undefined ? 'loading' : 'ready' });
+    this.#resume();
+    void this.#run();
   }
 
-  /** Until somebody has to sign in. */
-  async #go(): Promise<void> {
+  /** Keeps the stream connected until the user has to sign in. */
+  async #run(): Promise<void> {
     for (let attempt = 0; ; attempt += 1) {
-      const hasHeard = await this.#follow().catch((error: unknown) => this.#failed(error));
-      if (this.#known.phase === 'signIn') return;
-      if (await this.#wasHidden()) continue;
-      if (hasHeard) attempt = 0;
+      const startedAt = Date.now();
+      await this.#stream().catch((error: unknown) => this.#onError(error));
+      if (this.#state.phase === 'signIn') return;
+      if (this.#visible.signal.aborted) {
+        await untilVisible();
+        this.#visible = new AbortController();
+        this.#resume();
+        continue;
+      }
+      this.#markStale();
+      if (this.#receivedAt > startedAt) attempt = 0;
       await new Promise((resolve) => setTimeout(resolve, retriesMs[Math.min(attempt, retriesMs.length - 1)]));
     }
   }
 
-  /** Whoever comes back sees at once what is. */
-  async #wasHidden(): Promise<boolean> {
-    if (!this.#stream.signal.aborted) return false;
-    await isSeen();
-    this.#heardAt = Date.now();
-    this.#stream = new AbortController();
-    return true;
-  }
-
-  /** Until the stream ends. @returns whether anything came. */
-  async #follow(): Promise<boolean> {
-    this.#attempt = { at: Date.now(), end: new AbortController() };
-    const signal = AbortSignal.any([this.#stream.signal, this.#attempt.end.signal]);
-    const answer: Hello = await hello(signal);
-    this.#learn({ ways: answer.signIn });
-    if (answer.known === undefined) {
-      this.#learn({ phase: 'signIn', ...(this.#known.phase === 'here' ? { problem: 'You were signed out.' } : {}) });
-      return false;
+  /** Connects, and applies messages until the stream ends. */
+  async #stream(): Promise<void> {
+    this.#attempt = { at: Date.now(), controller: new AbortController() };
+    const signal = AbortSignal.any([this.#visible.signal, this.#attempt.controller.signal]);
+    const { signIn: signInMethods, known } = await hello(signal);
+    this.#update({ signInMethods });
+    if (known === undefined) {
+      this.#update({ phase: 'signIn', ...(this.#state.phase === 'ready' ? { problem: 'You were signed out.' } : {}) });
+      return;
     }
-    const { release, node } = this.#known.hello ?? answer.known;
-    if (release !== answer.known.release) this.#learn({ isOutdated: true });
-    if (node !== answer.known.node) {
-      this.#learn({ previousNode: node, events: [] });
-      setTimeout(() => this.#learn({ previousNode: undefined }), previousNodeMs);
+    const { release, node } = this.#state.hello ?? known;
+    if (release !== known.release) this.#update({ isOutdated: true });
+    if (node !== known.node) {
+      this.#update({ previousNode: node });
+      setTimeout(() => this.#update({ previousNode: undefined }), previousNodeMs);
     }
-    this.#learn({ hello: answer.known });
-    void this.#prepareHandover();
+    this.#update({ hello: known });
+    void this.#refreshHandover();
     const response = await send(consoleRoutes.now, undefined, signal);
     const reader = new ServerEventReader();
-    let hasHeard = false;
-    for await (const text of (response.body as ReadableStream<Uint8Array<ArrayBuffer>>).pipeThrough(
-      new TextDecoderStream(),
-    )) {
-      hasHeard = true;
-      this.#heardAt = Date.now();
-      for (const { event, data } of reader.take(text)) this.#take(event, JSON.parse(data) as never);
+    const body = response.body as ReadableStream<Uint8Array<ArrayBuffer>>;
+    for await (const text of body.pipeThrough(new TextDecoderStream())) {
+      this.#receivedAt = Date.now();
+      this.#restartStaleTimer();
+      for (const { event, data } of reader.push(text)) this.#apply(event, JSON.parse(data) as never);
     }
-    return hasHeard;
   }
 
-  #take(event: string, data: StreamMessages[keyof StreamMessages]): void {
-    const { silentSince: _silentSince, problem: _problem, ...rest } = this.#known;
-    this.#known = rest;
-    const { status, events, hello: known } = this.#known;
-    if (event === 'status') this.#learn({ phase: 'here', status: data as ConsoleStatus });
-    else if (event === 'rows' && status !== undefined) this.#learn({ status: applyRows(status, data as StatusRows) });
-    else if (event === 'event') this.#learn({ events: [data as Event, ...events].slice(0, eventsMax) });
-    else if (event === 'alive' && known !== undefined)
-      this.#learn({ hello: { ...known, nodes: (data as StreamMessages['alive']).nodes ?? known.nodes } });
+  #apply(event: string, data: StreamMessages[keyof StreamMessages]): void {
+    const { status, eventCount, hello: known, staleSince, problem } = this.#state;
+    if (event === 'status') this.#update({ phase: 'ready', status: data as ConsoleStatus });
+    else if (event === 'rows' && status !== undefined) this.#update({ status: applyRows(status, data as StatusRows) });
+    else if (event === 'event') this.#update({ eventCount: eventCount + 1 });
+    else if (event === 'alive' && known !== undefined) {
+      const { nodes = known.nodes } = data as StreamMessages['alive'];
+      if (JSON.stringify(nodes) !== JSON.stringify(known.nodes)) this.#update({ hello: { ...known, nodes } });
+    }
+    if (staleSince !== undefined || problem !== undefined)
+      this.#update({ staleSince: undefined, isResuming: false, problem: undefined });
   }
 
-  #failed(error: unknown): false {
-    if (error instanceof Refusal && error.code === 'signIn') {
-      forget();
-      this.#learn({ phase: 'signIn', problem: error.message });
-    } else if (error instanceof Refusal && error.code !== 'unreachable') this.#learn({ problem: error.message });
-    return false;
+  #onError(error: unknown): void {
+    if (!(error instanceof ApiError) || error.code === 'unreachable') return;
+    if (error.code === 'signIn') {
+      clearPageToken();
+      this.#update({ phase: 'signIn' });
+    }
+    this.#update({ problem: error.message });
   }
 
-  #watch(): void {
-    if (Date.now() - Math.max(this.#heardAt, this.#attempt.at) > silenceMs) this.#attempt.end.abort();
-    if (this.#known.phase !== 'here' || this.#known.silentSince !== undefined || this.#stream.signal.aborted) return;
-    if (Date.now() - this.#heardAt > silenceMs) this.#learn({ silentSince: this.#heardAt });
+  get #staleAfterMs(): number {
+    return missedHeartbeatsMax * (this.#state.hello?.heartbeatMs ?? legacyHeartbeatMs);
   }
 
-  async #prepareHandover(): Promise<void> {
-    const given = await handover().catch(() => undefined);
-    if (given !== undefined) this.#handover = given.pass;
+  #restartStaleTimer(): void {
+    clearTimeout(this.#staleTimer);
+    this.#staleTimer = setTimeout(() => {
+      this.#staleTimer = setTimeout(() => this.#markStale(), recheckMs);
+    }, this.#staleAfterMs);
   }
 
-  /** The same page at another node, without signing in there. */
-  urlAt(url: string): string {
-    return `${url}${location.pathname}${location.search}${this.#handover === '' ? '' : `#go=${this.#handover}`}`;
+  #markStale(): void {
+    if (this.#state.status === undefined) return;
+    this.#update({ staleSince: this.#receivedAt, isResuming: this.#visible.signal.aborted });
   }
 
-  /** @throws Refusal where other browsers are still signed in; this one can always leave. */
-  async leave(everywhere: boolean): Promise<void> {
-    await (everywhere ? signOut(true) : signOut(false).catch(forget));
+  /** The status is old because this page was not listening. The node gets the usual time to respond before it counts as lost. */
+  #resume(): void {
+    const { status, staleSince, isResuming } = this.#state;
+    if (status === undefined || (staleSince !== undefined && isResuming !== true)) return;
+    this.#update({ staleSince: this.#receivedAt, isResuming: true });
+    this.#restartStaleTimer();
+  }
+
+  /** The token must be fetched in advance: a node that has died cannot issue one. On failure the previous token is kept. */
+  async #refreshHandover(): Promise<void> {
+    if (this.#state.phase === 'signIn') return;
+    const issued = await handover().catch(() => undefined);
+    if (issued !== undefined) this.#handoverToken = issued.pass;
+  }
+
+  /** Opens the current page on another node, and takes the session along. The token is never put into a link that could be copied. */
+  openAt(origin: string): void {
+    const fragment = this.#handoverToken === '' ? '' : `#go=${this.#handoverToken}`;
+    location.assign(`${origin}${location.pathname}${location.search}${fragment}`);
+  }
+
+  /** @throws ApiError if other browsers could not be signed out. Signing out this browser alone always succeeds. */
+  async signOut(everywhere: boolean): Promise<void> {
+    await (everywhere ? signOut(true) : signOut(false).catch(clearPageToken));
     location.assign('/');
   }
 }

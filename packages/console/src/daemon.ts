@@ -1,4 +1,4 @@
-/** The daemon of this node, as far as it lets this process ask. */
+/** A client for the local daemon's console socket. */
 import { Agent, request } from 'node:http';
 
 export interface DaemonAnswer {
@@ -7,11 +7,11 @@ export interface DaemonAnswer {
   readonly body: string;
 }
 
-/** @throws Error where the daemon does not run, or does not answer in time. */
+/** @throws Error if the daemon is not running or does not respond in time. */
 export type AskDaemon = (path: string) => Promise<DaemonAnswer>;
 
 const answerTimeoutMs = 8000;
-/** So many requests wait for the daemon at once; the others wait here. */
+/** Maximum number of concurrent requests to the daemon; further ones are queued here. */
 const atOnce = 8;
 
 export function daemonAt(socketPath: string): AskDaemon {
@@ -27,7 +27,7 @@ export function daemonAt(socketPath: string): AskDaemon {
           resolve({ status: incoming.statusCode ?? 500, type, body: Buffer.concat(parts).toString('utf8') });
         });
       });
-      outgoing.on('timeout', () => outgoing.destroy(new Error('the daemon does not answer')));
+      outgoing.on('timeout', () => outgoing.destroy(new Error('the daemon is not responding')));
       outgoing.on('error', reject);
       outgoing.end();
     });

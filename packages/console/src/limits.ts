@@ -1,22 +1,23 @@
 /**
- * What browsers may ask at once and in a second, so that they cost the daemon neither time nor memory. A pass counts for itself
- * once the daemon has accepted it; until then its sender's address counts, or whoever makes passes up would have no limit.
+ * Rate and concurrency limits for browsers, which protect the daemon's CPU time and memory. Requests are counted by
+ * session token once the daemon has accepted that token, and by client address until then; otherwise invented tokens
+ * would bypass the limits.
  */
 
-/** More pages than people have. */
+/** Maximum number of open status streams, one for each open page. */
 export const streamsMax = 64;
 export const streamsOfOneMax = 8;
-/** Requests that the daemon works on. */
+/** Maximum number of requests that the daemon processes concurrently. */
 const atOnceMax = 40;
 const inASecondMax = 20;
-/** Passes and addresses that are remembered. */
+/** Maximum number of session tokens and addresses that are tracked. */
 const rememberedMax = 1000;
 
 export interface Visit {
-  /** As the cookie has it; empty: none. */
+  /** The session token from the cookie; empty if there is none. */
   readonly pass: string;
   readonly from: string;
-  /** It stays open. */
+  /** Whether the response is a stream that stays open. */
   readonly isStream: boolean;
 }
 
@@ -26,15 +27,15 @@ interface Refused {
 }
 
 interface Admitted {
-  /** The daemon knows the pass. */
+  /** Records that the daemon has accepted the session token. */
   readonly accepted: () => void;
-  /** To be called when it is over, once or more. */
+  /** Must be called when the request ends. Further calls have no effect. */
   readonly leave: () => void;
 }
 
 interface Visitor {
   streams: number;
-  /** Requests that it may still send at once; grows with time. */
+  /** Token bucket: the number of requests that may still be sent immediately. */
   left: number;
   at: number;
 }
@@ -46,12 +47,12 @@ export class Limits {
   #streams = 0;
   #atOnce = 0;
 
-  /** Milliseconds, from any start. */
+  /** `now` returns monotonic milliseconds. */
   constructor(now: () => number) {
     this.#now = now;
   }
 
-  /** Pages that follow the cluster now. */
+  /** The number of open status streams. */
   get streams(): number {
     return this.#streams;
   }
@@ -60,19 +61,22 @@ export class Limits {
     const visitor = this.#visitor(this.#accepted.has(pass) ? `pass ${pass}` : `from ${from}`);
     if (visitor.left < 1)
       return {
-        message: 'too much is asked from there at once',
+        message: 'too many requests from this client; try again shortly',
         retryMs: Math.ceil((1000 * (1 - visitor.left)) / inASecondMax),
       };
     visitor.left -= 1;
     if (isStream && visitor.streams >= streamsOfOneMax)
-      return { message: `${streamsOfOneMax} pages of yours are open here already: close some`, retryMs: 10_000 };
+      return {
+        message: `you already have ${streamsOfOneMax} console pages open on this node; close some of them`,
+        retryMs: 10_000,
+      };
     if (isStream && this.#streams >= streamsMax)
       return {
-        message: `${streamsMax} pages are open here already: close some, or open another node`,
+        message: `${streamsMax} console pages are already open on this node; close some, or use another node`,
         retryMs: 10_000,
       };
     if (!isStream && this.#atOnce >= atOnceMax)
-      return { message: 'many ask at once; again in a moment', retryMs: 1000 };
+      return { message: 'the console is busy; try again shortly', retryMs: 1000 };
     this.#count(visitor, isStream, 1);
     let isHere = true;
     return {
@@ -96,7 +100,7 @@ export class Limits {
     const known = this.#visitors.get(name) ?? { streams: 0, left: inASecondMax, at: now };
     known.left = Math.min(inASecondMax, known.left + ((now - known.at) * inASecondMax) / 1000);
     known.at = now;
-    // Last in the order: those of whom nothing was heard for longest are forgotten first.
+    // Re-inserts the entry, so that the least recently seen client is evicted first.
     this.#visitors.delete(name);
     this.#visitors.set(name, known);
     if (this.#visitors.size > rememberedMax) {

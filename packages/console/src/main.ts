@@ -1,6 +1,6 @@
 /**
- * `systole-console --folder FOLDER`: speaks to the network for the daemon beside it, as a user without rights. Ends by itself
- * when everything is switched off; goes on while the daemon is away, and says so to whoever asks.
+ * `systole-console --folder DIRECTORY`: serves browsers and monitoring for the local daemon, as an unprivileged user.
+ * It exits when both are disabled. While the daemon is down it keeps running and reports that to clients.
  */
 import { join } from 'node:path';
 import process from 'node:process';
@@ -16,7 +16,7 @@ import { Port } from './port.ts';
 import { Rate } from './rate.ts';
 import { type Published, readPublished, watchPublished } from './settings.ts';
 
-/** Attempts in a minute from one address, and by all. */
+/** Sign-in attempts per minute from one address, and in total. */
 const signInsOfOne = 10;
 const signIns = 60;
 
@@ -25,12 +25,14 @@ const say = (text: string): void => void process.stderr.write(`systole-console: 
 async function main(): Promise<void> {
   const { values } = parseArgs({ options: { folder: { type: 'string', default: '/run/systole/console' } } });
   if (process.getuid?.() === 0) {
-    throw new Error('runs as a user without rights, never as root: systemctl start systole-console');
+    throw new Error('refusing to run as root; use systemctl start systole-console');
   }
   const { folder } = values;
   const first = await readPublished(folder);
   if (first === undefined)
-    throw new Error('nothing is switched on; see: systole console enable, systole metrics enable');
+    throw new Error(
+      'neither the console nor metrics are enabled; run systole console enable or systole metrics enable',
+    );
   let now: Published = first;
   const limits = new Limits(() => performance.now());
   const ownMetrics = new OwnMetrics();
@@ -38,7 +40,7 @@ async function main(): Promise<void> {
   const metrics = new Port(
     {
       name: 'monitoring',
-      minVersion: 'TLSv1.2', // load balancers live long
+      minVersion: 'TLSv1.2', // for old load balancers
       say,
       app: monitoringApp({
         settings: () => now.settings,
@@ -72,7 +74,7 @@ async function main(): Promise<void> {
     readPublished(folder).then(
       (next) => {
         if (next === undefined) {
-          say('everything is switched off');
+          say('the console and metrics are disabled; exiting');
           process.exit(0);
         }
         now = next;
@@ -81,7 +83,7 @@ async function main(): Promise<void> {
         pages.useCertificate(next);
         pages.listen(next.settings.pages?.listen);
       },
-      (error: unknown) => say(`what was before stays in force: ${String(error)}`),
+      (error: unknown) => say(`cannot read the new settings, keeping the previous ones: ${String(error)}`),
     );
   });
 }

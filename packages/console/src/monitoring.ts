@@ -1,4 +1,4 @@
-/** What Prometheus, uptime monitors and load balancers ask: a port of its own, with a token of its own. */
+/** The endpoints for Prometheus, uptime monitors and load balancers. They have their own port and their own token. */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { type ConsoleSettings, monitoringRoutes as paths, type OpenToAll, selectMetrics } from '@systole/api';
 import { type Context, Hono } from 'hono';
@@ -9,23 +9,24 @@ interface Sources {
   readonly ask: AskDaemon;
   /** Metrics of this process. */
   readonly own: () => string;
-  /** Milliseconds, from any start. */
+  /** Monotonic milliseconds. */
   readonly now: () => number;
 }
 
 /**
- * Services run on while their daemon is restarted, and load balancers must not take them for gone: so long the last answer
- * holds. A daemon that stays away longer has its node fenced by the others.
+ * How long the last `/here` response stays valid while the daemon is down. Services keep running during a daemon
+ * restart, and load balancers must not consider them failed. If the daemon stays down for longer, the other nodes fence
+ * this one.
  */
 const lastAnswerMs = 60_000;
-/** Of names that do not exist, too: their number is the caller's. */
+/** Limits the cached responses, because clients can also request names that do not exist. */
 const lastAnswersMax = 1000;
 
 export function monitoringApp({ settings, ask, own, now }: Sources): Hono {
   const app = new Hono();
   const lastAnswers = new Map<string, { readonly answer: DaemonAnswer; readonly at: number }>();
   const isDown = (): string =>
-    `the daemon of ${settings().node} does not answer; start it there: systole cluster start`;
+    `the daemon on ${settings().node} is not responding; start it with systole cluster start`;
 
   app.use(async (context, next) => {
     const { open = [], tokens = [] } = settings().metrics ?? {};
@@ -33,7 +34,7 @@ export function monitoringApp({ settings, ask, own, now }: Sources): Hono {
     if (open.includes(first as OpenToAll) || hasToken(context, tokens)) return await next();
     context.header('www-authenticate', 'Basic realm="systole", charset="UTF-8"');
     return context.text(
-      'this needs the token that "systole metrics enable" prints: Authorization: Bearer TOKEN, or as a password\n',
+      'authentication required: send the token from "systole metrics enable" as "Authorization: Bearer TOKEN" or as the password\n',
       401,
     );
   });
@@ -69,14 +70,19 @@ export function monitoringApp({ settings, ask, own, now }: Sources): Hono {
       ? context.text(`${isDown()}\n`, 503)
       : send(context, last.answer);
   });
-  app.notFound((context) => context.text(`there is ${Object.values(paths).join(', ')}/RESOURCE, and no more\n`, 404));
+  app.notFound((context) =>
+    context.text(`not found; the endpoints are ${Object.values(paths).join(', ')}/RESOURCE\n`, 404),
+  );
   return app;
 }
 
 const send = (context: Context, { status, type, body }: DaemonAnswer): Response =>
   context.body(body, status as 200, { 'content-type': type });
 
-/** Programs that know no tokens send them as a password, under any name. */
+/**
+ * Clients without support for bearer tokens may send the token as the basic authentication password, with any user
+ * name.
+ */
 function hasToken(context: Context, digests: readonly string[]): boolean {
   const [, scheme = '', value = ''] = /^(\w+) +(\S+)$/.exec(context.req.header('authorization') ?? '') ?? [];
   const token =
@@ -86,6 +92,6 @@ function hasToken(context: Context, digests: readonly string[]): boolean {
           .replace(/^[^:]*:/, '')
       : value;
   const digest = createHash('sha256').update(token).digest();
-  // Each is compared, so that the time tells nothing.
+  // Compares with every digest, so that the timing reveals nothing.
   return digests.filter((known) => timingSafeEqual(digest, Buffer.from(known, 'hex'))).length > 0;
 }

@@ -1,11 +1,11 @@
-/** Metrics of this process, as Prometheus reads them; they stand after those of the daemon. */
+/** The metrics of this process in the Prometheus text format. They are appended to the daemon's. */
 import { X509Certificate } from 'node:crypto';
 import type { Published } from './settings.ts';
 
 export class OwnMetrics {
   readonly #answers = new Map<number, number>();
 
-  /** A browser was answered with this status. */
+  /** Counts a response to a browser by its HTTP status. */
   answered(status: number): void {
     this.#answers.set(status, (this.#answers.get(status) ?? 0) + 1);
   }
@@ -15,14 +15,11 @@ export class OwnMetrics {
     const left = Math.round((Date.parse(new X509Certificate(certificate).validTo) - Date.now()) / 1000);
     const answers = [...this.#answers].map(([status, count]) => [`${label},answer="${status}"`, count] as const);
     return [
-      ...metric('certificate_seconds_left', 'gauge', 'until the certificate of this port ends', [[label, left]]),
-      ...metric('console_streams', 'gauge', 'pages that follow the cluster on this node', [[label, streams]]),
-      ...metric(
-        'console_requests_total',
-        'counter',
-        'what browsers asked this node, by the status of the answer',
-        answers,
-      ),
+      ...metric('certificate_seconds_left', 'gauge', 'seconds until the TLS certificate of this port expires', [
+        [label, left],
+      ]),
+      ...metric('console_streams', 'gauge', 'open console status streams on this node', [[label, streams]]),
+      ...metric('console_requests_total', 'counter', 'responses to browsers on this node, by HTTP status', answers),
     ].join('');
   }
 }

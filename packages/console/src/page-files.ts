@@ -1,4 +1,4 @@
-/** The built page, read once: it is small, and changes only with the release. */
+/** The files of the built page. They are small and change only with the release, so they are read once. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { extname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -7,9 +7,9 @@ import { brotliCompressSync } from 'node:zlib';
 export interface PageFile {
   readonly type: string;
   readonly body: Uint8Array<ArrayBuffer>;
-  /** The same, compressed with Brotli. */
-  readonly packed: Uint8Array<ArrayBuffer>;
-  /** Its name has a digest of what is in it. */
+  /** The body compressed with Brotli; absent for formats that are already compressed. */
+  readonly packed?: Uint8Array<ArrayBuffer>;
+  /** Whether the file name contains a content hash. */
   readonly isImmutable: boolean;
 }
 
@@ -18,18 +18,20 @@ const types: Readonly<Record<string, string>> = {
   '.js': 'text/javascript; charset=utf-8',
   '.css': 'text/css; charset=utf-8',
   '.svg': 'image/svg+xml',
+  '.txt': 'text/plain; charset=utf-8',
+  '.woff2': 'font/woff2',
 };
 
-/** Beside the built program; where this runs from its sources, in the build beside them. */
+/** Next to the built program or, when running from source, in `dist/`. */
 const places = ['../page/', '../../../dist/packages/console/page/'];
 
-/** Where the page was built; undefined: it was not. */
+/** The directory of the built page, or undefined if it has not been built. */
 function builtPage(): string | undefined {
   const folders = places.map((place) => fileURLToPath(new URL(place, import.meta.url)));
   return folders.find((folder) => existsSync(join(folder, 'index.html')) && !existsSync(join(folder, 'main.tsx')));
 }
 
-/** By path; the document is `/`. Empty where nothing was built. */
+/** The files by URL path; the HTML document is `/`. Empty if the page has not been built. */
 export function readPageFiles(folder = builtPage()): ReadonlyMap<string, PageFile> {
   if (folder === undefined) return new Map();
   return new Map(
@@ -38,7 +40,7 @@ export function readPageFiles(folder = builtPage()): ReadonlyMap<string, PageFil
       const file: PageFile = {
         type: types[extname(name)] ?? 'application/octet-stream',
         body,
-        packed: Uint8Array.from(brotliCompressSync(body)),
+        ...(extname(name) === '.woff2' ? {} : { packed: Uint8Array.from(brotliCompressSync(body)) }),
         isImmutable: /-[\w-]{8}\.\w+$/.test(name),
       };
       return [name === 'index.html' ? '/' : `/${name}`, file] as const;

@@ -1,6 +1,6 @@
 /**
- * What browsers ask: the built page, and the daemon's answers to it. This process carries passes and can make none: it turns the
- * daemon's header into a cookie and back.
+ * Serves browsers: the built page, and a proxy to the daemon's console API. This process cannot issue session tokens;
+ * it only converts between the daemon's header and the browser's cookie.
  */
 import { X509Certificate } from 'node:crypto';
 import { request as ask } from 'node:http';
@@ -18,30 +18,32 @@ import type { Rate } from './rate.ts';
 
 interface Sources {
   readonly socketPath: string;
-  /** By path; every path that is no file is the page itself. */
+  /** By URL path. Any other path is served the HTML document. */
   readonly files: ReadonlyMap<string, PageFile>;
-  /** PEM, as it is now. */
+  /** The current certificate, in PEM. */
   readonly certificate: () => string;
   readonly limits: Limits;
-  /** For metrics: the status of each answer. */
+  /** Reports the HTTP status of each response, for metrics. */
   readonly answered: (status: number) => void;
-  /** Attempts to sign in, by address. */
+  /** The rate limit for sign-in attempts, by client address. */
   readonly signingIn: Rate;
 }
 
 const cookie = '__Host-systole';
 const cookieDays = 400;
 const bodyBytesMax = 256 * 1024;
-/** Streams have no end; until the first byte of anything the daemon has so long. */
+/** Timeout until the daemon's response headers arrive. The body has none here, because streams never end. */
 const answerTimeoutMs = 15_000;
-/** Whoever does not take an answer in this time keeps others from theirs. */
+/**
+ * Timeout for the client to read a response. A slow client would otherwise hold one of the concurrent request slots.
+ */
 const takingTimeoutMs = 60_000;
 
 const paths = new Set<string>(Object.values(consoleRoutes));
 
 const safe = {
   'content-security-policy':
-    "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self'; manifest-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'",
+    "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; connect-src 'self'; img-src 'self'; manifest-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'",
   'x-content-type-options': 'nosniff',
   'referrer-policy': 'no-referrer',
   'cross-origin-opener-policy': 'same-origin',
@@ -56,14 +58,9 @@ export function pagesApp(sources: Sources): Hono {
   app.use(async (context, next) => {
     const host = new URL(context.req.url).hostname.replace(/^\[|\]$/g, '');
     const known = new X509Certificate(sources.certificate());
-    // A name that is not ours, and leads here, is somebody else's page that wants to be taken for ours.
+    // Guards against DNS rebinding: a host name that is not in the certificate may belong to another site.
     if (isIP(host) === 0 && known.checkHost(host) === undefined) {
-      return refuse(
-        context,
-        421,
-        'notFound',
-        `this node does not know that it is called ${host}: add it to console.names`,
-      );
+      return refuse(context, 421, 'notFound', `${host} is not a known name of this node; add it to console.names`);
     }
     await next();
     for (const [name, value] of Object.entries(safe)) context.res.headers.set(name, value);
@@ -71,14 +68,17 @@ export function pagesApp(sources: Sources): Hono {
   });
   app.use(
     '/v1/*',
-    bodyLimit({ maxSize: bodyBytesMax, onError: (context) => refuse(context, 413, 'invalid', 'too long') }),
+    bodyLimit({
+      maxSize: bodyBytesMax,
+      onError: (context) => refuse(context, 413, 'invalid', 'the request body is too large'),
+    }),
   );
   app.all('/v1/*', async (context) => {
     const { method, path } = context.req;
-    if (!paths.has(path)) return refuse(context, 404, 'notFound', `there is no ${path}`);
+    if (!paths.has(path)) return refuse(context, 404, 'notFound', `no such route: ${path}`);
     if (!isFromPage(context))
-      return refuse(context, 403, 'permission', 'this request does not come from the console’s page');
-    // A port on all addresses tells those of IPv4 as ones of IPv6.
+      return refuse(context, 403, 'permission', 'the request does not come from the console page');
+    // A dual-stack socket reports IPv4 clients as IPv4-mapped IPv6 addresses.
     const from = (getConnInfo(context).remote.address ?? '').replace(/^::ffff:(?=\d+\.)/, '');
     const pass = passIn(context);
     const visit = sources.limits.enter({ pass, from: networkOf(from), isStream: path === consoleRoutes.now });
@@ -87,30 +87,37 @@ export function pagesApp(sources: Sources): Hono {
       const retryMs = sources.signingIn.take(networkOf(from));
       if (retryMs > 0) {
         visit.leave();
-        return refuse(context, 429, 'tooMany', 'too many try to sign in from there', { retryMs });
+        return refuse(context, 429, 'tooMany', 'too many sign-in attempts from this address; try again in a minute', {
+          retryMs,
+        });
       }
     }
     try {
       const answer = await forward(context, sources.socketPath, { method, from, pass, over: visit.leave });
-      // Those two answer everybody.
+      // These two routes succeed without a valid session token.
       if (answer.ok && path !== consoleRoutes.hello && path !== consoleRoutes.signIn) visit.accepted();
       return answer;
     } catch (error) {
       visit.leave();
       if (method === 'POST' && !neverConnected.has((error as NodeJS.ErrnoException).code))
-        return refuse(context, 504, 'timedOut', 'the daemon of this node did not answer; the outcome is unknown');
-      return refuse(context, 503, 'unavailable', 'the daemon of this node does not answer: systole cluster start');
+        return refuse(context, 504, 'timedOut', 'the daemon on this node did not respond; the outcome is unknown');
+      return refuse(
+        context,
+        503,
+        'unavailable',
+        'the daemon on this node is not responding; start it with systole cluster start',
+      );
     }
   });
   app.get('*', (context) => {
     const file = sources.files.get(context.req.path) ?? sources.files.get('/');
-    if (file === undefined) return refuse(context, 404, 'notFound', 'the page is not built: npm run build');
-    const isPacked = /\bbr\b/.test(context.req.header('accept-encoding') ?? '');
-    return context.body(isPacked ? file.packed : file.body, 200, {
+    if (file === undefined) return refuse(context, 404, 'notFound', 'the page has not been built; run npm run build');
+    const packed = /\bbr\b/.test(context.req.header('accept-encoding') ?? '') ? file.packed : undefined;
+    return context.body(packed ?? file.body, 200, {
       'content-type': file.type,
       'cache-control': file.isImmutable ? 'public, max-age=31536000, immutable' : 'no-cache',
       vary: 'accept-encoding',
-      ...(isPacked ? { 'content-encoding': 'br' } : {}),
+      ...(packed === undefined ? {} : { 'content-encoding': 'br' }),
     });
   });
   return app;
@@ -127,7 +134,7 @@ const refuse = (
   details?: object,
 ) => context.json({ error: { code, message, ...(details === undefined ? {} : { details }) } }, status);
 
-/** Browsers say where a request comes from, and pages of others cannot make them lie. */
+/** Guards against cross-site request forgery, using headers that the browser sets and other sites cannot forge. */
 function isFromPage({ req }: Context): boolean {
   const site = req.header('sec-fetch-site');
   if (req.method !== 'POST') return site === undefined || site === 'same-origin';
@@ -150,7 +157,7 @@ async function forward(
     readonly method: string;
     readonly from: string;
     readonly pass: string;
-    /** Called when the daemon has nothing to do with it any more. */
+    /** Called when the daemon has finished with the request. */
     readonly over: () => void;
   },
 ): Promise<Response> {
@@ -175,31 +182,32 @@ async function forward(
         incoming.once('close', () => clearTimeout(late));
       }
       incoming.once('close', over);
-      // What signing in answers is secret, and packing tells something of what it packs.
+      // Responses to POST requests contain secrets, and compression would leak information about them through the
+      // length.
       const isPacked = method === 'GET' && /\bbr\b/.test(req.header('accept-encoding') ?? '');
       const answer = new Headers({ 'content-type': type, 'cache-control': 'no-store' });
       if (isPacked) answer.set('content-encoding', 'br');
       if (typeof given === 'string') answer.set('set-cookie', cookieOf(given));
-      // Where the daemon dies the answer breaks off, too: the page asks again.
+      // If the daemon dies, the response is aborted too, and the page reconnects.
       const stream = isPacked ? pipeline(incoming, compressed(), (error) => error && outgoing.destroy()) : incoming;
       stream.on('error', () => outgoing.destroy());
       resolve(
         new Response(Readable.toWeb(stream) as ReadableStream, { status: incoming.statusCode ?? 500, headers: answer }),
       );
     });
-    outgoing.setTimeout(answerTimeoutMs, () => outgoing.destroy(new Error('no answer')));
+    outgoing.setTimeout(answerTimeoutMs, () => outgoing.destroy(new Error('no response')));
     outgoing.on('error', reject);
     outgoing.end(body);
   });
 }
 
-/** An event must not wait for the next one to be sent with it. */
+/** Flushes after every write, so that an event is not delayed until the next one. */
 const compressed = () =>
   createBrotliCompress({
     flush: constants.BROTLI_OPERATION_FLUSH,
     params: { [constants.BROTLI_PARAM_QUALITY]: 4, [constants.BROTLI_PARAM_LGWIN]: 18 },
   });
 
-/** An empty pass signs out. */
+/** An empty token deletes the cookie, which signs the browser out. */
 const cookieOf = (pass: string): string =>
   `${cookie}=${pass}; Path=/; Secure; HttpOnly; SameSite=Strict; Max-Age=${pass === '' ? 0 : cookieDays * 86_400}`;

@@ -1,6 +1,6 @@
 /**
- * A port of this process: TLS with HTTP/2 or 1.1. Who speaks plain HTTP there is sent to the same place with TLS. Connections
- * are counted before anything is computed for them.
+ * A TLS listener for HTTP/2 and HTTP/1.1. Plain HTTP requests are redirected to HTTPS. Connection limits apply before
+ * the TLS handshake.
  */
 import { createServer as createPlainServer, type RequestListener, type Server as PlainServer } from 'node:http';
 import { createSecureServer, type Http2SecureServer } from 'node:http2';
@@ -9,13 +9,13 @@ import { getRequestListener } from '@hono/node-server';
 import type { ListenAddress } from '@systole/api';
 import type { Hono } from 'hono';
 
-/** Of the port, and of one address: of IPv6 a machine has a whole network. */
+/** Connection limits for the port, and for one IPv4 address or IPv6 /64 network. */
 const connectionsMax = 256;
 const connectionsOfOneMax = 32;
-/** Until the first byte; and between two requests. */
+/** Timeouts until the first byte, and between two requests. */
 const firstByteMs = 10_000;
 const idleMs = 120_000;
-/** Somebody else may have the port for a while. */
+/** Another process may hold the port temporarily. */
 const retryMs = 10_000;
 /** First byte of a TLS handshake. */
 const handshake = 0x16;
@@ -45,19 +45,19 @@ export class Port {
       (incoming, outgoing) => void listener(incoming, outgoing),
     );
     this.#secure.setTimeout(idleMs);
-    // What strangers send is no problem of ours: a scan of ports would fill the log.
+    // Failed handshakes are not logged, because a port scan would flood the log.
     this.#secure.on('tlsClientError', (_error, socket) => socket.destroy());
     this.#secure.on('sessionError', () => undefined);
     this.#plain = createPlainServer(sendToTls);
   }
 
-  /** From the next connection on. */
+  /** Takes effect with the next connection. */
   useCertificate({ certificate, key }: { readonly certificate: string; readonly key: string }): void {
-    // Whatever is not given again is reset to Node's default.
+    // Options that are not repeated here would be reset to Node's defaults.
     this.#secure.setSecureContext({ cert: certificate, key, minVersion: this.#options.minVersion });
   }
 
-  /** Undefined: nowhere. What is open already stays open where the address is the same. */
+  /** Listens on `address`, or stops listening if it is undefined. Does nothing if the address is unchanged. */
   listen(address: ListenAddress | undefined): void {
     if (JSON.stringify(address) === JSON.stringify(this.#listen)) return;
     this.close();
@@ -79,9 +79,9 @@ export class Port {
     server.on('error', (error) => {
       const who =
         (error as NodeJS.ErrnoException).code === 'EADDRINUSE'
-          ? `; who has it: ss -ltnp 'sport = :${address.port}'`
+          ? `; find its owner with ss -ltnp 'sport = :${address.port}'`
           : '';
-      say(`${name}: cannot listen on ${where}: ${error.message}${who}; again in ${retryMs / 1000} s`);
+      say(`${name}: cannot listen on ${where}: ${error.message}${who}; retrying in ${retryMs / 1000} s`);
       this.#retry = setTimeout(() => this.#begin(address), retryMs);
     });
     server.listen({ ...address }, () => say(`${name}: listening on ${where}`));
@@ -119,7 +119,7 @@ const sendToTls: RequestListener = ({ url = '/', headers: { host = 'localhost' }
   response.writeHead(301, { location: `https://${host}${url}`, connection: 'close' }).end();
 };
 
-/** The network that one machine of IPv6 has for itself: the first half of its address. */
+/** The key under which a client is limited: its IPv4 address, or its IPv6 /64 network. */
 export function networkOf(address: string): string {
   if (!isIPv6(address) || address.startsWith('::ffff:')) return address;
   const [head = '', tail = ''] = address.split('::', 2);

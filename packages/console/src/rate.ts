@@ -1,4 +1,4 @@
-/** How often something may be tried: so often in a minute from one address, and so often by all. */
+/** A sliding-window rate limit: attempts per minute from one address, and in total. */
 const minuteMs = 60_000;
 
 export class Rate {
@@ -13,7 +13,7 @@ export class Rate {
     this.#now = now;
   }
 
-  /** 0: it counts as tried. Else how long to wait; then it does not count. */
+  /** Counts an attempt and returns 0. Over the limit, it counts nothing and returns the milliseconds to wait. */
   take(by: string): number {
     const now = this.#now();
     while ((this.#tries[0]?.at ?? now) < now - minuteMs) this.#tries.shift();

@@ -1,4 +1,4 @@
-/** What the daemon has written for this process, read anew whenever it changes. */
+/** The settings that the daemon publishes for this process. They are read again after each change. */
 import { watch } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -11,10 +11,10 @@ export interface Published {
   readonly key: string;
 }
 
-/** Changes come as several files, one after the other. */
+/** Debounce delay: one change replaces several files in turn. */
 const restMs = 200;
 
-/** Undefined: nothing is switched on. */
+/** Returns undefined if neither the console nor metrics are enabled. */
 export async function readPublished(folder: string): Promise<Published | undefined> {
   const read = (name: string): Promise<string> => readFile(join(folder, name), 'utf8');
   let text: string;
@@ -26,12 +26,14 @@ export async function readPublished(folder: string): Promise<Published | undefin
   }
   const settings = JSON.parse(text) as ConsoleSettings;
   if (settings.format !== 'systole-console/1') {
-    throw new Error(`${join(folder, consoleFiles.settings)} is of another release: restart systole-console`);
+    throw new Error(
+      `${join(folder, consoleFiles.settings)} was written by a different release; restart systole-console`,
+    );
   }
   return { settings, certificate: await read(consoleFiles.certificate), key: await read(consoleFiles.key) };
 }
 
-/** Calls back after each change. */
+/** Calls `changed` after each change. */
 export function watchPublished(folder: string, changed: () => void): void {
   let timer: NodeJS.Timeout | undefined;
   watch(folder, () => {

@@ -1,4 +1,4 @@
-/** The alert rules of the package, tried by Prometheus's own tool on series that it makes up. */
+/** Tests the packaged alert rules with `promtool` on synthetic series. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,7 +9,7 @@ import { root } from '../../../test/support/repository.ts';
 
 const { areMissing, note } = needs('promtool');
 
-/** Series, a value each 15 s, and the labels of the only alert that there must be after a time. */
+/** Series with one value every 15 s, and the labels of the only alert that is expected after a given time. */
 interface Case {
   readonly series: Readonly<Record<string, string>>;
   readonly after: string;
@@ -20,7 +20,7 @@ const shop = 'cluster="shop"';
 const cases: Readonly<Record<string, Case>> = {
   'a resource that is wanted and runs nowhere, once, whoever leads': {
     series: {
-      // n1 leads, then dies; n2 tells from then on.
+      // n1 is the DC and then dies; n2 reports from then on.
       [`systole_resource_running{${shop},resource="www",instance="n1"}`]: '0x2 stale',
       [`systole_resource_wanted{${shop},resource="www",instance="n1"}`]: '1x2 stale',
       [`systole_resource_running{${shop},resource="www",instance="n2"}`]: '_x2 0x10',
@@ -57,10 +57,10 @@ const cases: Readonly<Record<string, Case>> = {
 };
 
 test.skipIf(areMissing).for(Object.entries(cases))(
-  `an alert tells of %s${note}`,
+  `an alert fires for %s${note}`,
   async ([, { series, after, firing }]) => {
-    const folder = mkdtempSync(join(tmpdir(), 'systole-alerts-'));
-    const trial = {
+    const directory = mkdtempSync(join(tmpdir(), 'systole-alerts-'));
+    const fixture = {
       rule_files: [join(root, 'packaging', 'monitoring', 'alerts.yaml')],
       evaluation_interval: '15s',
       tests: [
@@ -77,12 +77,12 @@ test.skipIf(areMissing).for(Object.entries(cases))(
         },
       ],
     };
-    writeFileSync(join(folder, 'trial.yaml'), JSON.stringify(trial));
+    writeFileSync(join(directory, 'trial.yaml'), JSON.stringify(fixture));
     try {
-      const { stdout, stderr } = await tryRun(['promtool', 'test', 'rules', join(folder, 'trial.yaml')]);
+      const { stdout, stderr } = await tryRun(['promtool', 'test', 'rules', join(directory, 'trial.yaml')]);
       expect(`${stdout}${stderr}`).toContain('SUCCESS');
     } finally {
-      rmSync(folder, { recursive: true, force: true });
+      rmSync(directory, { recursive: true, force: true });
     }
   },
 );

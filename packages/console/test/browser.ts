@@ -1,4 +1,4 @@
-/** The page in Debian's Chromium, before a daemon that says what a test wants. */
+/** Serves the built page from a mock daemon, and opens it in Debian's Chromium. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -18,28 +18,29 @@ import { FakeDaemon } from './fake-daemon.ts';
 
 const host = '127.0.0.1';
 const waitMs = 60_000;
-export class PageTrial {
+
+export class PageFixture {
   readonly daemon = new FakeDaemon();
   readonly url: string;
-  /** What the browser complained about. */
-  readonly complaints: string[] = [];
-  readonly #folder: string;
+  /** Console messages and uncaught errors of all pages. */
+  readonly browserLog: string[] = [];
+  readonly #directory: string;
   readonly #port: Port;
   readonly #browser: Browser;
 
-  private constructor(folder: string, url: string, port: Port, browser: Browser) {
-    this.#folder = folder;
+  private constructor(directory: string, url: string, port: Port, browser: Browser) {
+    this.#directory = directory;
     this.url = url;
     this.#port = port;
     this.#browser = browser;
   }
 
-  static async open(): Promise<PageTrial> {
-    const folder = mkdtempSync(join(tmpdir(), 'systole-page-'));
-    await build(pageBuild(join(folder, 'page')));
+  static async open(): Promise<PageFixture> {
+    const directory = mkdtempSync(join(tmpdir(), 'systole-page-'));
+    await build(pageBuild(join(directory, 'page')));
     const key = authorityKey({ id: 0, key: new Uint8Array(32), primary: true });
     const pair = await keptCertificate(
-      join(folder, 'certificate'),
+      join(directory, 'certificate'),
       { cluster: 'shop', node: 'n2', names: [host] },
       () => Promise.resolve(key),
     );
@@ -50,8 +51,8 @@ export class PageTrial {
         minVersion: 'TLSv1.3',
         say: () => undefined,
         app: pagesApp({
-          socketPath: join(folder, 'console.sock'),
-          files: readPageFiles(join(folder, 'page')),
+          socketPath: join(directory, 'console.sock'),
+          files: readPageFiles(join(directory, 'page')),
           certificate: () => pair.certificate,
           limits: new Limits(() => performance.now()),
           answered: () => undefined,
@@ -62,32 +63,32 @@ export class PageTrial {
     );
     port.listen({ host, port: number });
     const browser = await startChromium();
-    const trial = new PageTrial(folder, `https://${host}:${number}`, port, browser);
-    await trial.daemon.open(join(folder, 'console.sock'));
-    return trial;
+    const fixture = new PageFixture(directory, `https://${host}:${number}`, port, browser);
+    await fixture.daemon.open(join(directory, 'console.sock'));
+    return fixture;
   }
 
   async close(): Promise<void> {
     await this.#browser.close();
     this.#port.close();
     this.daemon.close();
-    rmSync(this.#folder, { recursive: true, force: true });
+    rmSync(this.#directory, { recursive: true, force: true });
   }
 
   async closePages(): Promise<void> {
     for (const context of this.#browser.contexts()) await context.close();
   }
 
-  /** A browser of its own, which nobody has signed in yet. */
+  /** A page in a new browser context that is not signed in. */
   page(options: BrowserContextOptions = {}): Promise<Page> {
-    return openPage(this.#browser, { waitMs, complaints: this.complaints }, options);
+    return openPage(this.#browser, { waitMs, browserLog: this.browserLog }, options);
   }
 
-  /** The same, signed in by a link. */
-  async signedIn(options: BrowserContextOptions = {}): Promise<Page> {
+  /** A page in a new browser context, signed in with a link, at `path`. */
+  async signedIn(options: BrowserContextOptions = {}, path = '/'): Promise<Page> {
     this.daemon.codes.add('right');
     const page = await this.page(options);
-    await page.goto(`${this.url}/#in=right`);
+    await page.goto(`${this.url}${path}#in=right`);
     await page.getByRole('banner').waitFor();
     return page;
   }

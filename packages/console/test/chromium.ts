@@ -1,4 +1,4 @@
-/** Debian's Chromium, told to ask for nothing but the page. */
+/** Helpers for Debian's Chromium, with its background network traffic disabled. */
 import axe from 'axe-core';
 import { type Browser, type BrowserContext, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 
@@ -14,28 +14,28 @@ const flags = [
 export const startChromium = (executablePath = '/usr/bin/chromium'): Promise<Browser> =>
   chromium.launch({ executablePath, args: flags });
 
-/** A phone unless `options` say otherwise; what the browser complains about is added to `complaints`. */
+/** Opens a phone-sized page unless `options` override that. Console messages and errors are appended to `browserLog`. */
 export async function openPage(
   browser: Browser,
-  { waitMs, complaints }: { readonly waitMs: number; readonly complaints: string[] },
+  { waitMs, browserLog }: { readonly waitMs: number; readonly browserLog: string[] },
   options: BrowserContextOptions = {},
 ): Promise<Page> {
   const viewport = { width: 360, height: 640 };
   const context: BrowserContext = await browser.newContext({ ignoreHTTPSErrors: true, viewport, ...options });
   context.setDefaultTimeout(waitMs);
   const page = await context.newPage();
-  page.on('console', (message) => void complaints.push(message.text()));
-  page.on('pageerror', (error) => void complaints.push(String(error)));
+  page.on('console', (message) => void browserLog.push(message.text()));
+  page.on('pageerror', (error) => void browserLog.push(String(error)));
   return page;
 }
 
-/** For who wants to see the pages: a folder in `PICTURES`. */
+/** Saves a screenshot if the environment variable `PICTURES` names a directory. */
 export async function picture(page: Page, name: string): Promise<void> {
-  const folder = process.env['PICTURES'];
-  if (folder !== undefined) await page.screenshot({ path: `${folder}/${name}.png` });
+  const directory = process.env['PICTURES'];
+  if (directory !== undefined) await page.screenshot({ path: `${directory}/${name}.png` });
 }
 
-/** Goes on with Tab until something of that name has the focus, as who has no mouse does. */
+/** Presses Tab until an element with the given text has the focus. */
 export async function tabTo(page: Page, name: string | RegExp): Promise<void> {
   const pressesMax = 80;
   for (let presses = 0; presses < pressesMax; presses += 1) {
@@ -43,15 +43,15 @@ export async function tabTo(page: Page, name: string | RegExp): Promise<void> {
     const text = await page.evaluate<string>('(document.activeElement?.textContent ?? "").trim()');
     if (typeof name === 'string' ? text === name : name.test(text)) return;
   }
-  throw new Error(`Tab does not lead to ${String(name)}`);
+  throw new Error(`Tab never reaches ${String(name)}`);
 }
 
-/** What axe finds, and what makes the page or its dialog wider than the screen. */
-export async function findings(page: Page): Promise<readonly string[]> {
+/** Violations that axe reports, and elements that are wider than the screen. Only the dependency graph may scroll sideways. */
+export async function accessibilityProblems(page: Page): Promise<readonly string[]> {
   if (await page.evaluate('window.axe === undefined')) await page.evaluate(axe.source);
   const found = await page.evaluate<axe.AxeResults>('axe.run({ resultTypes: ["violations"] })');
   const tooWide = await page.evaluate<string[]>(`[...document.querySelectorAll('body *')]
-    .filter((one) => one.checkVisibility() && one.closest('.hidden') === null)
+    .filter((one) => one.checkVisibility() && one.closest('.visually-hidden, .drawing, .server-table thead') === null)
     .filter((one) => one.getBoundingClientRect().right > ${page.viewportSize()?.width ?? 0} + 1)
     .map((one) => 'too wide: ' + one.outerHTML.slice(0, 80))`);
   return [...found.violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(' ')}`), ...tooWide];

@@ -1,9 +1,20 @@
-/** A daemon's answers for pages, on a socket, as a test wants them: no cluster is there. */
+/** A mock of the daemon's console API on a Unix socket. Tests set its responses; there is no cluster behind it. */
 import { createAdaptorServer, type ServerType } from '@hono/node-server';
-import type { ConfigurationRow, Failover, ResourceRow, TimelineRow, Trouble } from '@systole/api';
+import type {
+  ConfigurationRow,
+  Dependencies,
+  Draft,
+  Failover,
+  LoadBalancers,
+  Resilience,
+  ResourceRow,
+  TimelineRow,
+  Trouble,
+} from '@systole/api';
 import {
   type Availabilities,
   type ConfigurationText,
+  type ConsoleCeiling,
   type ConsoleStatus,
   consoleRoutes,
   type Done,
@@ -54,7 +65,7 @@ export function status(more: Partial<ConsoleStatus> = {}): ConsoleStatus {
   };
 }
 
-export const trouble = (code: string, level: Trouble['level'], text: string, more: Partial<Trouble> = {}): Trouble => ({
+export const finding = (code: string, level: Trouble['level'], text: string, more: Partial<Trouble> = {}): Trouble => ({
   code,
   level,
   text,
@@ -74,7 +85,7 @@ export const plan = (more: Partial<Plan> = {}): Plan => ({
   ...more,
 });
 
-export const told = (at: number, event: string, text: string, more: Partial<TimelineRow> = {}): TimelineRow => ({
+export const eventRow = (at: number, event: string, text: string, more: Partial<TimelineRow> = {}): TimelineRow => ({
   number: at,
   at,
   level: 'info',
@@ -92,8 +103,8 @@ export const failover = (from: number, more: Partial<Failover> = {}): Failover =
   to: from + 9800,
   cause: 'n1 is lost (heartbeat timeout)',
   phases: [
-    { name: 'detect', ms: 350, text: 'from the last heartbeat until n1 was declared lost' },
-    { name: 'decide', ms: 20, text: 'until the first action started' },
+    { name: 'detect', ms: 350, text: 'until the other nodes agreed that n1 was lost' },
+    { name: 'decide', ms: 20, text: 'until the first action began' },
     { name: 'fence', ms: 7930, text: 'n1 was fenced (off) by power1 from n2' },
     { name: 'start', ms: 1500, text: 'address 0.1s, www 1.4s' },
   ],
@@ -104,7 +115,7 @@ export const failover = (from: number, more: Partial<Failover> = {}): Failover =
   ...more,
 });
 
-export const changed = (epoch: number, at: number, command: string): ConfigurationRow => ({
+export const changeRow = (epoch: number, at: number, command: string): ConfigurationRow => ({
   version: { adminEpoch: 0, epoch, updates: 0 },
   at: Math.floor(at / 1000),
   user: 'bob',
@@ -115,28 +126,31 @@ export class FakeDaemon {
   status = status();
   why: Why = { at: 0, answers: [] };
   plan: Plan = plan();
-  /** Each is an answer to what is to be done; then it is done. */
+  /** Error responses for the next actions. Once they are used up, actions succeed. */
   readonly refusals: (readonly [status: 401 | 409 | 503, error: object])[] = [];
-  /** What was to be done. */
-  readonly orders: DoRequest[] = [];
+  /** The drafts that pages have previewed. */
+  readonly previews: Draft[] = [];
+  /** The actions that pages have applied. */
+  readonly actions: DoRequest[] = [];
   timeline: Timeline = { rows: [], missing: [], hasEarlier: false, failovers: [] };
   availability: Availabilities = { resources: [] };
   configuration: ConfigurationText = { version: '0.41.2', items: [] };
   changes: readonly ConfigurationRow[] = [];
   difference = '';
-  /** Pages that hear nothing take it for silent. */
-  isSilent = false;
-  /** What was asked of it, newest last. */
-  readonly asked: string[] = [];
-  /** Who signs in with it; a code is good once. */
+  dependencies: Dependencies = { resources: [], constraints: [] };
+  loadBalancers: LoadBalancers = { balancers: [], missing: [] };
+  resilience: Resilience = { format: 'systole-resilience/1', state: 'unknown', summary: '', losses: [] };
+  may: ConsoleCeiling = 'operate';
+  /** Reported to pages. The default is so long that a busy test machine never makes a page stale. */
+  heartbeatMs = 600_000;
+  /** The URLs of all requests, oldest first. */
+  readonly requests: string[] = [];
+  /** Valid sign-in codes; each is single-use. */
   readonly codes = new Set(['right']);
   readonly #readers = new Set<(message: Message) => void>();
-  readonly #alive = setInterval(() => {
-    if (!this.isSilent) this.tell('alive', { at: Date.now() });
-  }, 5000);
   #server: ServerType | undefined;
 
-  /** Pages that follow it. */
+  /** The number of open status streams. */
   get readers(): number {
     return this.#readers.size;
   }
@@ -147,14 +161,13 @@ export class FakeDaemon {
     await new Promise<void>((resolve) => server.listen(path, resolve));
   }
 
-  /** Ends it as a crash would: nobody is told. */
+  /** Stops abruptly, like a crash. */
   close(): void {
-    clearInterval(this.#alive);
     this.#server?.close();
     if (this.#server !== undefined && 'closeAllConnections' in this.#server) this.#server.closeAllConnections();
   }
 
-  tell(...message: Message): void {
+  send(...message: Message): void {
     if (message[0] === 'status') this.status = message[1];
     for (const read of this.#readers) read(message);
   }
@@ -167,7 +180,16 @@ export class FakeDaemon {
       const answer: Hello = { signIn: ['password', 'link'] };
       const nodes = ['n1', 'n2', 'n3'].map((name) => ({ name, url: `https://${name}.example:5417`, isMember: true }));
       const { cluster, node } = this.status;
-      const more = { cluster, node, release: '0.1.0', user: 'bob', may: 'operate', mayDo: true, nodes } as const;
+      const more = {
+        cluster,
+        node,
+        release: '0.1.0',
+        user: 'bob',
+        may: this.may,
+        mayDo: true,
+        nodes,
+        heartbeatMs: this.heartbeatMs,
+      };
       return json(
         isKnown(req.header('x-systole-pass'), req.header('x-systole-page')) ? { ...answer, known: more } : answer,
       );
@@ -175,7 +197,7 @@ export class FakeDaemon {
     app.post(consoleRoutes.signIn, async ({ req, header, json }) => {
       const { code } = await req.json<{ readonly code: string }>();
       if (!this.codes.delete(code)) {
-        const message = 'the link was used 3 minutes ago from 10.0.0.9; make another: systole console link';
+        const message = 'this link was used 3 minutes ago from 10.0.0.9; create a new one: systole console link';
         return json({ error: { code: 'signIn', message, details: { need: 'pass' } } }, 401);
       }
       header('x-systole-pass', 'pass');
@@ -183,11 +205,11 @@ export class FakeDaemon {
     });
     app.use('/v1/console/*', async ({ req, json }, next) => {
       if (isKnown(req.header('x-systole-pass'), req.header('x-systole-page'))) return await next();
-      return json({ error: { code: 'signIn', message: 'you signed in too long ago' } }, 401);
+      return json({ error: { code: 'signIn', message: 'the session has expired' } }, 401);
     });
     app.use('/v1/console/*', async ({ req }, next) => {
       const { pathname, search } = new URL(req.url);
-      this.asked.push(`${pathname}${search}`);
+      this.requests.push(`${pathname}${search}`);
       await next();
     });
     app.get(consoleRoutes.timeline, ({ json }) => json(this.timeline));
@@ -201,9 +223,15 @@ export class FakeDaemon {
       header('x-systole-pass', '');
       return json({});
     });
-    app.post(consoleRoutes.plan, ({ json }) => json(this.plan));
+    app.post(consoleRoutes.plan, async ({ req, json }) => {
+      this.previews.push(await req.json<Draft>());
+      return json(this.plan);
+    });
+    app.get(consoleRoutes.resilience, ({ json }) => json(this.resilience));
+    app.get(consoleRoutes.dependencies, ({ json }) => json(this.dependencies));
+    app.get(consoleRoutes.loadBalancers, ({ json }) => json(this.loadBalancers));
     app.post(consoleRoutes.do, async ({ req, json }) => {
-      this.orders.push(await req.json<DoRequest>());
+      this.actions.push(await req.json<DoRequest>());
       const refusal = this.refusals.shift();
       if (refusal !== undefined) return json({ error: refusal[1] }, refusal[0]);
       return json({ version: '0.42.0', before: 41 } satisfies Done);

@@ -4,11 +4,11 @@ import { Limits, type Visit } from '../src/limits.ts';
 const visit = (more: Partial<Visit> = {}): Visit => ({ pass: 'a', from: '10.0.0.9', isStream: false, ...more });
 const isIn = (answer: ReturnType<Limits['enter']>): boolean => 'leave' in answer;
 
-/** How many of these are let in, all staying. */
+/** Sends `count` requests that stay open, and returns how many were admitted. */
 const admitted = (limits: Limits, count: number, one: (number: number) => Visit): number =>
   Array.from({ length: count }, (_, number) => limits.enter(one(number))).filter(isIn).length;
 
-/** The daemon has answered it. */
+/** Simulates a request that the daemon has accepted. */
 function accept(limits: Limits, pass: string, from: string): void {
   const answer = limits.enter(visit({ pass, from }));
   if (!('leave' in answer)) throw new Error(answer.message);
@@ -16,7 +16,7 @@ function accept(limits: Limits, pass: string, from: string): void {
   answer.leave();
 }
 
-test('twenty requests a second are answered, and it is said when the next may come', () => {
+test('admits twenty requests a second, and reports when to retry', () => {
   const clock = { now: 0 };
   const limits = new Limits(() => clock.now);
   expect(admitted(limits, 30, () => visit())).toBe(20);
@@ -25,14 +25,14 @@ test('twenty requests a second are answered, and it is said when the next may co
   expect(isIn(limits.enter(visit()))).toBe(true);
 });
 
-test('passes that are made up count as one, and take nothing from people who are signed in', () => {
+test('invented session tokens share one limit, and do not affect signed-in users', () => {
   const limits = new Limits(() => 0);
   accept(limits, 'bob', '10.0.0.9');
   expect(admitted(limits, 100, (number) => visit({ pass: `made up ${number}` }))).toBe(19);
   expect(isIn(limits.enter(visit({ pass: 'bob' })))).toBe(true);
 });
 
-test('64 pages stay open, eight of one person, and a closed one makes room', () => {
+test('allows 64 open streams and eight per session, and frees a slot when one closes', () => {
   const limits = new Limits(() => 0);
   const people = Array.from({ length: 9 }, (_, number) => `person ${number}`);
   for (const pass of people) accept(limits, pass, pass);
@@ -41,7 +41,7 @@ test('64 pages stay open, eight of one person, and a closed one makes room', () 
   expect(limits.streams).toBe(64);
 });
 
-test('forty requests are worked on at once; who leaves twice leaves once', () => {
+test('allows forty concurrent requests, and counts a repeated release once', () => {
   const limits = new Limits(() => 0);
   const first = limits.enter(visit());
   expect(admitted(limits, 100, (number) => visit({ from: `10.0.0.${number}` }))).toBe(39);

@@ -36,7 +36,7 @@ function monitored(open: readonly OpenToAll[] = []) {
 
 const basic = (token: string): string => `Basic ${Buffer.from(`anybody:${token}`).toString('base64')}`;
 
-describe('who asks for monitoring', () => {
+describe('a monitoring client', () => {
   test.for([
     ['no token', undefined, 401],
     ['the token', 'Bearer new', 200],
@@ -52,13 +52,13 @@ describe('who asks for monitoring', () => {
     expect(state.asked.length).toBe(status === 200 ? 3 : 0);
   });
 
-  test('needs none for what was opened, and for nothing else', async () => {
+  test('needs no token for the open endpoints, and only for those', async () => {
     const { get } = monitored(['here']);
     expect((await get('/here/www')).status).toBe(200);
     for (const path of ['/health', '/metrics', '/', '/hereafter']) expect((await get(path)).status, path).toBe(401);
   });
 
-  test('is told what there is', async () => {
+  test('gets a list of the endpoints', async () => {
     const { get } = monitored();
     expect(await get('/', 'Bearer new')).toEqual({
       status: 200,
@@ -69,7 +69,7 @@ describe('who asks for monitoring', () => {
 });
 
 describe('the daemon', () => {
-  test('answers, with its status; metrics of this process follow its own', async () => {
+  test('has its responses forwarded with their status, followed by the metrics of this process', async () => {
     const { get, state } = monitored();
     expect((await get('/metrics', 'Bearer new')).text).toBe('fine\n\nsystole_certificate_seconds_left 1\n');
     state.answer = { status: 503, type: 'text/plain', body: 'CRITICAL: no quorum\n' };
@@ -78,15 +78,15 @@ describe('the daemon', () => {
     expect(state.asked.at(-1)).toBe('/here/www?role=promoted');
   });
 
-  test('that does not run is said, with what to do', async () => {
+  test('is reported as down, with the command that starts it', async () => {
     const { get, state } = monitored();
     state.answer = undefined;
     const { status, text } = await get('/health', 'Bearer new');
-    expect([status, text]).toEqual([503, expect.stringMatching(/^CRITICAL: the daemon of n1 .*systole cluster start/)]);
+    expect([status, text]).toEqual([503, expect.stringMatching(/^CRITICAL: the daemon on n1 .*systole cluster start/)]);
     expect((await get('/metrics', 'Bearer new')).status).toBe(503);
   });
 
-  test('may be restarted without load balancers taking its services for gone', async () => {
+  test('can restart without load balancers marking its services as down', async () => {
     const { get, state } = monitored();
     await get('/here/www', 'Bearer new');
     state.answer = undefined;

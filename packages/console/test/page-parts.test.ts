@@ -2,56 +2,41 @@ import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { readText } from '../../language/src/words.ts';
 import { ServerEventReader } from '../page/server-events.ts';
-import { csvOf } from '../page/csv.ts';
-import { linesOfText, quoted } from '../page/form-lines.ts';
-import { addressOf, placeOf } from '../page/place.ts';
-import { entriesOf } from '../page/story.ts';
-import { lengthOf, percentOf, spanOf } from '../page/times.ts';
+import { csvOf } from '../page/model/csv.ts';
+import { linesOfText, quoted } from '../page/model/form-lines.ts';
+import { urlOf, routeOf } from '../page/router.ts';
+import { durationOf, percentOf, ageOf } from '../page/format.ts';
 import { Rate } from '../src/rate.ts';
-import { failover, told } from './fake-daemon.ts';
 
-test('events are whole, however they were cut on their way', () => {
+test('server-sent events are reassembled from arbitrary chunks', () => {
   const text = 'event: status\ndata: {"a":1}\n\n: nothing\n\nevent: alive\ndata: 1\ndata: 2\n\nevent: late';
   const reader = new ServerEventReader();
-  const found = Array.from(text, (sign) => reader.take(sign)).flat();
+  const found = Array.from(text, (char) => reader.push(char)).flat();
   expect(found).toEqual([
     { event: 'status', data: '{"a":1}' },
     { event: 'alive', data: '1\n2' },
   ]);
 });
 
-test('an address names a page, whatever signs a resource has', () => {
-  expect(placeOf('/')).toEqual({ page: 'now' });
-  expect(placeOf('/resource/a%2Fb')).toEqual({ page: 'resource', name: 'a/b' });
-  expect(placeOf('/node/n1')).toEqual({ page: 'node', name: 'n1' });
-  expect(placeOf('/nowhere')).toEqual({ page: 'unknown' });
-  expect(placeOf('/node/%')).toEqual({ page: 'unknown' });
+test('a path selects a page, whatever characters a resource name contains', () => {
+  expect(routeOf('/')).toEqual({ page: 'overview' });
+  expect(routeOf('/resource/a%2Fb')).toEqual({ page: 'resource', name: 'a/b' });
+  expect(routeOf('/node/n1')).toEqual({ page: 'node', name: 'n1' });
+  expect(routeOf('/nowhere')).toEqual({ page: 'unknown' });
+  expect(routeOf('/node/%')).toEqual({ page: 'unknown' });
 });
 
-test('an address keeps what is chosen, and leaves out what is not', () => {
-  expect(addressOf('/timeline', { about: 'a&b', level: '', before: undefined, at: 7 })).toBe(
-    '/timeline?about=a%26b&at=7',
-  );
-  expect(addressOf('/timeline', { about: '' })).toBe('/timeline');
+test('a URL encodes its query and omits empty values', () => {
+  expect(urlOf('/timeline', { about: 'a&b', level: '', before: undefined, at: 7 })).toBe('/timeline?about=a%26b&at=7');
+  expect(urlOf('/timeline', { about: '' })).toBe('/timeline');
 });
 
-test('what belongs to a failover stands in it, newest first', () => {
-  const rows = [1000, 3000, 4000, 20_000].map((at) => told(at, 'event', `at ${at}`));
-  const one = failover(2000);
-  const entries = entriesOf(rows, [one]);
-  expect(entries.map((entry) => [entry.failover?.id, entry.rows.map(({ at }) => at)])).toEqual([
-    [undefined, [20_000]],
-    ['tr_1', [4000, 3000]],
-    [undefined, [1000]],
-  ]);
-});
-
-test('a file for spreadsheets keeps every word, and runs none of them', () => {
+test('CSV export quotes cells and escapes formulas', () => {
   expect(csvOf([['a "b", c', 1.5, '=1+1', 'two\nlines']])).toBe('"a ""b"", c",1.5,\'=1+1,"two\nlines"\r\n');
 });
 
-test('lengths are said as exactly as they matter', () => {
-  expect([20, 350, 7930, 43_000, 780_000, 20_000_000, 300_000_000].map(lengthOf)).toEqual([
+test('durations are rounded to a useful precision', () => {
+  expect([20, 350, 7930, 43_000, 780_000, 20_000_000, 300_000_000].map(durationOf)).toEqual([
     '0.02 s',
     '0.35 s',
     '7.9 s',
@@ -60,15 +45,20 @@ test('lengths are said as exactly as they matter', () => {
     '5.6 h',
     '3 days',
   ]);
-  // Never said to be more than it was.
-  expect([99.96, 100, 99.99999].map(percentOf)).toEqual(['99.96 %', '100 %', '99.9999 %']);
+  // Availability is never rounded up.
+  expect([99.96, 100, 99.99999].map(percentOf)).toEqual(['99.96%', '100%', '99.9999%']);
 });
 
-test('ages are said in the unit that people would use', () => {
-  expect([0, 180_000, 7_200_000, 3 * 86_400_000].map(spanOf)).toEqual(['just now', '3 min', '2 h', '3 days']);
+test('ages use the largest fitting unit', () => {
+  expect([0, 180_000, 7_200_000, 3 * 86_400_000].map(ageOf)).toEqual([
+    'just now',
+    '3 min ago',
+    '2 h ago',
+    '3 days ago',
+  ]);
 });
 
-test('signing in is tried so often in a minute, by one and by all', () => {
+test('sign-in attempts are limited per address and in total', () => {
   const clock = { now: 0 };
   const rate = new Rate(2, 3, () => clock.now);
   expect([rate.take('a'), rate.take('a'), rate.take('a')]).toEqual([0, 0, 60_000]);
@@ -79,7 +69,7 @@ test('signing in is tried so often in a minute, by one and by all', () => {
 });
 
 test.for(['plain', 'two words', '$HOME', `it's "$HOME" \\ #`, 'a=b;c', ''])(
-  'a value of a form is the same to the node and to a shell: %s',
+  'the configuration parser and a shell read a quoted value alike: %s',
   (value) => {
     expect(readText(`set ${quoted(value)}`, 'form').statements[0]?.words.map(({ text }) => text)).toEqual([
       'set',
@@ -89,7 +79,7 @@ test.for(['plain', 'two words', '$HOME', `it's "$HOME" \\ #`, 'a=b;c', ''])(
   },
 );
 
-test('text is cut into statements, each with its comments and continued lines', () => {
+test('text is split into statements with their comments and continuation lines', () => {
   expect(linesOfText('# it\'s ours\nprimitive a Dummy \\\n\tparams x="1\n2"\n\ngroup g a\n')).toEqual([
     '# it\'s ours\nconfigure primitive a Dummy \\\n\tparams x="1\n2"',
     'configure group g a',

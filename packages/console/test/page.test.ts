@@ -1,256 +1,263 @@
-import type { Why } from '@systole/api/console';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+/** The pages that show the current state, and the actions on them, in Chromium against a mock daemon. */
+import type { Page } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { needs } from '../../../test/support/needs.ts';
-import { PageTrial } from './browser.ts';
-import { findings, picture, tabTo } from './chromium.ts';
-import { plan, resource, status, trouble } from './fake-daemon.ts';
+import { PageFixture } from './browser.ts';
+import { accessibilityProblems, tabTo } from './chromium.ts';
+import { loadExample, nginxFailure } from './example-cluster.ts';
+import { finding, plan, status } from './fake-daemon.ts';
 
 const { areMissing, note } = needs('chromium', 'openssl');
 
-const failed = trouble('resource.failed', 'error', 'www has failed on n1', {
-  since: Date.now() - 180_000,
-  cause: 'monitor: not running. It runs on n2 now.',
-  advice: 'First mend the cause, on n1: journalctl -u nginx',
-  about: { resource: 'www', node: 'n1' },
-  cures: [
-    {
-      label: 'Clean up www on n1',
-      command: 'systole resource cleanup www n1',
-      draft: { act: 'cleanUp', resource: 'www', node: 'n1' },
-    },
-  ],
-});
-const offline = trouble('node.offline', 'warning', 'n3 is offline', { about: { node: 'n3' } });
-
-/** Of www, which runs on n2. */
-const whyWww: Why = {
-  at: 0,
-  answers: [
-    {
-      resource: 'www',
-      role: 'Started',
-      nodes: ['n2'],
-      sentence: 'www runs on n2: the only node where it can',
-      actions: [],
-      obstacles: [],
-      where: [
-        { node: 'n2', isHere: true, score: 150, reasons: ['100 resource-stickiness', '50 location prefer-n2'] },
-        { node: 'n1', isHere: false, score: -1_000_000, reasons: ['failed there too often'] },
-      ],
-    },
-  ],
-};
-
-/** A browser on a busy machine takes its time. */
+/** A browser is slow on a busy machine. */
 const timeout = 120_000;
+const wide = { viewport: { width: 1280, height: 800 } };
+const healthy = 'Cluster is healthy';
 
-describe.skipIf(areMissing)(`the page${note}`, { timeout }, () => {
-  let trial: PageTrial;
+/** The number of elements that are drawn in the colour of a healthy state. */
+const greenElements = (page: Page): Promise<number> =>
+  page.evaluate(`[...document.querySelectorAll('body *')].filter((element) => {
+    const { color, backgroundColor } = getComputedStyle(element);
+    return [color, backgroundColor].some((value) => {
+      const [red, green, blue] = value.match(/[\\d.]+/g).map(Number);
+      return green > red + 8 && green > blue + 8;
+    });
+  }).length`);
+
+describe.skipIf(areMissing)(`the console${note}`, { timeout }, () => {
+  let fixture: PageFixture;
   beforeAll(async () => {
-    trial = await PageTrial.open();
+    fixture = await PageFixture.open();
   }, timeout);
-  afterAll(() => trial.close());
+  afterAll(() => fixture.close());
+  beforeEach(() => loadExample(fixture.daemon, { now: Date.now() }));
   afterEach(async () => {
-    await trial.closePages();
-    trial.daemon.status = status();
-    expect(trial.complaints.splice(0)).toEqual([]);
+    await fixture.closePages();
+    fixture.daemon.heartbeatMs = 600_000;
+    // Chromium logs every request that is refused.
+    expect(fixture.browserLog.splice(0).filter((text) => !text.startsWith('Failed to load resource'))).toEqual([]);
   });
 
-  test('is opened by a link, once, which stays in no address', async () => {
-    const page = await trial.signedIn();
-    expect(page.url()).toBe(`${trial.url}/`);
-    await page.getByText('Everything is as it should be.').waitFor();
-    expect(await page.title()).toBe('shop');
+  test('signs in with a single-use link, and removes it from the URL', async () => {
+    const page = await fixture.signedIn();
+    expect(page.url()).toBe(`${fixture.url}/`);
+    await expect.poll(() => page.title()).toBe('Overview · shop · Systole');
 
-    const other = await trial.page();
-    await other.goto(`${trial.url}/#in=right`);
-    await other.getByText('the link was used 3 minutes ago from 10.0.0.9').waitFor();
-    await other.getByText('systole console link', { exact: true }).waitFor();
-    trial.complaints.length = 0; // the browser says that the node has refused
+    const other = await fixture.page();
+    await other.goto(`${fixture.url}/#in=right`);
+    await other.getByText('link was used 3 minutes ago from 10.0.0.9').waitFor();
   });
 
-  test('says what is wrong as it happens, with its cause and what to do', async () => {
-    const page = await trial.signedIn();
-    await page.getByText('Everything is as it should be.').waitFor();
-    trial.daemon.tell('rows', {
-      head: { troubles: [failed] },
-      resources: [[1, resource('www', ['n1'], { failed: true })]],
-    });
-    await page.getByText('It runs on n2 now').waitFor();
-    await page.getByRole('button', { name: 'Clean up www on n1' }).waitFor();
-    expect(await page.getByRole('alert').textContent()).toBe('www has failed on n1');
-    expect(await page.title()).toBe('✖ 1 · shop');
+  test('shows a failure as one card: first whether the service is up, then the output and the remedy', async () => {
+    const page = await fixture.signedIn();
+    await page.getByText(healthy).waitFor();
+    fixture.daemon.send('rows', { head: { troubles: nginxFailure(Date.now()) } });
+    const card = page.getByRole('article');
+    await card.getByText('unknown directive "lisen"').waitFor();
+    expect(await card.getByRole('heading').textContent()).toContain('nginx is running on n2');
+    expect(await card.getByRole('button', { name: 'Clean up' }).count()).toBe(1);
+    expect(await card.locator('code').textContent()).toBe('journalctl -u nginx');
+    await page.getByRole('alert').getByText('start of nginx failed on n1').waitFor({ state: 'attached' });
+    expect(await page.title()).toBe('✖ 1 · Overview · shop · Systole');
   });
 
-  test('shows what a cure would do, has it done, and says when it is over', async () => {
-    trial.daemon.status = status({ troubles: [failed] });
-    trial.daemon.plan = plan({
-      difference: '+ node n1 attributes standby=on\n',
-      steps: [{ text: 'move www from n1 to n2', disturbs: true, isAnyway: false, outageMs: 2100, resource: 'www' }],
-    });
-    const page = await trial.signedIn();
-    await page.getByRole('button', { name: 'Clean up www on n1' }).click();
-    const dialog = page.getByRole('dialog', { name: 'Clean up www on n1' });
-    await dialog.getByText('down for about 2.1 s').waitFor();
-    await dialog.getByText('systole resource cleanup www n1').waitFor();
-    expect(await page.locator(':focus').textContent()).toBe('Clean up www on n1');
-    await picture(page, 'draft');
+  test('previews an action, applies exactly what was shown, and reports the outcome', async () => {
+    loadExample(fixture.daemon, { now: Date.now(), isBroken: true });
+    const page = await fixture.signedIn();
+    await page.getByRole('button', { name: 'Clean up nginx on n1' }).click();
+    const dialog = page.getByRole('dialog', { name: 'Clean up nginx on n1' });
+    await dialog.getByText('Expected downtime: about 1.1 s').waitFor();
+    expect(await page.locator(':focus').textContent()).toBe('Clean up nginx on n1');
     await page.keyboard.press('Escape');
-    await dialog.getByText('Escape once more drops this').waitFor();
+    await dialog.getByText('Press Escape again').waitFor();
 
-    // Somebody else was faster: nothing is done, and what would be done now is shown.
-    const now = plan({ shown: 'second', steps: [{ text: 'stop db on n2', disturbs: true, isAnyway: false }] });
-    const other = {
-      code: 'conflict',
-      message: 'it would do something else now than what was shown',
-      details: { plan: now },
-    };
-    trial.daemon.refusals.push([409, other], [503, { code: 'unavailable', message: 'no answer' }]);
-    await dialog.getByRole('button', { name: 'Do it' }).click();
-    await dialog.getByText('it would do something else now').waitFor();
-    await dialog.getByText('stop db on n2').waitFor();
-    await dialog.getByRole('button', { name: 'Do it' }).click();
-    await dialog.getByText('The cluster is at work').waitFor();
-    expect(trial.daemon.orders.map(({ shown, again }) => [shown, again])).toEqual([
+    // Another user changed the cluster first: nothing is applied, and the new plan is shown.
+    const newPlan = plan({ shown: 'second', steps: [{ text: 'stop db on n2', disturbs: true, isAnyway: false }] });
+    const conflict = { code: 'conflict', message: 'the plan has changed', details: { plan: newPlan } };
+    fixture.daemon.refusals.push([409, conflict], [503, { code: 'unavailable', message: 'no response' }]);
+    await dialog.getByRole('button', { name: 'Apply' }).click();
+    await dialog.getByText('The plan has changed').waitFor();
+    await dialog.getByText('Stop db on n2').waitFor();
+    await dialog.getByRole('button', { name: 'Apply' }).click();
+    await dialog.getByText('Waiting for the cluster').waitFor();
+    expect(fixture.daemon.actions.map(({ shown, again }) => [shown, again])).toEqual([
       ['first', undefined],
       ['second', undefined],
       ['second', true],
     ]);
-    trial.daemon.tell('rows', { head: { cibVersion: '0.42.0', troubles: [] } });
+    fixture.daemon.send('rows', { head: { cibVersion: '0.42.0', troubles: [] } });
     await dialog.getByText(/Done in [\d.]+ s/).waitFor();
-    await picture(page, 'done');
-    await dialog.getByRole('button', { name: 'Take it back' }).click();
-    await page.getByRole('dialog', { name: 'Take it back' }).getByRole('button', { name: 'Drop it' }).click();
-    await dialog.waitFor({ state: 'detached' });
-    trial.complaints.length = 0; // the browser says what the node has refused
+    await dialog.getByRole('button', { name: 'Undo' }).click();
+    await page.getByRole('dialog', { name: 'Undo' }).getByRole('button', { name: 'Cancel' }).click();
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
   });
 
-  test('wants the name typed where harm may come of it, and a proof that is new enough', async () => {
-    trial.daemon.plan = plan({ asks: 'name', name: 'n1', command: 'systole node fence n1 reboot' });
-    trial.daemon.refusals.push([401, { code: 'signIn', message: 'you signed in too long ago to change anything' }]);
-    const page = await trial.signedIn();
-    await page.getByRole('link', { name: 'n1', exact: true }).click();
-    await page.getByRole('button', { name: 'Fence n1…' }).click();
+  test('marks a destructive action, requires the name for it, and asks for a recent sign-in', async () => {
+    fixture.daemon.plan = plan({ asks: 'name', name: 'n1', command: 'systole node fence n1 reboot' });
+    fixture.daemon.refusals.push([401, { code: 'signIn', message: 'sign in again to make changes' }]);
+    const page = await fixture.signedIn({ bypassCSP: true }, '/node/n1');
+    expect(await page.locator('button.danger').allInnerTexts()).toEqual(['Fence']);
+    await page.getByRole('button', { name: 'Fence n1' }).click();
     const dialog = page.getByRole('dialog');
-    const doIt = dialog.getByRole('button', { name: 'Do it' });
-    expect(await doIt.isDisabled()).toBe(true);
+    const apply = dialog.getByRole('button', { name: 'Apply' });
+    expect(await apply.isDisabled()).toBe(true);
     await dialog.getByRole('textbox').fill('n1');
-    await doIt.click();
-    await dialog.getByText('you signed in too long ago').waitFor();
-    await picture(page, 'proof');
-    trial.daemon.codes.add('fresh');
-    await dialog.getByRole('textbox', { name: /link/i }).fill(`${trial.url}/#in=fresh`);
+    expect(await accessibilityProblems(page)).toEqual([]);
+    await apply.click();
+    await dialog.getByText('Sign in again').waitFor();
+    expect(await accessibilityProblems(page)).toEqual([]);
+    fixture.daemon.codes.add('fresh');
+    await dialog.getByRole('textbox', { name: 'Sign-in link' }).fill(`${fixture.url}/#in=fresh`);
     await dialog.getByRole('button', { name: 'Sign in' }).click();
-    await dialog.getByText('The cluster is at work').waitFor();
-    trial.complaints.length = 0;
+    await dialog.getByText('Waiting for the cluster').waitFor();
   });
 
-  test('explains a resource, by keyboard alone', async () => {
-    trial.daemon.status = status({ troubles: [failed] });
-    trial.daemon.why = whyWww;
-    const page = await trial.signedIn({ viewport: { width: 1280, height: 800 } });
-    const why = page.getByRole('link', { name: 'Why? www' });
-    await why.waitFor();
-    await tabTo(page, 'Why? www');
+  test('explains a group member by the scores of its group, and moves the whole group, by keyboard', async () => {
+    const page = await fixture.signedIn(wide);
+    await tabTo(page, 'nginx');
     await page.keyboard.press('Enter');
-    await page.getByText('the only node where it can').waitFor();
-    expect(await page.locator(':focus').textContent()).toBe('www');
-    expect(await page.getByRole('row', { name: /n1/ }).textContent()).toContain('must not');
-    await page.goBack();
-    await why.waitFor();
+    const scores = page.getByRole('list', { name: 'Score of each node' });
+    expect(await scores.getByRole('listitem').last().textContent()).toContain('Not allowed');
+    expect(fixture.daemon.requests).toContain('/v1/console/why?about=web');
+    expect(await page.locator(':focus').textContent()).toBe('nginx');
+    for (const control of ['Move group web', 'to n3']) {
+      await tabTo(page, control);
+      await page.keyboard.press('Enter');
+    }
+    await expect.poll(() => fixture.daemon.previews.at(-1)).toEqual({ lines: ['resource move web n3'] });
   });
 
-  test('says when its node falls silent, and leads to the others without signing in there', async () => {
-    const page = await trial.page();
-    await page.clock.install();
-    trial.daemon.isSilent = true;
-    trial.daemon.codes.add('right');
-    await page.goto(`${trial.url}/#in=right`);
-    await page.getByText('Everything is as it should be.').waitFor();
-    await page.clock.fastForward(14_000);
-    await page.getByText(/n2 has been silent since/).waitFor();
-    const link = page.getByRole('link', { name: 'Go on at n1' });
-    expect(await link.getAttribute('href')).toBe('https://n1.example:5417/#go=p1.0.go');
-    trial.daemon.tell('alive', { at: 0 });
-    await link.waitFor({ state: 'detached' });
-    trial.daemon.isSilent = false;
+  test('marks its data as stale within 2 s of silence, shows nothing as healthy, and continues on another node', async () => {
+    fixture.daemon.heartbeatMs = 500;
+    const page = await fixture.page();
+    await page.clock.install({ time: 0 });
+    await page.clock.pauseAt(60_000);
+    fixture.daemon.codes.add('right');
+    await page.goto(`${fixture.url}/#in=right`);
+    const advanceUntil = (text: string): Promise<void> =>
+      expect
+        .poll(() => page.clock.runFor(10).then(() => page.getByText(text).count()), { timeout, interval: 10 })
+        .toBe(1);
+    await advanceUntil(healthy);
+    expect(await greenElements(page)).toBeGreaterThan(0);
+    await page.clock.runFor(1900);
+    await page.getByText('Lost connection to n2').waitFor();
+    expect(await page.getByText(healthy).count()).toBe(0);
+    expect(await greenElements(page)).toBe(0);
+
+    fixture.daemon.send('alive', { at: 0 });
+    await page.getByText(healthy).waitFor();
+    await page.clock.runFor(1900);
+    await page.route('https://n1.example:5417/**', (route) => route.fulfill({ body: 'n1' }));
+    await page.getByRole('button', { name: 'Open n1' }).click();
+    await page.waitForURL('https://n1.example:5417/#go=p1.0.go');
   });
 
-  test('asks nothing while nobody sees it, and says at once what is when somebody does', async () => {
-    const page = await trial.page();
+  test('closes its stream while it is hidden, and does not show the old state as current afterwards', async () => {
+    const page = await fixture.page();
     await page.clock.install();
-    trial.daemon.codes.add('right');
-    await page.goto(`${trial.url}/#in=right`);
-    await page.getByText('Everything is as it should be.').waitFor();
-    const show = (isHidden: boolean): Promise<unknown> =>
+    fixture.daemon.codes.add('right');
+    await page.goto(`${fixture.url}/#in=right`);
+    await page.getByText(healthy).waitFor();
+    const setHidden = (isHidden: boolean): Promise<unknown> =>
       page.evaluate(`Object.defineProperty(document, 'hidden', { value: ${isHidden}, configurable: true });
         document.dispatchEvent(new Event('visibilitychange'))`);
-    await show(true);
+    await setHidden(true);
     await page.clock.fastForward(61_000);
-    await expect.poll(() => trial.daemon.readers).toBe(0);
-    trial.daemon.status = status({ troubles: [failed] });
-    await show(false);
-    await page.getByText('It runs on n2 now').waitFor();
-    expect(await page.getByText(/has been silent/).count()).toBe(0);
+    await expect.poll(() => fixture.daemon.readers, { timeout }).toBe(0);
+    const release = Promise.withResolvers<void>();
+    await page.route('**/now', (route) => release.promise.then(() => route.continue()));
+    loadExample(fixture.daemon, { now: Date.now(), isBroken: true });
+    await setHidden(false);
+    await page.getByText('Reconnecting to n2').waitFor();
+    expect(await page.getByText(healthy).count()).toBe(0);
+    release.resolve();
+    await page.getByText('nginx is running on n2').waitFor();
+    expect(await page.getByText(/Reconnecting|Lost connection/).count()).toBe(0);
   });
 
-  test('shows what others wrote as text, and finds a resource among a thousand', async () => {
-    const names = Array.from({ length: 1000 }, (_, number) => resource(`service-${number}`, [`n${(number % 3) + 1}`]));
-    const markup = trouble('configuration.message', 'warning', '<img src=x onerror=alert(1)>');
-    trial.daemon.status = status({ resources: names, troubles: [markup] });
-    const page = await trial.signedIn();
+  test('lists a thousand resources with problems first and healthy groups folded, and filters them', async () => {
+    loadExample(fixture.daemon, { now: Date.now(), isBroken: true, tenants: 250 });
+    const page = await fixture.signedIn({}, '/resources');
+    const names = page.getByRole('rowheader');
+    expect((await names.allInnerTexts()).slice(0, 2).map((text) => text.trim())).toEqual(['tenant-7', 'ip-7']);
+    expect(await names.count()).toBeLessThan(70);
+    await page.getByRole('button', { name: 'Members of tenant-0' }).click();
+    await page.getByRole('link', { name: 'app-0' }).waitFor();
+    await page.getByRole('button', { name: 'Stopped 10' }).click();
+    await page.getByRole('searchbox').fill('app');
+    await expect.poll(() => page.getByRole('link', { name: /^app-/ }).count()).toBe(5);
+    expect(page.url()).toBe(`${fixture.url}/resources?state=stopped&find=app`);
+  });
+
+  test('shows each kind of problem once when there are many, and never interprets markup', async () => {
+    const failed = Array.from({ length: 20 }, (_, at) => finding('resource.failed', 'error', `s${at} has failed`));
+    const markup = finding('configuration.message', 'warning', '<img src=x onerror=alert(1)>');
+    fixture.daemon.status = status({ troubles: [...failed, markup] });
+    const page = await fixture.signedIn();
     await page.getByText('<img src=x onerror=alert(1)>').waitFor();
-    await page.getByRole('searchbox').fill('service-77');
-    await expect.poll(() => page.getByRole('link', { name: /^service-/ }).count()).toBe(11);
-  });
-
-  test('tells each kind of trouble once where there are many, and the rest when asked', async () => {
-    const failed = Array.from({ length: 20 }, (_, at) => trouble('resource.failed', 'error', `s${at} has failed`));
-    trial.daemon.status = status({ troubles: [...failed, trouble('node.offline', 'warning', 'n3 is offline')] });
-    const page = await trial.signedIn();
-    await page.getByText('n3 is offline').waitFor();
     expect(await page.getByText('has failed').count()).toBe(1);
     await page.getByText('19 more like this').click();
     await page.getByText('s19 has failed').waitFor();
   });
 
-  test('has less than 40 kB of script and style', async () => {
-    const page = await trial.signedIn();
-    const sizes = await page.evaluate<number[]>(
-      'performance.getEntries().filter(({ name }) => /[.](js|css)$/.test(name)).map((one) => one.encodedBodySize)',
-    );
-    expect(sizes).toHaveLength(2);
-    expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(40_000);
+  test('loads less than 110 kB at first, and the graph layout only for the graph', async () => {
+    const page = await fixture.signedIn(wide);
+    const files = (): Promise<{ name: string; encodedBodySize: number }[]> =>
+      page.evaluate(
+        'performance.getEntries().filter(({ name }) => /[.](js|css|woff2)$/.test(name)).map((one) => one.toJSON())',
+      );
+    await expect.poll(async () => (await files()).length).toBe(3);
+    expect((await files()).reduce((sum, file) => sum + file.encodedBodySize, 0)).toBeLessThan(110_000);
+    await page.getByRole('link', { name: 'Dependencies' }).click();
+    await page.getByRole('button', { name: /^shop-app/ }).click();
+    await page.getByText('web starts after files').filter({ visible: true }).waitFor();
+    await page.getByRole('list', { name: 'Score of each node' }).waitFor();
+    expect((await files()).at(-1)?.name).toContain('graph-layout');
   });
 
-  test.for(['light', 'dark'] as const)('has nothing for axe to find, in %s', async (colorScheme) => {
-    trial.daemon.status = status({ troubles: [failed, offline] });
-    trial.daemon.why = whyWww;
-    trial.daemon.plan = plan({
-      difference: '  node n1\n+ \tattributes standby=on\n- \tattributes standby=off\n',
-      asks: 'name',
-      name: 'n1',
-      findings: [{ level: 'warning', text: 'n1 is alone', advice: 'add another node' }],
-      steps: [{ text: 'move www from n1 to n2', disturbs: true, isAnyway: false, outageMs: 2100 }],
-    });
-    trial.daemon.refusals.push([401, { code: 'signIn', message: 'you signed in too long ago' }]);
-    const page = await trial.signedIn({ colorScheme, bypassCSP: true });
-    const dialog = page.getByRole('dialog');
-    await page.getByRole('button', { name: 'Clean up www on n1' }).click();
-    await dialog.getByRole('textbox').fill('n1');
-    expect(await findings(page)).toEqual([]);
-    await picture(page, `draft-${colorScheme}`);
-    await dialog.getByRole('button', { name: 'Do it' }).click();
-    await dialog.getByLabel('Password').waitFor();
-    expect(await findings(page)).toEqual([]);
-    await picture(page, `proof-${colorScheme}`);
-    await dialog.getByRole('button', { name: 'Drop it' }).click();
-    trial.complaints.length = 0; // the browser says what the node has refused
-    for (const link of ['Why? www', 'n1']) {
-      expect(await findings(page)).toEqual([]);
-      await page.getByRole('link', { name: link, exact: true }).first().click();
-      await page.getByRole('heading', { level: 1 }).waitFor();
+  test('shows which single failures the cluster would survive', async () => {
+    loadExample(fixture.daemon, { now: Date.now(), isBroken: true });
+    const card = (await fixture.signedIn()).getByRole('region', { name: 'What the cluster would survive' });
+    await card.getByText('Would not survive the loss of n1 or n2').waitFor();
+    await card.getByText('Weak points: 2').click();
+    expect(await card.getByRole('listitem').first().innerText()).toMatch(
+      /Loss of node n1\s+The remaining node would lose quorum\s+Bring n3 back/,
+    );
+  });
+
+  test('shows the real servers of a load balancer, and drains one', async () => {
+    const page = await fixture.signedIn(wide, '/load-balancers');
+    expect(await page.getByRole('row', { name: /10.0.0.24/ }).textContent()).toMatch(/Down.*HTTP status 503.*0 of 2/);
+    expect(await page.getByRole('row', { name: /10.0.0.23/ }).textContent()).toMatch(/Draining.*57 active.*Resume/);
+    await page.getByRole('button', { name: 'Drain 10.0.0.21:443' }).click();
+    await expect
+      .poll(() => fixture.daemon.previews.at(-1))
+      .toEqual({ lines: ["resource param balancer set drain '10.0.0.23:443 10.0.0.21:443'"] });
+  });
+
+  test.for([
+    ['light, wide', { ...wide, colorScheme: 'light' }, '100%'],
+    ['dark, phone, 200% text', { colorScheme: 'dark' }, '200%'],
+  ] as const)('has no accessibility problems on any page: %s', async ([, options, fontSize]) => {
+    loadExample(fixture.daemon, { now: Date.now(), isBroken: true });
+    const lost = fixture.daemon.timeline.failovers.at(-1)?.from;
+    const page = await fixture.signedIn({ ...options, bypassCSP: true });
+    await page.addStyleTag({ content: `:root { font-size: ${fontSize} }` });
+    for (const [path, text] of [
+      ['/', 'start of nfs'],
+      ['/resources', 'postgres'],
+      ['/resource/nginx', 'Not allowed'],
+      ['/node/n3', 'Round trip'],
+      ['/dependencies?selected=web', 'same node'],
+      ['/load-balancers', 'Draining'],
+      [`/timeline?at=${lost}`, 'Detection'],
+      ['/availability', 'No outages'],
+      ['/configuration?change=41', '+ location'],
+    ] as const) {
+      await page.evaluate(`history.pushState(null, '', '${path}'); dispatchEvent(new PopStateEvent('popstate'))`);
+      await page.getByText(text).filter({ visible: true }).first().waitFor();
+      expect.soft(await accessibilityProblems(page), path).toEqual([]);
     }
-    expect(await findings(page)).toEqual([]);
   });
 });

@@ -18,10 +18,10 @@ const { areMissing, note } = needs('openssl');
 const host = '127.0.0.1';
 
 describe.skipIf(areMissing)(`a port${note}`, () => {
-  const folder = mkdtempSync(join(tmpdir(), 'systole-port-'));
+  const directory = mkdtempSync(join(tmpdir(), 'systole-port-'));
   const key = authorityKey({ id: 0, key: new Uint8Array(32).fill(7), primary: true });
   const made = (node: string) =>
-    keptCertificate(join(folder, node), { cluster: 'shop', node, names: [host, node] }, () => Promise.resolve(key));
+    keptCertificate(join(directory, node), { cluster: 'shop', node, names: [host, node] }, () => Promise.resolve(key));
   let pair: Awaited<ReturnType<typeof made>>;
   let said: string[] = [];
   let port: Port;
@@ -30,7 +30,7 @@ describe.skipIf(areMissing)(`a port${note}`, () => {
   beforeAll(async () => {
     pair = await made('n1');
   });
-  afterAll(() => rmSync(folder, { recursive: true, force: true }));
+  afterAll(() => rmSync(directory, { recursive: true, force: true }));
   afterEach(() => {
     port.close();
     said = [];
@@ -68,7 +68,7 @@ describe.skipIf(areMissing)(`a port${note}`, () => {
     expect([outcome, (await ask()).text]).toEqual(['refused', 'here']);
   });
 
-  test('speaks HTTP/1.1 and 2 over TLS, and sends plain HTTP there', async () => {
+  test('serves HTTP/1.1 and HTTP/2 over TLS, and redirects plain HTTP', async () => {
     await open(await freePort());
     expect((await ask()).text).toBe('here');
 
@@ -89,14 +89,14 @@ describe.skipIf(areMissing)(`a port${note}`, () => {
     expect(moved).toEqual([301, `https://${host}:${number}/?a=1`]);
   });
 
-  test('shows a new certificate from the next connection on', async () => {
+  test('uses a new certificate from the next connection on', async () => {
     await open(await freePort());
     const next = await made('n2');
     port.useCertificate(next);
     expect((await ask()).print).toBe(new X509Certificate(next.certificate).fingerprint256);
   });
 
-  test('lets one address have 32 connections, and no more', async () => {
+  test('limits one address to 32 connections', async () => {
     await open(await freePort());
     const sockets = await Promise.all(Array.from({ length: 40 }, () => connected(number)));
     await expect.poll(() => sockets.filter(({ destroyed }) => !destroyed).length).toBe(32);
@@ -104,7 +104,7 @@ describe.skipIf(areMissing)(`a port${note}`, () => {
     await expect.poll(() => ask().then(({ text }) => text, String)).toBe('here');
   });
 
-  test('that somebody else has is said, with how to find out who', async () => {
+  test('that is in use is reported, with the command that finds its owner', async () => {
     const other = await listening();
     const { port: taken } = other.address() as AddressInfo;
     await open(taken);

@@ -11,7 +11,14 @@ import { type Cib, clusterOption, copiedMachineAttribute, Replica } from '@systo
 import { type QueueUsage, type Instant, StepContext, type Subsystem, unreachable } from '@systole/kernel';
 import type { CrmEffect, CrmInput, CrmOptions, LastCommit, Report, ViewMember } from './contract/contract.ts';
 import type { CrmContext, QuorumState } from './contract/crm-context.ts';
-import { knowsBundles, reportsOutages, sharesAlerts, supportsFencingGrace } from './contract/feature-set.ts';
+import {
+  knowsBundles,
+  reportsDirectors,
+  reportsOutages,
+  sendsFailureOutput,
+  sharesAlerts,
+  supportsFencingGrace,
+} from './contract/feature-set.ts';
 import type { ControllerMessage, WaitingActions } from './contract/messages.ts';
 import { memberDeparted, report } from './contract/reports.ts';
 import { DcLoop, type PlanningWait } from './dc/dc-loop.ts';
@@ -220,6 +227,10 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     return this.#agreement.commonFeatureSet >= knowsBundles;
   }
 
+  get reportsDirectors(): boolean {
+    return this.#agreement.commonFeatureSet >= reportsDirectors;
+  }
+
   get queueUsage(): readonly QueueUsage[] {
     return [
       { queue: 'crm outbox', count: this.#messageQueue.waitingCount, max: queuedMessagesMax },
@@ -276,8 +287,9 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
         this.#loop.scheduled(input);
         break;
       case 'operationEnded': {
-        const { type: _type, ...result } = input;
-        this.#post({ type: 'result', ...result });
+        const { type: _type, output, ...result } = input;
+        const hasOutput = output !== undefined && this.#agreement.commonFeatureSet >= sendsFailureOutput;
+        this.#post({ type: 'result', ...result, ...(hasOutput ? { output } : {}) });
         break;
       }
       case 'operationCancelled':

@@ -7,3 +7,4 @@ export { Descriptions, readsDescription } from './descriptions.ts';
 export { LocalResourceManager } from './lrm.ts';
 export { isMonitor } from './request.ts';
 export { outputLimitBytes } from './runner.ts';
+export { failureOutputOf } from './failure-output.ts';

@@ -331,28 +331,38 @@ export class Runner {
       }
     }
     const { run } = current;
-    const result = this.#withoutSecrets(
+    const { result, ended: redacted } = this.#withoutSecrets(
       operationResult(located.kind, run.operation, ended, timeoutOf(run)),
+      ended,
       run,
       parameters,
     );
     if (this.#mustAwaitDescription(run, result)) {
-      state.current = { ...current, phase: { type: 'awaitingDescription', result, ended, parameters } };
+      state.current = { ...current, phase: { type: 'awaitingDescription', result, ended: redacted, parameters } };
       return;
     }
-    this.#ended(state, current, afterRun(result, ended));
+    this.#ended(state, current, afterRun(result, redacted));
   }
 
   /**
-   * Redacts secrets from the exit reason. Agents quote their parameters in it, and it appears in the status, logs and
-   * alerts.
+   * Redacts secrets from the exit reason and the output. Agents quote their parameters in both, and both appear in the
+   * status and the logs.
    */
-  #withoutSecrets(result: AgentResult, run: Execute, parameters: Readonly<Record<string, string>>): AgentResult {
-    if (result.exitReason === undefined) return result;
+  #withoutSecrets(
+    result: AgentResult,
+    ended: ProcessEnded,
+    run: Execute,
+    parameters: Readonly<Record<string, string>>,
+  ): { readonly result: AgentResult; readonly ended: ProcessEnded } {
+    const { exitReason } = result;
+    if (exitReason === undefined && ended.stdout === '' && ended.stderr === '') return { result, ended };
     const marked = (this.#descriptions.of(run.agent)?.parameters ?? []).filter(({ isPrivate }) => isPrivate);
     const names = new Set([...secretsIn(run), ...marked.map(({ name }) => name)]);
     const secrets = secretParameters(parameters, (name) => names.has(name));
-    return { ...result, exitReason: withoutValues(result.exitReason, secrets) };
+    return {
+      result: exitReason === undefined ? result : { ...result, exitReason: withoutValues(exitReason, secrets) },
+      ended: { ...ended, stdout: withoutValues(ended.stdout, secrets), stderr: withoutValues(ended.stderr, secrets) },
+    };
   }
 
   /**

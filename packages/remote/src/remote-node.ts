@@ -19,6 +19,7 @@ import {
 } from '@systole/kernel';
 import type { Report } from '@systole/crm';
 import {
+  failureOutputOf,
   type Hint,
   LocalResourceManager,
   type LrmEffect,
@@ -364,7 +365,7 @@ export class RemoteNode {
       case 'operationEnded': {
         const { operationId, resource, agent, record, alsoChanged, removed, hasSucceeded, expectedExitCode } = effect;
         const result = { operationId, resource, agent, record, alsoChanged, removed, hasSucceeded, expectedExitCode };
-        this.#tell({ type: 'result', ...result });
+        this.#tell({ type: 'result', ...result, ...failureOutputOf(effect) });
         break;
       }
       case 'operationCancelled': {

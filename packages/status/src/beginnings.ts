@@ -9,6 +9,10 @@ import type { EventRow } from '@systole/api';
 
 /** Maximum number of resources tracked. The least recently updated are evicted. */
 const resourcesMax = 10_000;
+/** Outputs are up to 4 kB each and travel with every status, so only those of the most recent failures are kept. */
+const outputsMax = 50;
+/** The time of a failure comes from the failing node's clock, and the time of its event from this node's. */
+const clockSkewMaxMs = 60_000;
 
 export interface EventSource {
   /** The events from that number on, oldest first. */
@@ -21,6 +25,8 @@ const word = (value: unknown): string => (typeof value === 'string' ? value : ''
 export class Beginnings {
   readonly #departures = new Map<string, Departure>();
   readonly #endings = new Map<string, number>();
+  /** By `outputKey`; the most recent failure is last. */
+  readonly #outputs = new Map<string, { readonly at: number; readonly text: string }>();
   #quorumLostAt: number | undefined;
 
   constructor(events: EventSource) {
@@ -28,10 +34,15 @@ export class Beginnings {
     events.listen((row) => this.#take(row));
   }
 
-  get facts(): Pick<TroubleFacts, 'departures' | 'endings' | 'quorumLostAt'> {
+  get facts(): Pick<TroubleFacts, 'departures' | 'endings' | 'outputOf' | 'quorumLostAt'> {
     return {
       departures: this.#departures,
       endings: this.#endings,
+      outputOf: (failure) => {
+        const output = this.#outputs.get(outputKey(failure));
+        // This node may have been down during a later failure.
+        return output !== undefined && output.at > failure.last * 1000 - clockSkewMaxMs ? output.text : undefined;
+      },
       ...(this.#quorumLostAt === undefined ? {} : { quorumLostAt: this.#quorumLostAt }),
     };
   }
@@ -68,6 +79,7 @@ export class Beginnings {
         this.#quorumLostAt = undefined;
         break;
       case 'resource.failed':
+        this.#recordOutput(row);
         this.#ended(fields, at);
         break;
       case 'operation.done':
@@ -84,4 +96,19 @@ export class Beginnings {
     const [oldest] = this.#endings.keys();
     if (this.#endings.size > resourcesMax && oldest !== undefined) this.#endings.delete(oldest);
   }
+
+  #recordOutput({ at, fields }: EventRow): void {
+    const key = outputKey(fields);
+    this.#outputs.delete(key);
+    if (typeof fields['output'] === 'string') this.#outputs.set(key, { at, text: fields['output'] });
+    const [oldest] = this.#outputs.keys();
+    if (this.#outputs.size > outputsMax && oldest !== undefined) this.#outputs.delete(oldest);
+  }
 }
+
+const outputKey = ({
+  resource,
+  node,
+  operation,
+}: Partial<Record<'resource' | 'node' | 'operation', unknown>>): string =>
+  `${baseOf(word(resource))} ${word(node)} ${word(operation)}`;

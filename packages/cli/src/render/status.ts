@@ -62,8 +62,9 @@ function troubleLines(found: readonly Trouble[], paint: Paint, now: number): str
       const mark =
         level === 'error' ? paint('red', 'ERROR  ') : level === 'warning' ? paint('yellow', 'warning') : 'note   ';
       const since = sinceText(trouble, now);
+      const output = (trouble.output ?? []).map((line) => `\n        | ${line}`);
       const todo = remedies(trouble).map((line) => `\n        ${paint('dim', `→ ${line}`)}`);
-      return `${mark} ${troubleText(trouble)}${since === '' ? '' : `, ${since}`}${todo.join('')}`;
+      return `${mark} ${troubleText(trouble)}${since === '' ? '' : `, ${since}`}${output.join('')}${todo.join('')}`;
     })
     .join('\n');
 }

@@ -1,218 +1,209 @@
-/** How long each resource was up, against a target, with its outages; the numbers are those of `systole availability`. */
+/** Availability of each service against a target, as a strip of days. The numbers are those of `systole availability`. */
 import type { Availability as Measured } from '@systole/api';
 import { type Availabilities, consoleRoutes, monthOf } from '@systole/api/console';
-import { Fragment, type JSX } from 'preact';
+import { CalendarCheck, Download } from 'lucide';
+import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { csvOf } from '../csv.ts';
-import { addressOf, choose, pathTo } from '../place.ts';
-import { lengthOf, percentOf, timeOf } from '../times.ts';
-import { Choice, Columns, Command, Heading, Sign, useAnswer } from './common.tsx';
+import { useCluster } from '../cluster.ts';
+import { Filters, SearchField, Select } from '../components/fields.tsx';
+import { Icon } from '../components/icon.tsx';
+import { Empty, ErrorMessage, PageHeader, Pending, ShortList, usePaged } from '../components/layout.tsx';
+import { Badge, StatusIcon } from '../components/status.tsx';
+import { Command } from '../components/text.tsx';
+import { clockOf, countOf, dateOf, durationOf, percentOf, timeOf } from '../format.ts';
+import { useQuery } from '../hooks.ts';
+import { outagesCsv, summaryCsv } from '../model/csv.ts';
+import { type Period, periodsOf, rate } from '../model/periods.ts';
+import { pathTo, updateQuery, urlOf } from '../router.ts';
 
 const dayMs = 86_400_000;
-const spans = {
-  '1d': 'a day',
-  '7d': '7 days',
-  '30d': '30 days',
-  '90d': '90 days',
-  all: 'all that is remembered',
-} as const;
-const usual = '30d';
+const spans = [
+  ['1d', 'Last 24 hours'],
+  ['7d', 'Last 7 days'],
+  ['30d', 'Last 30 days'],
+  ['90d', 'Last 90 days'],
+  ['all', 'All history'],
+] as const;
+const defaults = { span: '30d', target: 99.9 };
 const monthName = new Intl.DateTimeFormat('en-GB', { month: 'long', year: 'numeric' });
 
-/** This one and the eleven before it. */
-function months(today: Date): Readonly<Record<string, string>> {
-  const firsts = Array.from({ length: 12 }, (_, back) => new Date(today.getFullYear(), today.getMonth() - back));
-  return Object.fromEntries(
-    firsts.map((day) => [`${day.getFullYear()}-${String(day.getMonth() + 1).padStart(2, '0')}`, monthName.format(day)]),
-  );
-}
+/** The current month and the eleven before it. */
+const recentMonths = (today: Date): readonly (readonly [string, string])[] =>
+  Array.from({ length: 12 }, (_, back) => {
+    const first = new Date(today.getFullYear(), today.getMonth() - back);
+    return [`${first.getFullYear()}-${String(first.getMonth() + 1).padStart(2, '0')}`, monthName.format(first)];
+  });
 
-interface Row extends Measured {
-  /** Until when it was measured; milliseconds since 1970. */
-  readonly until: number;
-  /** How long it may have been down; absent without a target. */
-  readonly allowedMs?: number;
-  readonly isMissed: boolean;
-}
-
-export function Availability({
-  chosen,
-  cluster,
-}: {
-  readonly chosen: URLSearchParams;
-  readonly cluster: string;
-}): JSX.Element {
-  const since = chosen.get('since') ?? usual;
-  const wanted = chosen.get('target') ?? '';
-  const target = Number(wanted);
-  const isTarget = target > 0 && target <= 100;
-  const now = useMemo(() => Date.now(), [since]);
-  const days = /^(\d+)d$/.exec(since)?.[1];
-  const from = days === undefined ? undefined : now - Number(days) * dayMs;
-  const month = monthOf(since);
+export function Availability({ query }: { readonly query: URLSearchParams }): JSX.Element {
+  const { cluster } = useCluster().status;
+  const span = query.get('since') ?? defaults.span;
+  const [typed, find] = [query.get('target') ?? '', query.get('find') ?? ''];
+  const isValid = Number(typed) > 0 && Number(typed) <= 100;
+  const target = isValid ? Number(typed) : defaults.target;
+  const now = useMemo(() => Date.now(), [span]);
+  const days = /^(\d+)d$/.exec(span)?.[1];
+  const month = monthOf(span);
+  const since = month?.since ?? (days === undefined ? undefined : now - Number(days) * dayMs);
   const until = Math.min(now, month?.until ?? now);
-  const period = month !== undefined ? ` --month ${since}` : days === undefined ? '' : ` --since ${since}`;
-  const { answer, problem } = useAnswer<Availabilities>(
-    addressOf(consoleRoutes.availability, month ?? { since: from }),
+  const measured = useQuery<Availabilities>(urlOf(consoleRoutes.availability, month ?? { since }));
+  const rows = (measured.data?.resources ?? []).toSorted((a, b) => b.downMs - a.downMs);
+  const missed = rows.filter(({ percent }) => percent < target).length;
+  const unit = span === '1d' ? 'hour' : 'day';
+  const periods = periodsOf(
+    { from: since ?? Math.min(until - dayMs, ...rows.map((row) => row.since)), to: until },
+    unit,
   );
-  const rows = (answer?.resources ?? [])
-    .map((row): Row => {
-      const allowed = isTarget ? { allowedMs: ((until - row.since) * (100 - target)) / 100 } : {};
-      return { ...row, until, ...allowed, isMissed: isTarget && row.percent < target };
-    })
-    .toSorted((a, b) => b.downMs - a.downMs);
-  const missed = rows.filter(({ isMissed }) => isMissed).length;
+  const { shown, more } = usePaged(
+    rows.filter(({ resource }) => resource.toLowerCase().includes(find.trim().toLowerCase())),
+    20,
+  );
+  const option = month !== undefined ? ` --month ${span}` : days === undefined ? '' : ` --since ${span}`;
+  const badge = rows.length > 0 && (
+    <Badge tone={missed === 0 ? 'ok' : 'error'}>
+      {missed === 0 ? `All met ${target}%` : `${missed} of ${rows.length} missed ${target}%`}
+    </Badge>
+  );
   return (
     <>
-      <Heading>Availability</Heading>
-      <form class="choices" onSubmit={(event) => event.preventDefault()}>
-        <Choice
-          label="Over"
-          value={since}
-          options={{ ...spans, ...months(new Date(now)) }}
-          onChange={(span) => choose({ since: span, target: wanted })}
-        />
-        <label>
-          Target in %
-          <input
-            class="short"
-            inputMode="decimal"
-            placeholder="99.9"
-            value={wanted}
-            aria-invalid={wanted !== '' && !isTarget}
-            onInput={(event) => choose({ since, target: event.currentTarget.value.trim().replace(',', '.') })}
+      <PageHeader title="Availability" badge={badge}>
+        <Filters>
+          {rows.length > 10 && (
+            <SearchField label="Search services" value={find} onChange={(value) => updateQuery({ find: value })} />
+          )}
+          <label class="inline">
+            Target (%)
+            <input
+              class="short"
+              inputMode="decimal"
+              placeholder={String(defaults.target)}
+              value={typed}
+              aria-invalid={typed !== '' && !isValid}
+              onInput={(event) => updateQuery({ target: event.currentTarget.value.trim().replace(',', '.') })}
+            />
+          </label>
+          <Select
+            label="Period"
+            value={span}
+            options={[...spans, ...recentMonths(new Date(now))]}
+            onChange={(value) => updateQuery({ since: value })}
           />
-        </label>
-      </form>
-      {wanted !== '' && !isTarget && <p role="status">A target is a percentage such as 99.9, not “{wanted}”.</p>}
-      {problem !== undefined && <p>{problem}</p>}
-      {answer === undefined && problem === undefined && <p class="quiet">The nodes are asked…</p>}
-      {answer !== undefined && rows.length === 0 && (
-        <p>
-          {month === undefined
-            ? 'No resources are configured.'
-            : 'The nodes remember no resource that ran in that month.'}
-        </p>
+        </Filters>
+      </PageHeader>
+      {typed !== '' && !isValid && (
+        <ErrorMessage text={`the target must be a percentage such as 99.9, not “${typed}”`} />
       )}
-      {isTarget && rows.length > 0 && (
-        <p class="state">
-          <Sign tone={missed === 0 ? 'good' : 'bad'} />{' '}
-          {missed === 0 ? `All met ${target} %.` : `${missed} of ${rows.length} missed ${target} %.`}
-        </p>
+      <Pending query={measured} />
+      {measured.data !== undefined && (
+        <div class="card flush">
+          {shown.length === 0 && <Empty icon={CalendarCheck}>No matching service has run in this period.</Empty>}
+          <ul class="strips">
+            {shown.map((row) => (
+              <Strip key={row.resource} row={row} periods={periods} unit={unit} target={target} until={until} />
+            ))}
+          </ul>
+          <div class="card-footer">
+            <p class="legend">
+              {(
+                [
+                  ['ok', 'no outage'],
+                  ['warning', 'outage within the target'],
+                  ['error', 'target missed'],
+                  ['unknown', 'no data'],
+                ] as const
+              ).map(([tone, text]) => (
+                <span key={tone}>
+                  <span class={`dot ${tone}`} /> {text}
+                </span>
+              ))}
+            </p>
+            {more}
+          </div>
+        </div>
       )}
       {rows.length > 0 && (
         <>
-          <table>
-            <Columns names={['Name', 'Up', 'Outages']} />
-            <tbody>
-              {rows.map((row) => (
-                <One key={row.resource} row={row} />
-              ))}
-            </tbody>
-          </table>
-          <p>
-            <Save name={`${cluster}-availability.csv`} text={() => summaryCsv(rows)}>
-              Save as CSV
-            </Save>
-            <Save name={`${cluster}-outages.csv`} text={() => outagesCsv(rows)}>
-              Save the outages
-            </Save>
-          </p>
-          <p class="quiet">
-            What was stopped on purpose counts as down, too. In a shell:{' '}
-            <Command text={`systole availability${period}${isTarget ? ` --target ${target}` : ''}`} />
-          </p>
+          <div class="actions">
+            <Export label="Export summary" name={`${cluster}-availability.csv`} text={() => summaryCsv(rows, until)} />
+            <Export label="Export outages" name={`${cluster}-outages.csv`} text={() => outagesCsv(rows)} />
+            <Command text={`systole availability${option} --target ${target}`} />
+          </div>
+          <p class="muted">Planned stops also count as downtime.</p>
         </>
       )}
     </>
   );
 }
 
-function One({ row }: { readonly row: Row }): JSX.Element {
+interface StripProps {
+  readonly row: Measured;
+  readonly periods: readonly Period[];
+  readonly unit: 'hour' | 'day';
+  readonly target: number;
+  readonly until: number;
+}
+
+const ratingTones = { unknown: 'unknown', up: 'ok', met: 'warning', missed: 'error' } as const;
+
+function Strip({ row, periods, unit, target, until }: StripProps): JSX.Element {
   const [isOpen, setIsOpen] = useState(false);
-  const { resource, percent, downMs, outages, allowedMs, isMissed, since } = row;
-  const times = outages.length === 1 ? '1 outage' : `${outages.length} outages`;
+  const { resource, percent, downMs, outages, since } = row;
+  const allowedMs = (Math.max(0, until - since) * (100 - target)) / 100;
+  const format = unit === 'hour' ? clockOf : dateOf;
   return (
-    <Fragment>
-      <tr>
-        <th scope="row">
-          <a href={pathTo('resource', resource)}>{resource}</a>
-        </th>
-        <td>
-          {allowedMs !== undefined && (
-            <>
-              <Sign tone={isMissed ? 'bad' : 'good'} />
-              <span class="hidden">{isMissed ? 'missed: ' : 'met: '}</span>
-            </>
-          )}
-          <span class="number">{percentOf(percent)}</span>
-        </td>
-        <td>
-          {outages.length === 0 ? (
-            'none'
-          ) : (
-            <button type="button" class="small" aria-expanded={isOpen} onClick={() => setIsOpen(!isOpen)}>
-              {times}, {lengthOf(downMs)}
-            </button>
-          )}
-          {allowedMs !== undefined && <span class="quiet"> {lengthOf(allowedMs)} allowed</span>}
-        </td>
-      </tr>
+    <li>
+      <div class="split">
+        <a href={pathTo('resource', resource)}>{resource}</a>
+        <strong>
+          <StatusIcon tone={percent < target ? 'error' : 'ok'} />
+          <span class="visually-hidden">{percent < target ? 'Target missed: ' : 'Target met: '}</span>{' '}
+          {percentOf(percent)}
+        </strong>
+      </div>
+      <div class="strip" aria-hidden="true">
+        {periods.map((period) => {
+          const { from, rating, downMs: ms } = rate(period, row, target);
+          const text = rating === 'unknown' ? 'no data' : ms === 0 ? 'no outage' : `${durationOf(ms)} down`;
+          return <span key={from} class={ratingTones[rating]} title={`${format(from)}: ${text}`} />;
+        })}
+      </div>
+      <div class="split legend">
+        <span>{format(periods[0]?.from ?? until)}</span>
+        {outages.length === 0 ? (
+          <span>No outages</span>
+        ) : (
+          <button type="button" class="link" aria-expanded={isOpen} onClick={() => setIsOpen(!isOpen)}>
+            {countOf(outages.length, 'outage')}, {durationOf(downMs)} of {durationOf(allowedMs)} allowed
+          </button>
+        )}
+        <span>{format(until - 1)}</span>
+      </div>
       {isOpen && (
-        <tr>
-          <td colSpan={3}>
-            <ul class="events">
-              {outages.toReversed().map(({ from, to, cause }) => (
-                <li key={from}>
-                  <a href={addressOf('/timeline', { about: resource, at: Math.round(from) })}>
-                    {timeOf(from, Date.now())}
-                  </a>{' '}
-                  <strong>{lengthOf(to - from)}</strong> {cause}
-                </li>
-              ))}
-            </ul>
-            <p class="quiet">Measured since {timeOf(since, Date.now())}.</p>
-          </td>
-        </tr>
+        <>
+          <ShortList>
+            {outages.toReversed().map(({ from, to, cause }) => (
+              <li key={from}>
+                <a href={urlOf('/timeline', { about: resource, at: Math.round(from) })}>{timeOf(from, Date.now())}</a>{' '}
+                <strong>{durationOf(to - from)}</strong> {cause}
+              </li>
+            ))}
+          </ShortList>
+          <p class="legend">Measured since {timeOf(since, Date.now())}.</p>
+        </>
       )}
-    </Fragment>
+    </li>
   );
 }
 
-const iso = (at: number): string => new Date(at).toISOString();
-
-const summaryCsv = (rows: readonly Row[]): string =>
-  csvOf([
-    ['resource', 'since', 'until', 'percent', 'outages', 'down_seconds', 'mean_repair_seconds'],
-    ...rows.map(({ resource, since, until, percent, outages, downMs, meanRepairMs }) => [
-      resource,
-      iso(since),
-      iso(until),
-      percent,
-      outages.length,
-      downMs / 1000,
-      meanRepairMs === undefined ? '' : meanRepairMs / 1000,
-    ]),
-  ]);
-
-const outagesCsv = (rows: readonly Row[]): string =>
-  csvOf([
-    ['resource', 'from', 'to', 'seconds', 'cause'],
-    ...rows.flatMap(({ resource, outages }) =>
-      outages.map(({ from, to, cause }) => [resource, iso(from), iso(to), (to - from) / 1000, cause]),
-    ),
-  ]);
-
-function Save({
+function Export({
+  label,
   name,
   text,
-  children,
 }: {
+  readonly label: string;
   readonly name: string;
   readonly text: () => string;
-  readonly children: string;
 }): JSX.Element {
-  const save = (): void => {
+  const download = (): void => {
     const link = document.createElement('a');
     link.href = URL.createObjectURL(new Blob([text()], { type: 'text/csv;charset=utf-8' }));
     link.download = name;
@@ -220,8 +211,8 @@ function Save({
     URL.revokeObjectURL(link.href);
   };
   return (
-    <button type="button" class="button" onClick={save}>
-      {children}
+    <button type="button" class="button" onClick={download}>
+      <Icon of={Download} /> {label}
     </button>
   );
 }

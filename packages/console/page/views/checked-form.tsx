@@ -1,36 +1,38 @@
-/** A form whose lines the node checks while they are typed; sending it opens their plan. */
+/** A form that the node validates as the user types. Submitting it opens the preview. */
 import { consoleRoutes, type Plan } from '@systole/api/console';
 import type { ComponentChildren, JSX } from 'preact';
 import { useContext, useEffect, useState } from 'preact/hooks';
-import { post } from '../interface.ts';
-import { OpenDrafts } from './act.tsx';
-import { type Asked, Sign } from './common.tsx';
+import { post } from '../api.ts';
+import { OpenActionContext } from '../components/action.tsx';
+import { StatusLine } from '../components/status.tsx';
+import { Message } from '../components/text.tsx';
+import type { Loaded } from '../hooks.ts';
 import { Findings } from './plan.tsx';
 
-/** After the last key. */
+/** Delay after the last keystroke. */
 const checkAfterMs = 400;
 
-export function useCheck(lines: readonly string[]): Asked<Plan> {
-  const [checked, setChecked] = useState<Asked<Plan>>({});
+export function useCheck(lines: readonly string[]): Loaded<Plan> {
+  const [checked, setChecked] = useState<Loaded<Plan>>({});
   useEffect(() => {
-    let isWanted = true;
-    const check = async (): Promise<Asked<Plan>> =>
-      lines.length === 0 ? {} : { answer: await post<Plan>(consoleRoutes.plan, { lines }) };
+    let isCurrent = true;
+    const check = async (): Promise<Loaded<Plan>> =>
+      lines.length === 0 ? {} : { data: await post<Plan>(consoleRoutes.plan, { lines }) };
     const timer = setTimeout(() => {
       void check()
-        .catch((error: unknown) => ({ problem: (error as Error).message }))
-        .then((next) => isWanted && setChecked(next));
+        .catch((error: unknown) => ({ error: (error as Error).message }))
+        .then((next) => isCurrent && setChecked(next));
     }, checkAfterMs);
     return () => {
-      isWanted = false;
+      isCurrent = false;
       clearTimeout(timer);
     };
   }, [lines.join('\n')]);
   return checked;
 }
 
-interface Properties {
-  /** Of the draft. */
+interface Props {
+  /** The title of the preview. */
   readonly label: string;
   readonly lines: readonly string[];
   readonly problem: string | undefined;
@@ -38,11 +40,11 @@ interface Properties {
   readonly children: ComponentChildren;
 }
 
-export function CheckedForm({ label, lines, problem, findings, children }: Properties): JSX.Element {
-  const open = useContext(OpenDrafts);
+export function CheckedForm({ label, lines, problem, findings, children }: Props): JSX.Element {
+  const open = useContext(OpenActionContext);
   return (
     <form
-      class="edit"
+      class="stack"
       onSubmit={(event) => {
         event.preventDefault();
         open?.({ label, draft: { lines } });
@@ -51,17 +53,17 @@ export function CheckedForm({ label, lines, problem, findings, children }: Prope
       {children}
       <div role="status">
         {problem !== undefined && (
-          <p class="bad">
-            <Sign tone="bad" /> {problem}
-          </p>
+          <StatusLine tone="error">
+            <Message text={problem} />
+          </StatusLine>
         )}
         {findings.length > 0 && <Findings findings={findings} />}
       </div>
-      <p class="acts">
-        <button class="act" disabled={open === undefined || lines.length === 0}>
-          Show the plan…
+      <div class="actions">
+        <button class="button primary" disabled={open === undefined || lines.length === 0}>
+          Preview changes
         </button>
-      </p>
+      </div>
     </form>
   );
 }

@@ -1,187 +1,159 @@
-/** What is configured, in the words of `configure show`, and who changed what. Secrets come hidden. */
+/** The configuration as `configure show` prints it, and the history of changes. The daemon masks secrets. */
 import type { ConfigurationRow } from '@systole/api';
-import {
-  type Changes as Changed,
-  type ConfigurationText,
-  consoleRoutes,
-  type Difference as Differs,
-} from '@systole/api/console';
+import { type Changes, type ConfigurationText, consoleRoutes, type Difference } from '@systole/api/console';
+import { Plus, Undo2 } from 'lucide';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { memo } from '../memo.ts';
-import { addressOf, choose } from '../place.ts';
-import { timeOf } from '../times.ts';
-import { Act } from './act.tsx';
-import { Command, Heading, useAnswer } from './common.tsx';
-import { Difference } from './difference.tsx';
+import { useCluster } from '../cluster.ts';
+import { Action } from '../components/action.tsx';
+import { Diff } from '../components/diff.tsx';
+import { Filters, SearchField } from '../components/fields.tsx';
+import { Icon } from '../components/icon.tsx';
+import { Card, PageHeader, Pending, usePaged } from '../components/layout.tsx';
+import { Command } from '../components/text.tsx';
+import { timeOf } from '../format.ts';
+import { useConfigurationVersion, useQuery } from '../hooks.ts';
+import { updateQuery, urlOf } from '../router.ts';
 
-/** Of the changes, before others are asked for. */
-const shownMax = 5;
-
-interface Properties {
-  readonly chosen: URLSearchParams;
-  /** The version of the configuration. */
-  readonly present: string;
+interface Props {
+  readonly query: URLSearchParams;
   readonly mayConfigure: boolean;
-  readonly now: number;
 }
 
-export function Configuration({ chosen, present, mayConfigure, now }: Properties): JSX.Element {
-  // Who comes for one statement sees that first.
-  const [isSearched] = useState(chosen.has('find'));
-  const changes = <Changes present={present} wanted={chosen.get('change') ?? undefined} now={now} />;
+export function Configuration({ query, mayConfigure }: Props): JSX.Element {
+  const find = query.get('find') ?? '';
+  const linkedEpoch = query.get('change') ?? undefined;
+  const hint = (
+    <>
+      To allow editing here, run <Command text="systole console enable --may configure" />
+    </>
+  );
   return (
     <>
-      <Heading>Configuration</Heading>
-      {mayConfigure ? (
-        <a class="button" href="/edit">
-          Add…
-        </a>
-      ) : (
-        <p class="quiet">
-          To change it from here: <Command text="systole console enable --may configure" />
-        </p>
-      )}
-      <div class="columns">
-        {!isSearched && changes}
-        <Statements present={present} mayConfigure={mayConfigure} wanted={chosen.get('find') ?? ''} />
-        {isSearched && changes}
+      <PageHeader title="Configuration" description={mayConfigure ? undefined : hint}>
+        <Filters>
+          <SearchField label="Search statements" value={find} onChange={(value) => updateQuery({ find: value })} />
+          {mayConfigure && (
+            <a class="button primary" href="/edit">
+              <Icon of={Plus} /> Add
+            </a>
+          )}
+        </Filters>
+      </PageHeader>
+      <div class={linkedEpoch === undefined ? 'columns' : 'columns reversed'}>
+        {linkedEpoch !== undefined && <History linkedEpoch={linkedEpoch} />}
+        <Statements find={find} mayConfigure={mayConfigure} />
+        {linkedEpoch === undefined && <History linkedEpoch={undefined} />}
       </div>
     </>
   );
 }
 
-function Statements({
-  present,
-  wanted,
-  mayConfigure,
-}: Pick<Properties, 'present' | 'mayConfigure'> & { readonly wanted: string }): JSX.Element {
-  const { answer, problem } = useAnswer<ConfigurationText>(consoleRoutes.configuration, present);
-  const words = wanted.toLowerCase().split(/\s+/);
-  const found = (answer?.items ?? []).filter(({ text }) => words.every((word) => text.toLowerCase().includes(word)));
+function Statements({ find, mayConfigure }: { readonly find: string; readonly mayConfigure: boolean }): JSX.Element {
+  const query = useQuery<ConfigurationText>(consoleRoutes.configuration, useConfigurationVersion());
+  const words = find.toLowerCase().split(/\s+/);
+  const found = (query.data?.items ?? []).filter(({ text }) =>
+    words.every((word) => text.toLowerCase().includes(word)),
+  );
+  const { shown, more } = usePaged(found, 50);
   return (
-    <section aria-labelledby="statements" class="first">
-      <div class="title">
-        <h2 id="statements">
-          Statements <span class="count">{answer === undefined ? '' : found.length}</span>
-        </h2>
-        <input
-          type="search"
-          placeholder="Find"
-          aria-label="Find statements by any of their words"
-          value={wanted}
-          onInput={(event) => choose({ find: event.currentTarget.value })}
-        />
-      </div>
-      {problem !== undefined && <p>{problem}</p>}
-      {answer === undefined && problem === undefined && <p class="quiet">The node is asked…</p>}
-      <ul class="statements">
-        {found.map(({ id, kind, text }) => (
-          <Statement
-            key={`${kind} ${id}`}
-            id={id}
-            text={text}
-            editAt={mayConfigure ? addressOf('/edit', { kind, id }) : ''}
-          />
+    <Card title="Statements" aside={<span class="muted">{query.data === undefined ? '' : found.length}</span>}>
+      <Pending query={query} />
+      <ul class="rows statements">
+        {shown.map(({ id, kind, text }) => (
+          <li key={`${kind} ${id}`}>
+            <Statement text={text} />
+            {mayConfigure && (
+              <a href={urlOf('/edit', { kind, id })} aria-label={`Edit ${id}`}>
+                Edit
+              </a>
+            )}
+          </li>
         ))}
       </ul>
-      {answer !== undefined && found.length === 0 && (
-        <p>{answer.items.length === 0 ? 'Nothing is configured yet.' : `No statement has “${wanted}”.`}</p>
+      {more}
+      {query.data !== undefined && found.length === 0 && (
+        <p class="muted">
+          {query.data.items.length === 0 ? 'Nothing is configured yet.' : `No statement contains “${find}”.`}
+        </p>
       )}
-    </section>
+    </Card>
   );
 }
 
-/** A thousand of them stand there while somebody types. */
-const Statement = memo(({ id, text, editAt }: Readonly<Record<'id' | 'text' | 'editAt', string>>) => (
-  <li>
-    <code>{text}</code>
-    {editAt !== '' && (
-      <a href={editAt} aria-label={`Change ${id}`}>
-        Change
-      </a>
-    )}
-  </li>
-));
-
-function Changes({
-  present,
-  wanted,
-  now,
-}: {
-  readonly present: string;
-  readonly wanted: string | undefined;
-  readonly now: number;
-}): JSX.Element {
-  const [isWhole, setIsWhole] = useState(false);
-  const { answer, problem } = useAnswer<Changed>(consoleRoutes.changes, present);
-  const changes = (answer?.changes ?? []).toReversed();
-  const isWanted = ({ version }: ConfigurationRow): boolean => String(version.epoch) === wanted;
-  const shown = isWhole || changes.slice(shownMax).some(isWanted) ? changes : changes.slice(0, shownMax);
+/** Highlights the keyword and the id. */
+function Statement({ text }: { readonly text: string }): JSX.Element {
+  const [, comments, keyword, id, rest = text] = /^((?:#.*\n)*)(\S+)( [^\s=]+(?=\s|$))?([^]*)$/.exec(text) ?? [];
   return (
-    <section aria-labelledby="changes" class="second">
-      <h2 id="changes">
-        Changes <span class="count">{answer === undefined ? '' : changes.length}</span>
-      </h2>
-      {problem !== undefined && <p>{problem}</p>}
-      {answer !== undefined && changes.length === 0 && <p>None yet.</p>}
-      <ul class="changes">
-        {shown.map((change, place) => (
+    <code>
+      <span class="muted">{comments}</span>
+      <span class="keyword">{keyword}</span>
+      <strong>{id}</strong>
+      {rest}
+    </code>
+  );
+}
+
+function History({ linkedEpoch }: { readonly linkedEpoch: string | undefined }): JSX.Element {
+  const query = useQuery<Changes>(consoleRoutes.changes, useConfigurationVersion());
+  const changes = (query.data?.changes ?? []).toReversed();
+  const linked = changes.find(({ version }) => String(version.epoch) === linkedEpoch);
+  const { shown, more } = usePaged(changes, 8);
+  return (
+    <Card title="Changes">
+      <Pending query={query} />
+      {query.data !== undefined && changes.length === 0 && <p class="muted">No changes yet.</p>}
+      <ul class="rows">
+        {(linked === undefined || shown.includes(linked) ? shown : [...shown, linked]).map((change) => (
           <Change
             key={change.version.epoch}
             change={change}
-            isOpenAtFirst={isWanted(change)}
-            isLast={place === 0}
-            now={now}
+            isLinked={change === linked}
+            isLatest={change === changes[0]}
           />
         ))}
       </ul>
-      {shown.length < changes.length && (
-        <button type="button" onClick={() => setIsWhole(true)}>
-          {changes.length - shown.length} earlier ones
-        </button>
-      )}
-    </section>
+      {more}
+    </Card>
   );
 }
 
-function Change({
-  change,
-  isOpenAtFirst,
-  isLast,
-  now,
-}: {
+interface ChangeProps {
   readonly change: ConfigurationRow;
-  readonly isOpenAtFirst: boolean;
-  readonly isLast: boolean;
-  readonly now: number;
-}): JSX.Element {
-  const [isOpen, setIsOpen] = useState(isOpenAtFirst);
-  const { version, at, user, command } = change;
-  const time = at * 1000;
+  readonly isLinked: boolean;
+  readonly isLatest: boolean;
+}
+
+function Change({ change: { version, at, user, command }, isLinked, isLatest }: ChangeProps): JSX.Element {
+  const [isOpen, setIsOpen] = useState(isLinked);
+  const { now } = useCluster();
   return (
     <li>
-      <details open={isOpenAtFirst} onToggle={(event) => setIsOpen(event.currentTarget.open)}>
+      <details open={isLinked} onToggle={(event) => setIsOpen(event.currentTarget.open)}>
         <summary>
-          <time dateTime={new Date(time).toISOString()}>{timeOf(time, now)}</time> <strong>{user}</strong>{' '}
-          {command ?? 'changed it'}
+          <time dateTime={new Date(at * 1000).toISOString()}>{timeOf(at * 1000, now)}</time> <strong>{user}</strong>{' '}
+          {command ?? 'changed the configuration'}
         </summary>
-        {isOpen && <WhatChanged epoch={version.epoch} isLast={isLast} />}
+        {isOpen && <ChangeDetails epoch={version.epoch} isLatest={isLatest} />}
       </details>
     </li>
   );
 }
 
-function WhatChanged({ epoch, isLast }: { readonly epoch: number; readonly isLast: boolean }): JSX.Element {
-  const { answer, problem } = useAnswer<Differs>(addressOf(consoleRoutes.difference, { epoch }));
+function ChangeDetails({ epoch, isLatest }: { readonly epoch: number; readonly isLatest: boolean }): JSX.Element {
+  const query = useQuery<Difference>(urlOf(consoleRoutes.difference, { epoch }));
+  const { difference } = query.data ?? {};
   return (
-    <>
-      {problem !== undefined && <p>{problem}</p>}
-      {answer !== undefined &&
-        (answer.difference === '' ? <p>No statement is different.</p> : <Difference text={answer.difference} />)}
-      <p class="acts">
-        <Act label={isLast ? 'Take back' : 'Take this and all later ones back'} draft={{ undo: epoch - 1 }} />
-      </p>
-    </>
+    <div class="stack">
+      <Pending query={query} />
+      {difference !== undefined && (difference === '' ? <p>No statement changed.</p> : <Diff text={difference} />)}
+      <div class="actions">
+        <Action
+          label={isLatest ? 'Undo this change' : 'Undo this and all later changes'}
+          icon={Undo2}
+          does={{ undo: epoch - 1 }}
+        />
+      </div>
+    </div>
   );
 }

@@ -1,4 +1,4 @@
-/** Changes one statement, or adds one: a resource by its form, anything as text. */
+/** Edits or adds one statement: a resource through a form, or any statement as text. */
 import {
   type AgentForm,
   type AgentNames,
@@ -9,35 +9,36 @@ import {
 } from '@systole/api/console';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { linesOfText, linesToAdd, linesToChange, quoted } from '../form-lines.ts';
-import { addressOf, pathTo } from '../place.ts';
-import { ActByLine } from './act.tsx';
+import { Action } from '../components/action.tsx';
+import { verbatim } from '../components/fields.tsx';
+import { PageHeader, Pending } from '../components/layout.tsx';
+import { useConfigurationVersion, useQuery } from '../hooks.ts';
+import { linesOfText, linesToAdd, linesToChange, quoted } from '../model/form-lines.ts';
+import { pathTo, urlOf } from '../router.ts';
 import { CheckedForm, useCheck } from './checked-form.tsx';
-import { Heading, useAnswer, verbatim } from './common.tsx';
 import { ResourceForm } from './resource-form.tsx';
 
-interface Properties {
-  /** `kind` and `id` of the statement; absent: one is added. `as=text`: no form. */
-  readonly chosen: URLSearchParams;
-  /** Of the configuration. */
-  readonly version: string;
+interface Props {
+  /** `kind` and `id` select the statement; without them a new one is added. `as=text` selects the text editor. */
+  readonly query: URLSearchParams;
 }
 
-export function Edit({ chosen, version }: Properties): JSX.Element {
-  const { id, kind, as } = Object.fromEntries(chosen) as Readonly<Record<string, string | undefined>>;
-  const { answer, problem } = useAnswer<ConfigurationText>(consoleRoutes.configuration, version);
-  const item = answer?.items.find((one) => one.id === id && one.kind === kind);
-  const label = id === undefined ? 'Add to the configuration' : `Change ${id}`;
+export function Edit({ query }: Props): JSX.Element {
+  const { id, kind, as } = Object.fromEntries(query) as Readonly<Record<string, string | undefined>>;
+  const configuration = useQuery<ConfigurationText>(consoleRoutes.configuration, useConfigurationVersion());
+  const { data } = configuration;
+  const item = data?.items.find((one) => one.id === id && one.kind === kind);
+  const label = id === undefined ? 'Add to the configuration' : `Edit ${id}`;
   const hasForm = id === undefined || item?.values !== undefined;
   const isText = as === 'text' || !hasForm;
   const body = (): JSX.Element => {
-    if (answer === undefined) return <p class="quiet">{problem ?? 'The node is asked…'}</p>;
+    if (data === undefined) return <Pending query={configuration} />;
     if (id !== undefined && item === undefined) return <p>{id} is not in the configuration.</p>;
-    if (isText) return <AsText key={item?.text} label={label} before={item?.text ?? ''} />;
-    if (item?.values === undefined) return <NewResource items={answer.items} />;
+    if (isText) return <TextEditor key={item?.text} label={label} before={item?.text ?? ''} />;
+    if (item?.values === undefined) return <NewResource items={data.items} />;
     const { values } = item;
     return (
-      <ByAgent
+      <AgentEditor
         key={JSON.stringify(values)}
         label={label}
         agent={values.agent}
@@ -48,30 +49,31 @@ export function Edit({ chosen, version }: Properties): JSX.Element {
   };
   return (
     <>
-      <Heading>{label}</Heading>
-      {hasForm && (
-        <p class="links">
-          <a href={addressOf('/edit', { kind, id, as: isText ? '' : 'text' })}>{isText ? 'As a form' : 'As text'}</a>
-        </p>
-      )}
-      {body()}
-      {item !== undefined && (
-        <p class="acts">
-          <ActByLine label={`Delete ${item.id}…`} line={`configure delete ${quoted(item.id)}`} />
-        </p>
-      )}
+      <PageHeader title={label}>
+        <div class="actions">
+          {hasForm && (
+            <a class="button" href={urlOf('/edit', { kind, id, as: isText ? '' : 'text' })}>
+              {isText ? 'Edit as form' : 'Edit as text'}
+            </a>
+          )}
+          {item !== undefined && <Action label={`Delete ${item.id}`} does={`configure delete ${quoted(item.id)}`} />}
+        </div>
+      </PageHeader>
+      <div class="card editor">{body()}</div>
     </>
   );
 }
 
-function AsText({ label, before }: { readonly label: string; readonly before: string }): JSX.Element {
+function TextEditor({ label, before }: { readonly label: string; readonly before: string }): JSX.Element {
   const [text, setText] = useState(before);
   const lines = text === before ? [] : linesOfText(text);
-  const { answer, problem } = useCheck(lines);
+  const { data, error } = useCheck(lines);
   return (
-    <CheckedForm label={label} lines={lines} problem={problem} findings={answer?.findings ?? []}>
+    <CheckedForm label={label} lines={lines} problem={error} findings={data?.findings ?? []}>
       <label>
-        Statements, as for <code>systole configure</code>
+        <span>
+          Statements, in the syntax of <code>systole configure</code>
+        </span>
         <textarea
           {...verbatim}
           rows={8}
@@ -87,15 +89,15 @@ function AsText({ label, before }: { readonly label: string; readonly before: st
 function NewResource({ items }: { readonly items: readonly ConfigurationItem[] }): JSX.Element {
   const [id, setId] = useState('');
   const [agent, setAgent] = useState('');
-  const { answer, problem } = useAnswer<AgentNames>(consoleRoutes.agents);
+  const { data, error } = useQuery<AgentNames>(consoleRoutes.agents);
   const isTaken = items.some((item) => item.id === id);
   return (
     <>
       <label>
-        Name of the resource
+        Resource name
         <input {...verbatim} value={id} onInput={(event) => setId(event.currentTarget.value.trim())} />
       </label>
-      <p role="status">{isTaken && <a href={pathTo('resource', id)}>{id} is configured.</a>}</p>
+      <p role="status">{isTaken && <a href={pathTo('resource', id)}>{id} already exists.</a>}</p>
       <label>
         Agent
         <input
@@ -106,38 +108,38 @@ function NewResource({ items }: { readonly items: readonly ConfigurationItem[] }
         />
       </label>
       <datalist id="agents">
-        {answer?.names.map((name) => (
+        {data?.names.map((name) => (
           <option key={name} value={name} />
         ))}
       </datalist>
-      {answer?.names.includes(agent) === true ? (
-        <ByAgent
+      {data?.names.includes(agent) === true ? (
+        <AgentEditor
           key={agent}
           label={`Add ${id}`}
           agent={agent}
           linesOf={(values) => (id === '' || isTaken ? [] : linesToAdd(id, values))}
         />
       ) : (
-        <p class="quiet">
-          {problem ?? 'Type a part of its name and choose it: vip for an address, nginx, pgsql, fence_ipmilan.'}
+        <p class="muted">
+          {error ?? 'Type part of an agent’s name, such as vip (a floating IP address), nginx, pgsql or fence_ipmilan.'}
         </p>
       )}
     </>
   );
 }
 
-interface Described {
+interface AgentEditorProps {
   readonly label: string;
   readonly agent: string;
-  /** Absent: what the agent advises. */
+  /** Absent for a new resource, which starts with the operations that the agent recommends. */
   readonly before?: PrimitiveValues;
   readonly linesOf: (values: PrimitiveValues) => readonly string[];
 }
 
-function ByAgent({ agent, before, ...rest }: Described): JSX.Element {
-  const { answer, problem } = useAnswer<AgentForm>(addressOf(consoleRoutes.agents, { name: agent }));
-  if (answer === undefined) return <p class="quiet">{problem ?? 'The agent is asked…'}</p>;
+function AgentEditor({ agent, before, ...rest }: AgentEditorProps): JSX.Element {
+  const { data, error } = useQuery<AgentForm>(urlOf(consoleRoutes.agents, { name: agent }));
+  if (data === undefined) return <Pending query={error === undefined ? {} : { error }} />;
   return (
-    <ResourceForm {...rest} form={answer} before={before ?? { agent, parameters: [], operations: answer.operations }} />
+    <ResourceForm {...rest} form={data} before={before ?? { agent, parameters: [], operations: data.operations }} />
   );
 }

@@ -1,125 +1,144 @@
-/** One node: how it is, what runs there and what is kept away, its links, and in what it differs from the others. */
+/** One node: its state and problems, what runs there and what does not, its network links, and how it differs from the others. */
 import type { NodeRow } from '@systole/api';
-import { type ConsoleStatus, consoleRoutes, type NodeFacts, type Why } from '@systole/api/console';
+import { consoleRoutes, type NodeFacts, type Why } from '@systole/api/console';
+import { FlaskConical, Pause, Play, Power, Wrench, Zap } from 'lucide';
 import type { JSX } from 'preact';
-import { pathTo } from '../place.ts';
-import { Act, ActByLine } from './act.tsx';
-import { Columns, Folded, Heading, More, Sign, useAnswer, useStateVersion } from './common.tsx';
-import { nameOf, nodeState, stateOf, toneOf } from './resources.tsx';
-import { Troubles } from './troubles.tsx';
+import { useCluster } from '../cluster.ts';
+import { Action } from '../components/action.tsx';
+import { Card, PageHeader, Pending, ShortList, TableHead } from '../components/layout.tsx';
+import { Problems } from '../components/problems.tsx';
+import { Badge } from '../components/status.tsx';
+import { countOf } from '../format.ts';
+import { useQuery, useStateVersion } from '../hooks.ts';
+import { quoted } from '../model/form-lines.ts';
+import { problemsOf } from '../model/problems.ts';
+import { baseName, nodeState, urgencyOf } from '../model/states.ts';
+import { pathTo, urlOf } from '../router.ts';
+import { InstanceRow, RelatedLinks } from './related.tsx';
 
-interface Properties {
-  readonly name: string;
-  readonly status: ConsoleStatus;
-  readonly now: number;
+export function Node({ name }: { readonly name: string }): JSX.Element {
+  const row = useCluster().status.nodes.find((node) => node.name === name);
+  if (row === undefined) return <PageHeader title={name} description="The cluster has no node with this name." />;
+  return <KnownNode row={row} />;
 }
 
-export function Node({ name, status, now }: Properties): JSX.Element {
-  const row = status.nodes.find((node) => node.name === name);
-  const here = status.resources.filter(({ nodes }) => nodes.includes(name));
-  const own = status.troubles.filter(({ about }) => about.node === name);
-  const version = useStateVersion(status);
-  const why = useAnswer<Why>(`${consoleRoutes.why}?about=${encodeURIComponent(name)}`, version);
-  const facts = useAnswer<NodeFacts>(`${consoleRoutes.node}?name=${encodeURIComponent(name)}`, version);
-  const away = (why.answer?.node?.resources ?? []).filter(
-    ([resource = '']) => !here.some(({ id }) => nameOf(id) === nameOf(resource)),
-  );
+function KnownNode({ row }: { readonly row: NodeRow }): JSX.Element {
+  const { name, kind, isDc } = row;
+  const { status, instances } = useCluster();
+  const { tone, label } = nodeState(row);
+  const here = instances.filter((one) => one.row.nodes.includes(name)).toSorted((a, b) => urgencyOf(a) - urgencyOf(b));
+  const namesHere = new Set(here.map((one) => one.name));
+  const findings = status.troubles.filter(({ about }) => about.node === name);
+  const version = useStateVersion();
+  const why = useQuery<Why>(urlOf(consoleRoutes.why, { about: name }), version);
+  const { links = [], unlike = [] } = useQuery<NodeFacts>(urlOf(consoleRoutes.node, { name }), version).data ?? {};
+  const elsewhere = (why.data?.node?.resources ?? []).filter(([resource = '']) => !namesHere.has(baseName(resource)));
+  const role = kind === 'member' ? `Cluster member${isDc ? ' · designated controller (DC)' : ''}` : `A ${kind} node`;
   return (
     <>
-      <Heading>{name}</Heading>
-      {row === undefined ? (
-        <p>The cluster has no node of that name.</p>
-      ) : (
-        <>
-          <p class="state">
-            <Sign tone={nodeState(row).tone} /> {nodeState(row).text}
-          </p>
-          {own.length > 0 && <Troubles troubles={own} now={now} here={name} />}
-          <Actions row={row} />
-        </>
-      )}
-      <h2>Runs here</h2>
-      {here.length === 0 ? (
-        <p>Nothing.</p>
-      ) : (
-        <Folded>
-          {here.map((resource) => (
-            <li key={resource.id}>
-              <Sign tone={toneOf(resource)} /> <a href={pathTo('resource', nameOf(resource.id))}>{resource.id}</a>{' '}
-              <span class="quiet">{stateOf(resource)}</span>
-            </li>
-          ))}
-        </Folded>
-      )}
-      {away.length > 0 && (
-        <>
-          <h2>Not here</h2>
-          <Folded>
-            {away.map(([resource = '', place, ...more]) => (
-              <li key={resource}>
-                <a href={pathTo('resource', nameOf(resource))}>{resource}</a> {place}
-                <div class="quiet">{more.join('; ')}</div>
-              </li>
-            ))}
-          </Folded>
-        </>
-      )}
-      {why.problem !== undefined && <p class="quiet">{why.problem}</p>}
-      {(facts.answer?.links.length ?? 0) > 0 && (
-        <>
-          <h2>Links</h2>
-          <table>
-            <Columns names={['To', 'Link', 'State', 'Round trip']} />
-            <tbody>
-              {facts.answer?.links.map(({ peer, link, isUp, rttMs, loss }) => (
-                <tr key={`${peer} ${link}`}>
-                  <th scope="row">{peer}</th>
-                  <td>{link}</td>
-                  <td>
-                    <Sign tone={isUp ? 'good' : 'bad'} /> {isUp ? 'up' : 'down'}
-                    {loss > 0 && `, ${Math.round(loss * 100)} % lost`}
-                  </td>
-                  <td>{rttMs === undefined ? '' : `${rttMs.toFixed(1)} ms`}</td>
-                </tr>
+      <PageHeader title={name} badge={<Badge tone={tone}>{label}</Badge>} description={role}>
+        <Actions row={row} />
+      </PageHeader>
+      <Problems problems={problemsOf(findings, instances)} subject={name} />
+      <div class="columns">
+        <div class="stack">
+          <Card title="Resources on this node" aside={<span class="muted">{countOf(here.length, 'resource')}</span>}>
+            {here.length === 0 && <p class="muted">No resources run here.</p>}
+            <ShortList>
+              {here.map((one) => (
+                <InstanceRow key={one.row.id} instance={one} />
               ))}
-            </tbody>
-          </table>
-        </>
-      )}
-      {(facts.answer?.unlike.length ?? 0) > 0 && (
-        <>
-          <h2>Unlike the others</h2>
-          <ul>
-            {facts.answer?.unlike.map((one) => (
-              <li key={one.name}>
-                {one.name}: {one.here}; others {one.others}
-              </li>
-            ))}
-          </ul>
-        </>
-      )}
-      <More name={name} />
+            </ShortList>
+          </Card>
+          {(why.data === undefined || elsewhere.length > 0) && (
+            <Card title="Why other resources are not here">
+              <Pending query={why} />
+              <ShortList>
+                {elsewhere.map(([resource = '', place, ...reasons]) => (
+                  <li key={resource}>
+                    <a href={pathTo('resource', baseName(resource))}>{resource}</a> {place}
+                    <div class="muted">{reasons.join('; ')}</div>
+                  </li>
+                ))}
+              </ShortList>
+            </Card>
+          )}
+        </div>
+        <div class="stack">
+          {links.length > 0 && <Links links={links} name={name} servingNode={status.node} />}
+          {unlike.length > 0 && (
+            <Card title="Differences from other nodes">
+              <ShortList>
+                {unlike.map((one) => (
+                  <li key={one.name}>
+                    {one.name}: <strong>{one.here}</strong> <div class="muted">Other nodes: {one.others}</div>
+                  </li>
+                ))}
+              </ShortList>
+            </Card>
+          )}
+          <RelatedLinks name={name} />
+        </div>
+      </div>
     </>
   );
 }
 
-const Actions = ({ row: { name, state, standby, maintenance } }: { readonly row: NodeRow }): JSX.Element => (
-  <p class="acts">
-    {standby === true ? (
-      <ActByLine label={`Bring ${name} back…`} line={`node online ${name}`} />
-    ) : (
-      <ActByLine label={`Put ${name} in standby…`} line={`node standby ${name}`} />
-    )}
-    {maintenance === true ? (
-      <ActByLine label={`End maintenance of ${name}…`} line={`node ready ${name}`} />
-    ) : (
-      <ActByLine label={`Put ${name} in maintenance…`} line={`node maintenance ${name}`} />
-    )}
-    {state === 'offline' ? (
-      <Act label={`Switch ${name} on…`} draft={{ act: 'fence', node: name, action: 'on' }} />
-    ) : (
-      <Act label={`Fence ${name}…`} draft={{ act: 'fence', node: name, action: 'reboot' }} />
-    )}
-    {state === 'online' && <Act label={`What if ${name} dies?`} draft={{ whatIf: { nodesFailed: [name] } }} />}
-  </p>
+const Links = ({
+  links,
+  name,
+  servingNode,
+}: Pick<NodeFacts, 'links'> & { readonly name: string; readonly servingNode: string }): JSX.Element => (
+  <Card title="Network links">
+    <table>
+      <TableHead columns={['Peer', 'Link', 'State', 'Round trip']} />
+      <tbody>
+        {links.map(({ peer, link, isUp, rttMs, loss }) => (
+          <tr key={`${peer} ${link}`}>
+            <th scope="row">{peer === name ? servingNode : peer}</th>
+            <td>{link}</td>
+            <td>
+              <Badge tone={isUp ? 'ok' : 'error'}>
+                {isUp ? 'Up' : 'Down'}
+                {loss > 0 && `, ${Math.round(loss * 100)}% loss`}
+              </Badge>
+            </td>
+            <td>{rttMs === undefined ? '' : `${rttMs.toFixed(1)} ms`}</td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  </Card>
 );
+
+function Actions({ row: { name, state, standby, maintenance, unclean } }: { readonly row: NodeRow }): JSX.Element {
+  const id = quoted(name);
+  const fence = (action: 'on' | 'reboot') => ({ act: 'fence', node: name, action }) as const;
+  return (
+    <div class="actions">
+      {state === 'online' && (
+        <Action
+          label={`Simulate failure of ${name}`}
+          text="Simulate failure"
+          icon={FlaskConical}
+          does={{ whatIf: { nodesFailed: [name] } }}
+        />
+      )}
+      {standby === true ? (
+        <Action label={`End standby of ${name}`} text="End standby" icon={Play} does={`node online ${id}`} />
+      ) : (
+        <Action label={`Put ${name} in standby`} text="Standby" icon={Pause} does={`node standby ${id}`} />
+      )}
+      {maintenance === true ? (
+        <Action label={`End maintenance of ${name}`} text="End maintenance" icon={Wrench} does={`node ready ${id}`} />
+      ) : (
+        <Action label={`Put ${name} in maintenance`} text="Maintenance" icon={Wrench} does={`node maintenance ${id}`} />
+      )}
+      {state === 'offline' && unclean !== true ? (
+        <Action label={`Power on ${name}`} text="Power on" icon={Power} variant="primary" does={fence('on')} />
+      ) : (
+        <Action label={`Fence ${name}`} text="Fence" icon={Zap} does={fence('reboot')} />
+      )}
+    </div>
+  );
+}

@@ -1,68 +1,80 @@
-/** What a draft would change, what the cluster would do about it, and what to beware of. */
+/** The preview of an action: what the cluster would do, warnings, the configuration diff, and the equivalent command. */
 import type { ConsoleStatus, Plan, PlanStep } from '@systole/api/console';
 import type { ComponentChildren, JSX } from 'preact';
-import { progressOf } from '../open-draft.ts';
-import { lengthOf } from '../times.ts';
-import { Command, Folded, Sign, type Tone } from './common.tsx';
-import { Difference } from './difference.tsx';
+import { progressOf } from '../action-flow.ts';
+import { Diff } from '../components/diff.tsx';
+import { ShortList } from '../components/layout.tsx';
+import { StatusLine } from '../components/status.tsx';
+import { Command, Message } from '../components/text.tsx';
+import { durationOf } from '../format.ts';
 
-export const PlanView = ({ plan }: { readonly plan: Plan }): JSX.Element => {
+export function PlanPreview({ plan }: { readonly plan: Plan }): JSX.Element {
   const own = plan.steps.filter(({ isAnyway }) => !isAnyway);
-  const others = plan.steps.filter(({ isAnyway }) => isAnyway);
+  const unrelated = plan.steps.filter(({ isAnyway }) => isAnyway);
   return (
     <>
-      <Part name={own.length > 1 ? `Would happen: ${own.length} steps` : 'Would happen'}>
+      <Section title={own.length > 1 ? `Effect: ${own.length} steps` : 'Effect'}>
         {plan.effect !== undefined && <p>{plan.effect}</p>}
         {own.length === 0 ? (
           <p>{plan.refusal === undefined ? 'No service would be started, stopped or moved.' : 'No steps are shown.'}</p>
         ) : (
           <Steps steps={own} />
         )}
-      </Part>
+      </Section>
       {plan.findings.length > 0 && (
-        <Part name="Beware">
+        <Section title="Warnings">
           <Findings findings={plan.findings} />
-        </Part>
+        </Section>
       )}
       {plan.difference !== '' && (
-        <Part name="Difference">
-          <Difference text={plan.difference} />
-        </Part>
+        <Section title="Configuration changes">
+          <Diff text={plan.difference} />
+        </Section>
       )}
-      {others.length > 0 && (
+      {unrelated.length > 0 && (
         <details>
-          <summary>Happens anyway: {others.length}</summary>
-          <Steps steps={others} />
+          <summary>Already planned without this action: {unrelated.length}</summary>
+          <Steps steps={unrelated} />
         </details>
       )}
-      <Part name="In a shell">
+      <Section title="Equivalent command">
         <Command text={plan.command} />
-      </Part>
+      </Section>
     </>
   );
-};
+}
 
 export const Findings = ({ findings }: Pick<Plan, 'findings'>): JSX.Element => (
-  <ul class="plain">
+  <ul class="rows">
     {findings.map(({ level, text, advice }) => (
       <li key={text}>
-        <Sign tone={level === 'error' ? 'bad' : 'warn'} /> {text}. <span class="quiet">{advice}</span>
+        <StatusLine tone={level}>
+          <Message text={text} />
+          <div class="muted">
+            <Message text={advice} />
+          </div>
+        </StatusLine>
       </li>
     ))}
   </ul>
 );
 
-const Part = ({ name, children }: { readonly name: string; readonly children: ComponentChildren }): JSX.Element => (
+const Section = ({
+  title,
+  children,
+}: {
+  readonly title: string;
+  readonly children: ComponentChildren;
+}): JSX.Element => (
   <section>
-    <h3>{name}</h3>
+    <h3>{title}</h3>
     {children}
   </section>
 );
 
-const tones: Readonly<Record<ReturnType<typeof progressOf>, Tone>> = { waits: 'note', runs: 'warn', done: 'good' };
-const words: Readonly<Record<ReturnType<typeof progressOf>, string>> = { waits: '', runs: 'now', done: 'done' };
+const progressTones = { pending: 'neutral', running: 'busy', done: 'ok' } as const;
 
-/** With a status, how far each is. */
+/** With `status`, shows the progress of each step; without it, the expected downtime and the reasons. */
 export const Steps = ({
   steps,
   status,
@@ -70,25 +82,27 @@ export const Steps = ({
   readonly steps: readonly PlanStep[];
   readonly status?: ConsoleStatus;
 }): JSX.Element => (
-  <Folded>
+  <ShortList>
     {steps.map((step) => {
       const progress = status === undefined ? undefined : progressOf(step, status);
       return (
         <li key={step.text}>
-          <Sign tone={progress === undefined ? (step.disturbs ? 'warn' : 'note') : tones[progress]} /> {step.text}
-          {progress === undefined
-            ? step.outageMs !== undefined && <div class="quiet why">down for about {lengthOf(step.outageMs)}</div>
-            : words[progress] !== '' && <span class="quiet"> {words[progress]}</span>}
-          {progress === undefined && step.why !== undefined && (
-            <details class="why">
-              <summary>Why?</summary>
-              {step.why.map((sentence) => (
-                <p key={sentence}>{sentence}</p>
-              ))}
-            </details>
-          )}
+          <StatusLine tone={progress === undefined ? (step.disturbs ? 'warning' : 'neutral') : progressTones[progress]}>
+            <Message text={step.text} /> <span class="muted">{progress}</span>
+            {progress === undefined && step.outageMs !== undefined && (
+              <div class="muted">Expected downtime: about {durationOf(step.outageMs)}</div>
+            )}
+            {progress === undefined && step.why !== undefined && (
+              <details class="muted">
+                <summary>Why?</summary>
+                {step.why.map((sentence) => (
+                  <p key={sentence}>{sentence}</p>
+                ))}
+              </details>
+            )}
+          </StatusLine>
         </li>
       );
     })}
-  </Folded>
+  </ShortList>
 );

@@ -1,37 +1,38 @@
-/** The parameters and operations of a resource as a form, made from its agent's own description. */
+/** A form for the parameters and operations of a resource, generated from its agent's metadata. */
 import type { AgentForm, ParameterField, PrimitiveValues } from '@systole/api/console';
 import type { JSX } from 'preact';
 import { useId, useState } from 'preact/hooks';
+import { verbatim } from '../components/fields.tsx';
+import { StatusLine } from '../components/status.tsx';
 import { CheckedForm, useCheck } from './checked-form.tsx';
-import { Sign, verbatim } from './common.tsx';
 
-/** With more parameters, those that are neither needed nor set are folded away. */
+/** If an agent has more parameters than this, optional ones that are not set start folded. */
 const unfoldedMax = 6;
 
-interface Properties {
+interface Props {
   readonly label: string;
   readonly form: AgentForm;
   readonly before: PrimitiveValues;
   readonly linesOf: (values: PrimitiveValues) => readonly string[];
 }
 
-export function ResourceForm({ label, form, before, linesOf }: Properties): JSX.Element {
+export function ResourceForm({ label, form, before, linesOf }: Props): JSX.Element {
   const [values, setValues] = useState(before);
   const lines = linesOf(values);
-  const { answer, problem } = useCheck(lines);
-  const findings = answer?.findings ?? [];
+  const { data, error } = useCheck(lines);
+  const findings = data?.findings ?? [];
   const [old, typed] = [new Map(before.parameters), new Map(values.parameters)];
   const fields = [
     ...form.parameters,
-    ...[...old.keys()].filter((name) => !form.parameters.some((one) => one.name === name)).map(undescribed),
+    ...[...old.keys()].filter((name) => !form.parameters.some((one) => one.name === name)).map(unknownField),
   ];
   const folded = fields.filter(({ name, isRequired }) => fields.length > unfoldedMax && !isRequired && !old.has(name));
-  const draw = (field: ParameterField): JSX.Element => (
+  const renderField = (field: ParameterField): JSX.Element => (
     <Parameter
       key={field.name}
       field={field}
       value={typed.get(field.name) ?? ''}
-      fault={findings.find(({ parameter }) => parameter === field.name)?.text}
+      error={findings.find(({ parameter }) => parameter === field.name)?.text}
       onChange={(value) => setValues({ ...values, parameters: [...typed.set(field.name, value)] })}
     />
   );
@@ -39,23 +40,23 @@ export function ResourceForm({ label, form, before, linesOf }: Properties): JSX.
     <CheckedForm
       label={label}
       lines={lines}
-      problem={problem}
+      problem={error}
       findings={findings.filter(({ parameter }) => parameter === undefined)}
     >
-      <p class="quiet">
+      <p class="muted">
         {before.agent}: {form.summary}
       </p>
       {fields.length > 0 && <h2>Parameters</h2>}
-      {fields.filter((field) => !folded.includes(field)).map(draw)}
+      {fields.filter((field) => !folded.includes(field)).map(renderField)}
       {folded.length > 0 && (
         <details>
           <summary>{folded.length} more parameters</summary>
-          {folded.map(draw)}
+          <div class="stack">{folded.map(renderField)}</div>
         </details>
       )}
       {values.operations.length > 0 && <h2>Operations</h2>}
-      {values.operations.map((operation, place) => (
-        <div key={place} class="choices">
+      {values.operations.map((operation, index) => (
+        <div key={index} class="filters">
           {(['interval', 'timeout'] as const)
             .filter((field) => field === 'timeout' || operation.name === 'monitor')
             .map((field) => (
@@ -68,7 +69,7 @@ export function ResourceForm({ label, form, before, linesOf }: Properties): JSX.
                   onInput={({ currentTarget: { value } }) =>
                     setValues({
                       ...values,
-                      operations: values.operations.with(place, { ...operation, [field]: value }),
+                      operations: values.operations.with(index, { ...operation, [field]: value }),
                     })
                   }
                 />
@@ -80,7 +81,7 @@ export function ResourceForm({ label, form, before, linesOf }: Properties): JSX.
   );
 }
 
-const undescribed = (name: string): ParameterField => ({
+const unknownField = (name: string): ParameterField => ({
   name,
   description: '',
   options: [],
@@ -92,23 +93,23 @@ const undescribed = (name: string): ParameterField => ({
 interface Field {
   readonly field: ParameterField;
   readonly value: string;
-  readonly fault: string | undefined;
+  readonly error: string | undefined;
   readonly onChange: (value: string) => void;
 }
 
-function Parameter({ field, value, fault, onChange }: Field): JSX.Element {
+function Parameter({ field, value, error, onChange }: Field): JSX.Element {
   const id = useId();
   const common = {
     id,
     value,
     'aria-describedby': `${id}-about`,
-    'aria-invalid': fault !== undefined,
+    'aria-invalid': error !== undefined,
     onInput: (event: { readonly currentTarget: { readonly value: string } }) => onChange(event.currentTarget.value),
   };
   return (
     <div class="field">
       <label for={id}>
-        <strong>{field.name}</strong>
+        {field.name}
         {field.isRequired && ' (required)'}
       </label>
       {field.options.length > 0 ? (
@@ -125,10 +126,8 @@ function Parameter({ field, value, fault, onChange }: Field): JSX.Element {
         <input {...common} {...verbatim} placeholder={field.default} />
       )}
       <div id={`${id}-about`}>
-        <p class="bad" aria-live="polite">
-          {fault !== undefined && <Sign tone="bad" />} {fault}
-        </p>
-        <p class="quiet">{field.description}</p>
+        <div aria-live="polite">{error !== undefined && <StatusLine tone="error">{error}</StatusLine>}</div>
+        <p class="muted">{field.description}</p>
       </div>
     </div>
   );

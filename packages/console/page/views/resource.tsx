@@ -1,155 +1,133 @@
-/** One resource: how it is, why it is there and not elsewhere, and what keeps it from running. */
-import type { InstanceAnswer, ResourceRow } from '@systole/api';
-import { type ConsoleStatus, consoleRoutes, type Why } from '@systole/api/console';
+/** One resource: its state and problems, the actions on it, and why it runs where it does. */
+import { ArrowRightLeft, Eraser, Hand, Play, RotateCw, Square } from 'lucide';
 import type { JSX } from 'preact';
-import { pathTo } from '../place.ts';
-import { Act, ActByLine, Cures } from './act.tsx';
-import { Columns, Heading, More, Sign, useAnswer, useStateVersion } from './common.tsx';
-import { nameOf, stateOf, toneOf } from './resources.tsx';
-import { Troubles } from './troubles.tsx';
+import { useCluster } from '../cluster.ts';
+import { Action } from '../components/action.tsx';
+import { Icon } from '../components/icon.tsx';
+import { Card, PageHeader, ShortList } from '../components/layout.tsx';
+import { Placement } from '../components/placement.tsx';
+import { Problems } from '../components/problems.tsx';
+import { Badge } from '../components/status.tsx';
+import { listOf } from '../format.ts';
+import { quoted } from '../model/form-lines.ts';
+import { problemsOf } from '../model/problems.ts';
+import { groupOf } from '../model/resource-tree.ts';
+import { baseName, type Instance, instancesNamed, nodesOf, nodeState, worstOf } from '../model/states.ts';
+import { pathTo } from '../router.ts';
+import { InstanceRow, RelatedLinks } from './related.tsx';
 
-interface Properties {
-  readonly name: string;
-  readonly status: ConsoleStatus;
-  readonly now: number;
-}
-
-export function Resource({ name, status, now }: Properties): JSX.Element {
-  const rows = status.resources.filter(({ id, within }) => nameOf(id) === name || within === name);
-  const own = status.troubles.filter(({ about }) => about.resource === name);
-  const offered = new Set(own.flatMap(({ cures }) => cures.map(({ label }) => label)));
-  const version = useStateVersion(status);
-  const { answer, problem } = useAnswer<Why>(`${consoleRoutes.why}?about=${encodeURIComponent(name)}`, version);
+export function Resource({ name }: { readonly name: string }): JSX.Element {
+  const { status, instances: all } = useCluster();
+  const instances = instancesNamed(all, name);
+  const worst = worstOf(instances);
+  const names = new Set([name, ...instances.map((one) => one.name)]);
+  const problems = problemsOf(
+    status.troubles.filter(({ about }) => names.has(about.resource ?? '')),
+    all,
+  );
+  const { within, agent } = worst?.row ?? {};
+  const family = within === undefined ? instances : instancesNamed(all, within);
+  const nodes = nodesOf(instances);
+  const description = (
+    <>
+      {[worst?.name === name ? agent : '', nodes.length === 0 ? '' : `on ${listOf(nodes)}`].filter(Boolean).join(' ')}
+      {within !== undefined && within !== name && (
+        <>
+          {' '}
+          · part of <a href={pathTo('resource', within)}>{within}</a>
+        </>
+      )}
+    </>
+  );
   return (
     <>
-      <Heading>{name}</Heading>
-      {rows.map((row) => (
-        <p key={`${row.id} ${row.nodes.join()}`} class="state">
-          <Sign tone={toneOf(row)} />{' '}
-          {nameOf(row.id) !== name && <a href={pathTo('resource', nameOf(row.id))}>{row.id}</a>} {stateOf(row)}
-          {row.nodes.length > 0 && ` on ${row.nodes.join(', ')}`}
-          {row.agent !== undefined && <span class="quiet"> {row.agent}</span>}
-        </p>
-      ))}
-      {own.length > 0 && <Troubles troubles={own} now={now} here={name} />}
-      {rows.length > 0 && <Actions name={name} rows={rows} status={status} />}
-      <h2>Why?</h2>
-      {problem !== undefined && <p>{problem}</p>}
-      {answer === undefined && problem === undefined && <p class="quiet">The policy engine is asked…</p>}
-      {answer?.answers.map((one) => (
-        <Instance
-          key={`${one.resource} ${one.nodes.join()}`}
-          answer={{ ...one, cures: one.cures?.filter(({ label }) => !offered.has(label)) ?? [] }}
-          hasSeveral={answer.answers.length > 1}
-          moved={movedWith(rows)}
-        />
-      ))}
-      <More name={name} />
+      <PageHeader
+        title={name}
+        badge={worst && <Badge tone={worst.tone}>{worst.label}</Badge>}
+        description={description}
+      >
+        {instances.length > 0 && <Actions name={name} instances={instances} />}
+      </PageHeader>
+      <Problems problems={problems} subject={name} />
+      <div class="columns">
+        <Card title="Placement">
+          <Placement name={name} offered={problems.flatMap(({ remedies }) => remedies.map(({ command }) => command))} />
+        </Card>
+        <div class="stack">
+          {family.length > 1 && (
+            <Card title={`Members of ${within ?? name}`}>
+              <ShortList>
+                {family.map((one, index) => (
+                  <InstanceRow key={`${one.row.id} ${index}`} instance={one} showsNodes />
+                ))}
+              </ShortList>
+            </Card>
+          )}
+          <RelatedLinks name={name} isResource />
+        </div>
+      </div>
     </>
   );
 }
 
-/** What is moved to move these: a member of a group goes with the whole. Undefined: they are on several nodes, each where it is. */
-function movedWith(rows: readonly ResourceRow[]): string | undefined {
-  const places = new Set(rows.filter(({ role }) => role !== 'Unpromoted').flatMap(({ nodes }) => nodes));
-  const [row] = rows;
-  return places.size === 1 && row !== undefined ? (row.within ?? nameOf(row.id)) : undefined;
-}
-
-interface Acted {
+interface Props {
   readonly name: string;
-  readonly rows: readonly ResourceRow[];
-  readonly status: ConsoleStatus;
+  readonly instances: readonly Instance[];
 }
 
-function Actions({ name, rows, status }: Acted): JSX.Element {
-  const isUp = rows.some(({ nodes }) => nodes.length > 0);
-  const isStopped = rows.some(({ flags }) => flags.includes('disabled'));
-  const isManaged = rows.every(({ managed }) => managed);
-  const hasFailed = status.failures.some(({ resource }) => rows.some(({ id }) => nameOf(id) === nameOf(resource)));
+function Actions({ name, instances }: Props): JSX.Element {
+  const { failures } = useCluster().status;
+  const rows = instances.map(({ row }) => row);
+  const hasFailed = failures.some(({ resource }) => instances.some((one) => one.name === baseName(resource)));
+  const id = quoted(name);
   return (
-    <p class="acts">
-      {isUp && <ActByLine label={`Restart ${name}…`} line={`resource restart ${name}`} />}
-      {isStopped ? (
-        <ActByLine label={`Start ${name}…`} line={`resource start ${name}`} />
-      ) : (
-        <ActByLine label={`Stop ${name}…`} line={`resource stop ${name}`} />
+    <div class="actions">
+      <Move name={name} instances={instances} />
+      {nodesOf(instances).length > 0 && (
+        <Action label={`Restart ${name}`} text="Restart" icon={RotateCw} does={`resource restart ${id}`} />
       )}
-      {hasFailed && <Act label={`Clean up ${name}…`} draft={{ act: 'cleanUp', resource: name }} />}
-      {isManaged ? (
-        <ActByLine label={`Leave ${name} alone…`} line={`resource unmanage ${name}`} />
-      ) : (
-        <ActByLine label={`Manage ${name} again…`} line={`resource manage ${name}`} />
+      {hasFailed && (
+        <Action label={`Clean up ${name}`} text="Clean up" icon={Eraser} does={{ act: 'cleanUp', resource: name }} />
       )}
-    </p>
+      {rows.every(({ managed }) => managed) ? (
+        <Action label={`Unmanage ${name}`} text="Unmanage" icon={Hand} does={`resource unmanage ${id}`} />
+      ) : (
+        <Action label={`Manage ${name}`} text="Manage" icon={Hand} does={`resource manage ${id}`} />
+      )}
+      {rows.some(({ flags }) => flags.includes('disabled')) ? (
+        <Action label={`Start ${name}`} text="Start" icon={Play} variant="primary" does={`resource start ${id}`} />
+      ) : (
+        <Action label={`Stop ${name}`} text="Stop" icon={Square} does={`resource stop ${id}`} />
+      )}
+    </div>
   );
 }
 
-function Instance({
-  answer,
-  hasSeveral,
-  moved,
-}: {
-  readonly answer: InstanceAnswer;
-  readonly hasSeveral: boolean;
-  readonly moved: string | undefined;
-}): JSX.Element {
-  const { resource, nodes, sentence, obstacles, where, actions, cures = [] } = answer;
+/** A group member moves with its whole group. A resource that is active on several nodes cannot be moved. */
+function Move({ name, instances }: Props): JSX.Element | null {
+  const { status, instances: all } = useCluster();
+  const group = groupOf(all, name)?.name;
+  const moved = instances[0]?.row.within ?? name;
+  const [source, ...others] = nodesOf(instancesNamed(all, moved).filter(({ row }) => row.role !== 'Unpromoted'));
+  const targets = status.nodes.filter((node) => node.name !== source && nodeState(node).tone === 'ok');
+  if (source === undefined || others.length > 0 || targets.length === 0) return null;
+  const what = group === undefined ? moved : `group ${group}`;
   return (
-    <section>
-      {hasSeveral && <h3>{nodes.length === 0 ? resource : `${resource} on ${nodes.join(', ')}`}</h3>}
-      <p>{sentence}</p>
-      {obstacles.length > 0 && (
-        <ul>
-          {obstacles.map((obstacle) => (
-            <li key={obstacle}>{obstacle}</li>
-          ))}
-        </ul>
-      )}
-      <Cures cures={cures} />
-      {actions.length > 0 && (
-        <>
-          <h3>What will be done</h3>
-          <ul>
-            {actions.map(({ key, sentence: text }) => (
-              <li key={key}>{text}</li>
-            ))}
-          </ul>
-        </>
-      )}
-      {where.length > 0 && (
-        <table>
-          <Columns names={['Node', 'Score', 'Because']} />
-          <tbody>
-            {where.map(({ node, isHere, score, reasons }) => (
-              <tr key={node} class={isHere ? 'here' : ''}>
-                <th scope="row">
-                  <a href={pathTo('node', node)}>{node}</a>
-                  {isHere && <span class="quiet"> here</span>}
-                </th>
-                <td class="score">{scoreText(score)}</td>
-                <td>
-                  {reasons.map((reason) => (
-                    <div key={reason}>{reason}</div>
-                  ))}
-                  {moved !== undefined && !isHere && score !== undefined && score > -infinity && (
-                    <p>
-                      <ActByLine label={`Move ${moved} to ${node}…`} line={`resource move ${moved} ${node}`} />
-                    </p>
-                  )}
-                </td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      )}
-    </section>
+    <details class="dropdown">
+      <summary class="button">
+        <Icon of={ArrowRightLeft} />
+        {moved === name ? 'Move' : `Move ${what}`}
+      </summary>
+      <div onClick={({ currentTarget }) => currentTarget.parentElement?.removeAttribute('open')}>
+        {targets.map(({ name: node }) => (
+          <Action
+            key={node}
+            label={`Move ${what} to ${node}`}
+            text={`to ${node}`}
+            does={`resource move ${quoted(moved)} ${quoted(node)}`}
+          />
+        ))}
+      </div>
+    </details>
   );
 }
-
-const infinity = 1_000_000;
-
-const scoreText = (score: number | undefined): string => {
-  if (score === undefined || score <= -infinity) return 'must not';
-  return score >= infinity ? 'must' : String(score);
-};

@@ -1,73 +1,72 @@
-/** Proves who somebody is: by a password where the node takes any, else by a link that a shell on it makes. */
+/** Signs in with a password, if the node accepts passwords, or with a sign-in link. */
 import type { Hello } from '@systole/api/console';
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { onSignedInElsewhere, signIn } from '../interface.ts';
-import { Command } from './common.tsx';
+import { onSignedInElsewhere, signIn } from '../api.ts';
+import { verbatim } from '../components/fields.tsx';
+import { ErrorMessage } from '../components/layout.tsx';
+import { Command } from '../components/text.tsx';
 
-interface Properties {
-  readonly ways: Hello['signIn'];
-  readonly done: () => void;
+interface Props {
+  readonly methods: Hello['signIn'];
+  readonly onDone: () => void;
 }
 
-export function SignInForm({ ways, done }: Properties): JSX.Element {
-  const [problem, setProblem] = useState<string>();
+export function SignInForm({ methods, onDone }: Props): JSX.Element {
+  const [error, setError] = useState<string>();
   const [isBusy, setIsBusy] = useState(false);
-  // A link that is opened in another window of this browser signs this one in, too.
-  useEffect(() => onSignedInElsewhere(done), []);
+  // A link that is opened in another tab of this browser signs this tab in, too.
+  useEffect(() => onSignedInElsewhere(onDone), []);
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
-    const given = new FormData(event.currentTarget as HTMLFormElement);
+    const form = new FormData(event.currentTarget as HTMLFormElement);
     const textOf = (name: string): string => {
-      const value = given.get(name);
+      const value = form.get(name);
       return typeof value === 'string' ? value : '';
     };
-    const link = textOf('link').trim();
-    setIsBusy(true);
-    setProblem(undefined);
-    try {
-      await signIn(
-        link === ''
-          ? { user: textOf('user').trim(), password: textOf('password') }
-          : { code: link.replace(/^.*#in=/, '') },
+    const [link, user] = [textOf('link').trim(), textOf('user').trim()];
+    if (link === '' && user === '') {
+      setError(
+        methods.includes('password') ? 'enter a user name and password, or a sign-in link' : 'enter a sign-in link',
       );
-      done();
-    } catch (error) {
-      setProblem((error as Error).message);
+      return;
+    }
+    setIsBusy(true);
+    setError(undefined);
+    try {
+      await signIn(link === '' ? { user, password: textOf('password') } : { code: link.replace(/^.*#in=/, '') });
+      onDone();
+    } catch (cause) {
+      setError((cause as Error).message);
       setIsBusy(false);
     }
   };
   return (
-    <form onSubmit={(event) => void submit(event)}>
-      {problem !== undefined && (
-        <p role="alert" class="bad">
-          {problem}
-        </p>
-      )}
-      {ways.includes('password') && (
+    <form class="stack" onSubmit={(event) => void submit(event)}>
+      {error !== undefined && <ErrorMessage text={error} />}
+      {methods.includes('password') && (
         <>
           <label>
-            Name
-            <input name="user" autocomplete="username" autocapitalize="off" spellcheck={false} />
+            User name
+            <input name="user" {...verbatim} autocomplete="username" />
           </label>
           <label>
             Password
             <input name="password" type="password" autocomplete="current-password" />
           </label>
+          <p class="divider">or</p>
         </>
       )}
       <label>
-        {ways.includes('password') ? 'Or a link' : 'Link'}
-        <input name="link" type="text" inputMode="url" autocomplete="off" autocapitalize="off" spellcheck={false} />
+        Sign-in link
+        <input name="link" type="text" inputMode="url" {...verbatim} />
       </label>
-      <p class="quiet">
-        In a shell on this node, this makes a link to open or to paste here: <Command text="systole console link" />
+      <p class="muted">
+        To create a link, run on this node: <Command text="systole console link" />
       </p>
-      <p class="acts">
-        <button class="act" disabled={isBusy}>
-          Sign in
-        </button>
-      </p>
+      <button class="button primary" disabled={isBusy}>
+        Sign in
+      </button>
     </form>
   );
 }

@@ -1,154 +1,176 @@
-/** What happened, newest first, told by all nodes; failovers stand in it with what their time went into. */
-import type { TimelineRow } from '@systole/api';
-import { type ConsoleStatus, consoleRoutes, type Timeline as TimelineAnswer } from '@systole/api/console';
+/** The history: lanes with outages, incidents with their phases, and the event log of all nodes. */
+import { type Availabilities, consoleRoutes, type Failovers, type Timeline as EventLog } from '@systole/api/console';
 import type { JSX } from 'preact';
-import { addressOf, choose } from '../place.ts';
-import type { Known } from '../session.ts';
-import { byDay, type Entry, entriesOf } from '../story.ts';
-import { dayOf, exactTimeOf } from '../times.ts';
-import { Choice, Heading, Sign, useAnswer, useRested } from './common.tsx';
-import { OneFailover } from './failover.tsx';
+import { useMemo } from 'preact/hooks';
+import { useCluster } from '../cluster.ts';
+import { Events } from '../components/events.tsx';
+import { Filters, SearchField, Select } from '../components/fields.tsx';
+import { Card, PageHeader, Pending, usePaged } from '../components/layout.tsx';
+import { StatusLine } from '../components/status.tsx';
+import { countOf, dayOf } from '../format.ts';
+import { useHistoryVersion, useQuery } from '../hooks.ts';
+import { incidentAt, lanesOf, rangeFor, ranges } from '../model/lanes.ts';
+import { instancesNamed } from '../model/states.ts';
+import { updateQuery, urlOf } from '../router.ts';
+import { Incident } from './incident.tsx';
+import { Lanes } from './lanes.tsx';
 
-const levels = { '': 'Everything', warn: 'Warnings and errors', error: 'Errors' } as const;
-/** Who comes to see one moment wants to see what came of it. */
-const afterMs = 10 * 60_000;
-/** Events come in crowds. */
-const restMs = 2000;
-/** Names that are offered while somebody types. */
-const offeredMax = 12;
+const levels = [
+  ['', 'All levels'],
+  ['warn', 'Warnings and errors'],
+  ['error', 'Errors'],
+] as const;
+/** The event log of a selected moment continues this long, to show its consequences. */
+const afterMomentMs = 10 * 60_000;
+const suggestionsMax = 12;
 
-interface Properties extends Pick<Known, 'events'> {
-  readonly chosen: URLSearchParams;
-  readonly status: ConsoleStatus;
-}
-
-export function Timeline({ chosen, status, events }: Properties): JSX.Element {
-  const { about, level, before, at } = Object.fromEntries(chosen) as Readonly<Record<string, string | undefined>>;
-  const moment = at === undefined ? undefined : Number(at);
-  const end = before ?? (moment === undefined || moment + afterMs > Date.now() ? undefined : moment + afterMs);
-  const newest = useRested(end === undefined ? String(events[0]?.number) : '', restMs);
-  const path = addressOf(consoleRoutes.timeline, { about, level, before: end });
-  const { answer, problem } = useAnswer<TimelineAnswer>(path, newest);
-  const other = (more: Readonly<Record<string, string | undefined>>): void => choose({ about, level, ...more });
-  const members = status.nodes.filter(({ kind, state }) => kind === 'member' && state === 'online').length;
-  const [oldest] = answer?.rows ?? [];
+export function Timeline({ query }: { readonly query: URLSearchParams }): JSX.Element {
+  const { status, instances, names, now } = useCluster();
+  const about = query.get('about') ?? '';
+  const moment = Number(query.get('at') ?? Number.NaN);
+  const version = useHistoryVersion();
+  const failovers = useQuery<Failovers>(consoleRoutes.failovers, version);
+  const availability = useQuery<Availabilities>(consoleRoutes.availability, `${version} ${Math.floor(now / 30_000)}`);
+  const subjects = new Set([about, ...instancesNamed(instances, about).map(({ name }) => name)]);
+  const all = (failovers.data?.failovers ?? []).filter(
+    ({ cause, outages }) =>
+      about === '' ||
+      outages.some(({ resource }) => subjects.has(resource)) ||
+      cause.split(/[\s,:()]+/).some((word) => subjects.has(word)),
+  );
+  const selected = incidentAt(all, moment);
+  // The range must not change when the user selects another incident.
+  const automatic = useMemo(() => rangeFor(selected === undefined ? all : [selected], now), [all.length === 0, about]);
+  const range = ranges.find(({ name }) => name === query.get('range')) ?? automatic;
+  // The chart ends when the data was measured, or an ongoing outage would appear to be over.
+  const end = availability.data?.at ?? now;
+  const period = { from: end - range.ms, to: end };
+  const incidents = all.filter(({ to }) => to >= period.from);
+  const { shown, more } = usePaged(incidents, 6);
+  const suggestions = [...names].filter((name) => name !== about && name.includes(about)).slice(0, suggestionsMax);
   return (
     <>
-      <Heading>Timeline</Heading>
-      <form class="choices" onSubmit={(event) => event.preventDefault()}>
-        <About value={about ?? ''} status={status} onChange={(name) => other({ about: name })} />
-        <Choice label="Show" value={level ?? ''} options={levels} onChange={(value) => other({ level: value })} />
-      </form>
-      {problem !== undefined && <p>{problem}</p>}
-      {answer === undefined && problem === undefined && <p class="quiet">The nodes are asked…</p>}
-      {answer !== undefined && answer.missing.length > 0 && (
-        <p role="status">
-          <Sign tone="warn" /> {answer.missing.join(', ')} did not answer: what nobody else knows is missing here.
-        </p>
-      )}
-      {end !== undefined && (
-        <a class="button" href={addressOf('/timeline', { about, level })}>
-          Newest
-        </a>
-      )}
-      {answer?.rows.length === 0 && (
-        <p>
-          Nothing is remembered{about === undefined ? '' : ` that has to do with “${about}”: whole names are found`}.
-        </p>
-      )}
-      {answer !== undefined &&
-        byDay(entriesOf(answer.rows, answer.failovers)).map(([day, entries]) => (
-          <section key={day}>
-            <h2>{dayOf(entries[0]?.at ?? 0, Date.now())}</h2>
-            <ul class="events">
-              {entries.map((entry) => (
-                <li key={`${entry.at} ${entry.rows[0]?.text}`}>
-                  <One entry={entry} members={members} moment={moment} />
-                </li>
-              ))}
-            </ul>
-          </section>
-        ))}
-      {answer?.hasEarlier === true && oldest !== undefined && (
-        <a class="button" href={addressOf('/timeline', { about, level, before: oldest.at })}>
-          Earlier
-        </a>
-      )}
+      <PageHeader title="Timeline">
+        <Filters>
+          <SearchField
+            label="Resource or node"
+            list="names"
+            value={about}
+            onChange={(name) => updateQuery({ about: name.trim(), at: '', before: '' })}
+          />
+          <datalist id="names">
+            {suggestions.map((name) => (
+              <option key={name} value={name} />
+            ))}
+          </datalist>
+          <Select
+            label="Time range"
+            value={range.name}
+            options={ranges.map(({ name, label }) => [name, label])}
+            onChange={(name) => updateQuery({ range: name })}
+          />
+        </Filters>
+      </PageHeader>
+      <Card title="Outages">
+        <Pending query={availability} />
+        {availability.data !== undefined && (
+          <Lanes
+            lanes={lanesOf(availability.data, status.nodes, period).filter(
+              ({ kind, name }) =>
+                about === '' ||
+                kind === 'node' ||
+                subjects.has(name) ||
+                !instances.some((one) => subjects.has(one.name)),
+            )}
+            period={period}
+            selected={selected}
+            onSelect={(at) => updateQuery({ at: Math.round(at) })}
+          />
+        )}
+      </Card>
+      <Card title="Incidents" aside={<span class="muted">{countOf(incidents.length, 'incident')}</span>}>
+        <Pending query={failovers} />
+        {failovers.data !== undefined && incidents.length === 0 && <p class="muted">No incidents in this period.</p>}
+        <div>
+          {(selected === undefined || shown.includes(selected) ? shown : [selected, ...shown]).map((one) => (
+            <Incident
+              key={one.from}
+              incident={one}
+              isSelected={one === selected}
+              onToggle={() => updateQuery({ at: one === selected ? '' : Math.round(one.from), before: '' })}
+            />
+          ))}
+        </div>
+        {more}
+      </Card>
+      <Log query={query} moment={moment} version={version} />
     </>
   );
 }
 
-function About({
-  value,
-  status,
-  onChange,
-}: {
-  readonly value: string;
-  readonly status: ConsoleStatus;
-  readonly onChange: (name: string) => void;
-}): JSX.Element {
-  const names = [...status.nodes.map(({ name }) => name), ...status.resources.map(({ rsc }) => rsc)];
-  const offered = [...new Set(names)].filter((name) => name !== value && name.includes(value)).slice(0, offeredMax);
-  return (
-    <label>
-      About{' '}
-      <input
-        type="search"
-        placeholder="a resource or node"
-        list="names"
-        value={value}
-        onInput={(event) => onChange(event.currentTarget.value.trim())}
-      />
-      <datalist id="names">
-        {offered.map((name) => (
-          <option key={name} value={name} />
-        ))}
-      </datalist>
-    </label>
-  );
+interface LogProps {
+  readonly query: URLSearchParams;
+  /** NaN unless a moment is selected. */
+  readonly moment: number;
+  readonly version: number;
 }
 
-function One({
-  entry,
-  members,
-  moment,
-}: {
-  readonly entry: Entry;
-  readonly members: number;
-  readonly moment: number | undefined;
-}): JSX.Element {
-  const { failover, rows } = entry;
-  const told = rows.map((row) => <Told key={`${row.at} ${row.text}`} row={row} members={members} />);
-  if (failover === undefined) return <>{told}</>;
-  const isMeant = moment !== undefined && moment >= failover.from - 1000 && moment <= failover.to;
+function Log({ query, moment, version }: LogProps): JSX.Element {
+  const { now } = useCluster();
+  const { about, level, before, protocol } = Object.fromEntries(query) as Readonly<Record<string, string | undefined>>;
+  const end = before ?? (moment + afterMomentMs < now ? moment + afterMomentMs : undefined);
+  const showsProtocol = protocol === 'show';
+  const path = urlOf(consoleRoutes.timeline, {
+    about,
+    level,
+    before: end,
+    protocol: showsProtocol ? '' : 'hide',
+    limit: 50,
+  });
+  const log = useQuery<EventLog>(path, end === undefined ? version : '');
+  const { rows = [], missing = [], hasEarlier = false } = log.data ?? {};
+  const filters = (
+    <Filters>
+      <label class="checkbox">
+        <input
+          type="checkbox"
+          checked={showsProtocol}
+          onChange={() => updateQuery({ protocol: showsProtocol ? '' : 'show' })}
+        />
+        Protocol events
+      </label>
+      <Select label="Level" value={level ?? ''} options={levels} onChange={(value) => updateQuery({ level: value })} />
+    </Filters>
+  );
   return (
-    <OneFailover failover={failover} isOpen={isMeant}>
-      {told}
-    </OneFailover>
+    <Card title="Event log" aside={filters}>
+      <Pending query={log} />
+      {missing.length > 0 && (
+        <StatusLine tone="warning">No response from {missing.join(', ')}. Some events may be missing.</StatusLine>
+      )}
+      {log.data !== undefined && rows.length === 0 && (
+        <p class="muted">
+          No events{about === undefined ? '' : ` mention “${about}”. The search matches whole names`}.
+        </p>
+      )}
+      {[...Map.groupBy(rows.toReversed(), ({ at }) => dayOf(at, now))].map(([day, own]) => (
+        <div key={day}>
+          <h3>{day}</h3>
+          <Events rows={own} showsReporters={showsProtocol} />
+        </div>
+      ))}
+      <div class="actions">
+        {end !== undefined && (
+          <button type="button" class="button" onClick={() => updateQuery({ before: '', at: '' })}>
+            Newest events
+          </button>
+        )}
+        {hasEarlier && (
+          <button type="button" class="button" onClick={() => updateQuery({ before: rows[0]?.at })}>
+            Earlier events
+          </button>
+        )}
+      </div>
+    </Card>
   );
 }
-
-/** What only some nodes tell has their names: that is often what is looked for. */
-const Told = ({ row, members }: { readonly row: TimelineRow; readonly members: number }): JSX.Element => {
-  const { at, level, event, text, fields, tellers } = row;
-  const [, epoch] = event === 'cib.changed' ? (/^\d+\.(\d+)\./.exec(String(fields['version'])) ?? []) : [];
-  return (
-    <div class="told">
-      <time dateTime={new Date(at).toISOString()}>{exactTimeOf(at)}</time>{' '}
-      {level !== 'info' && (
-        <>
-          <Sign tone={level === 'error' ? 'bad' : 'warn'} />
-          <span class="hidden">{level === 'error' ? 'Error' : 'Warning'}: </span>
-        </>
-      )}
-      {text}
-      {epoch !== undefined && (
-        <>
-          {' '}
-          <a href={addressOf('/configuration', { change: epoch })}>Difference</a>
-        </>
-      )}
-      {tellers.length < members && <span class="quiet"> told by {tellers.join(', ')}</span>}
-    </div>
-  );
-};

@@ -1,53 +1,47 @@
-/** For a screen on the wall: from five metres away it says whether something is wrong, and what is worst. */
+/** The wall display: shows from across the room whether anything is wrong, and the most severe problem. */
 import type { ConsoleStatus } from '@systole/api/console';
 import type { JSX } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
-import { exactTimeOf, timeOf } from '../times.ts';
-import { Sign, type Tone } from './common.tsx';
+import { useCluster } from '../cluster.ts';
+import { Logo } from '../components/icon.tsx';
+import { StatusIcon } from '../components/status.tsx';
+import { Message } from '../components/text.tsx';
+import { exactTimeOf, timeOf } from '../format.ts';
+import { useClock } from '../hooks.ts';
+import type { Tone } from '../model/states.ts';
 
-export function Wall({
-  status,
-  silentSince,
-}: {
-  readonly status: ConsoleStatus;
-  readonly silentSince: number | undefined;
-}): JSX.Element {
-  const { tone, text, more } = worstOf(status, silentSince);
+export function Wall({ staleSince }: { readonly staleSince: number | undefined }): JSX.Element {
+  const { status } = useCluster();
+  // The ticking clock shows that the display has not frozen.
+  const now = useClock(1000);
+  const { tone, text, detail } = summaryOf(status, staleSince);
   return (
     <main class={`wall ${tone}`}>
-      <h1>{status.cluster}</h1>
-      <p class="worst" role="status">
-        <Sign tone={tone} /> {text}
+      <div class="split">
+        <h1>{status.cluster}</h1>
+        <Logo />
+      </div>
+      <p class="headline" role="status">
+        <StatusIcon tone={tone} /> <Message text={text} />
       </p>
-      <p>{more}</p>
-      <Clock />
+      <div class="split">
+        <p>{detail}</p>
+        <time>{exactTimeOf(now)}</time>
+      </div>
     </main>
   );
 }
 
-function worstOf(
-  { node, troubles, nodes }: ConsoleStatus,
-  silentSince: number | undefined,
-): { readonly tone: Tone; readonly text: string; readonly more: string } {
-  if (silentSince !== undefined) {
-    const text = `${node} has been silent since ${timeOf(silentSince, Date.now())}`;
-    return { tone: 'bad', text, more: 'What the cluster does is not known here.' };
+function summaryOf(
+  { node, troubles: findings, nodes }: ConsoleStatus,
+  staleSince: number | undefined,
+): { readonly tone: Tone; readonly text: string; readonly detail: string } {
+  if (staleSince !== undefined) {
+    const text = `Lost connection to ${node} at ${timeOf(staleSince, Date.now())}`;
+    return { tone: 'error', text, detail: 'The state of the cluster is unknown.' };
   }
-  const online = nodes.filter(({ state }) => state === 'online').length;
-  const places = `${online} of ${nodes.length} nodes`;
-  const wrong = troubles.filter(({ level }) => level !== 'note');
-  const [worst] = wrong;
-  if (worst === undefined) return { tone: 'good', text: 'Everything is as it should be', more: places };
-  const others = wrong.length === 1 ? '' : ` · and ${wrong.length - 1} more`;
-  return { tone: worst.level === 'error' ? 'bad' : 'warn', text: worst.text, more: `${places}${others}` };
-}
-
-/** Whoever looks sees that the picture is alive. */
-function Clock(): JSX.Element {
-  const [now, setNow] = useState(Date.now());
-  useEffect(() => {
-    const timer = setInterval(() => setNow(Date.now()), 1000);
-    return () => clearInterval(timer);
-  }, []);
-  return <time class="clock">{exactTimeOf(now)}</time>;
+  const online = `${nodes.filter(({ state }) => state === 'online').length} of ${nodes.length} nodes online`;
+  const [worst, ...others] = findings.filter(({ level }) => level !== 'note');
+  if (worst === undefined) return { tone: 'ok', text: 'Cluster is healthy', detail: online };
+  const detail = others.length === 0 ? online : `${online} · ${others.length} more`;
+  return { tone: worst.level === 'error' ? 'error' : 'warning', text: worst.text, detail };
 }

@@ -65,7 +65,7 @@ export type CrmInput =
   /** The policy engine's answer to `schedule`. */
   | { readonly type: 'scheduled'; readonly scheduleId: number; readonly outcome: ScheduleOutcome }
   /** The local resource manager has completed an operation. */
-  | ({ readonly type: 'operationEnded' } & OperationResult)
+  | ({ readonly type: 'operationEnded'; readonly output?: string } & OperationResult)
   | {
       readonly type: 'operationCancelled';
       readonly operationId?: string;

@@ -67,3 +67,9 @@ export const recordsPendingStops = 10;
 
 /** The DC reports which resources are not running anywhere (`status/outages.ts`). */
 export const reportsOutages = 10;
+
+/** From this feature set on, the result of a failed operation carries the agent's last output. */
+export const sendsFailureOutput = 10;
+
+/** From this feature set on, members answer the cluster query for the state of their load balancers. */
+export const reportsDirectors = 10;

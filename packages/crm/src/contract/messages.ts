@@ -123,6 +123,8 @@ interface Migrating extends Omit<Perform, 'type'> {
 
 export interface ResultMessage extends OperationResult {
   readonly type: 'result';
+  /** The last lines of output of a failed operation. It is logged by all members and is not part of the CIB. */
+  readonly output?: string;
 }
 
 interface Cancelled {
@@ -389,6 +391,7 @@ const shapes: Readonly<Record<ControllerMessage['type'], ReturnType<typeof Type.
     removed: names,
     hasSucceeded: Type.Boolean(),
     expectedExitCode: Type.Integer(),
+    output: Type.Optional(Type.String()),
   }),
   cancelled: Type.Object({ operationId: text, resource: text, removed: names }),
   forgotten: Type.Object({ operationId: text, resource: text, records: Type.Optional(names) }),

@@ -57,7 +57,10 @@ export function operationEnded(from: string, message: ResultMessage): Report {
   if (operation === 'asyncmon') {
     return report('warn', 'resource.failed', `${resource} on ${from} was marked as failed`, fields);
   }
-  return report('warn', 'resource.failed', `${name} failed: ${describeOutcome(record)}`, fields);
+  return report('warn', 'resource.failed', `${name} failed: ${describeOutcome(record)}`, {
+    ...fields,
+    ...(message.output === undefined ? {} : { output: message.output }),
+  });
 }
 
 export function ranTwice({

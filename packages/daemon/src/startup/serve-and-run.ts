@@ -112,6 +112,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
       keys: () => readKeys(configuration.key),
       now: () => daemon.wall(),
       revocations: () => consolePeers.revocations,
+      revoke: (what) => consolePeers.revokeSoon(what),
       random: () => randomBytes(16).toString('base64url'),
       byPassword: (user, password, from) => passwords.guest({ user, password, from }),
     }),

@@ -154,6 +154,7 @@ export class OneNode {
         keys: () => Promise.resolve([{ id: 0, key: new Uint8Array(32), primary: true }]),
         now: () => wallClock(),
         revocations: () => passes.revocations,
+        revoke: (what) => passes.revokeSoon(what),
         random: () => `code${(this.#codes += 1)}`,
         byPassword: (user, password) =>
           Promise.resolve(

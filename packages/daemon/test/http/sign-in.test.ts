@@ -39,7 +39,7 @@ const known = async (visitor: Visitor): Promise<Hello['known']> =>
   ((await ask(consoleRoutes.hello, visitor)).body as unknown as Hello).known;
 
 describe('signing in over the network', () => {
-  test('is done by a link of the shell, for who made it', async () => {
+  test('works with a link from the shell, as the user who created it', async () => {
     const visitor = await signedIn();
     expect(await known(visitor)).toMatchObject({
       user: 'bob',
@@ -51,7 +51,7 @@ describe('signing in over the network', () => {
     expect(one.events.from(0).map(({ event }) => event)).toContain('access.signedIn');
   });
 
-  test('with a link that only looks, or where nobody may more, allows nothing else', async () => {
+  test('allows no changes with a read-only link or on a read-only node', async () => {
     expect(await known(await signedIn('bob', { look: true }))).toMatchObject({ mayDo: false });
     const visitor = await signedIn();
     one.may = 'look';
@@ -69,25 +69,25 @@ describe('signing in over the network', () => {
     expect(one.events.from(0).at(-1)).toMatchObject({ event: 'access.refused', fields: { user: 'bob' } });
   });
 
-  test('with a link that only looks lets nobody do anything', async () => {
+  test('with a read-only link cannot apply an action', async () => {
     const request = { draft: { act: 'cleanUp', resource: 'www' }, shown: 'x' };
     const { status, body } = await ask(consoleRoutes.do, await signedIn('bob', { look: true }), request);
     expect([status, body]).toMatchObject([
       401,
-      { error: { message: expect.stringContaining('only to look') as string, details: { need: 'proof' } } },
+      { error: { message: expect.stringContaining('read-only') as string, details: { need: 'proof' } } },
     ]);
   });
 
-  test('fails with what is wrong, and an event', async () => {
+  test('fails with the reason, and logs an event', async () => {
     const { status, body } = await ask(consoleRoutes.signIn, {}, { code: 'guessed' });
     expect(status).toBe(401);
     expect(body).toMatchObject({ error: { code: 'signIn', details: { need: 'pass' } } });
-    expect(one.events.from(0).at(-1)?.text).toContain('somebody at 10.0.0.9 could not sign in');
+    expect(one.events.from(0).at(-1)?.text).toContain('sign-in from 10.0.0.9 failed');
     expect((await ask(consoleRoutes.signIn, {}, { code: 1 })).status).toBe(400);
   });
 });
 
-test('a password signs in, and guessing it costs more and more time, to who guesses', async () => {
+test('a password signs in, and wrong ones cause growing delays for that address', async () => {
   const signIn = async (password: string, from = '10.0.0.9') => {
     const headers = { 'x-systole-from': from, 'content-type': 'application/json' };
     const body = JSON.stringify({ user: 'bob', password });
@@ -98,18 +98,18 @@ test('a password signs in, and guessing it costs more and more time, to who gues
   expect((await ask(consoleRoutes.hello)).body).toMatchObject({ signIn: ['password', 'link'] });
   expect(await signIn('right')).toBeUndefined();
   for (let guess = 0; guess < 5; guess += 1) expect(await signIn('guess')).toBe('wrong name or password');
-  expect(await signIn('right')).toBe('too many wrong passwords; again in 1 s');
+  expect(await signIn('right')).toBe('too many wrong passwords; try again in 1 s');
   expect(await signIn('right', '10.0.0.10')).toBeUndefined();
   one.run(1001);
   expect(await signIn('guess')).toBe('wrong name or password');
-  expect(await signIn('right')).toBe('too many wrong passwords; again in 2 s');
+  expect(await signIn('right')).toBe('too many wrong passwords; try again in 2 s');
   one.run(2001);
   expect(await signIn('right')).toBeUndefined();
   await Promise.all(Array.from({ length: 5 }, () => signIn('guess')));
-  expect(await signIn('right')).toBe('too many wrong passwords; again in 1 s');
+  expect(await signIn('right')).toBe('too many wrong passwords; try again in 1 s');
 });
 
-test('whoever does something may do more for another hour, at most eight hours after he signed in', async () => {
+test('each change extends the right to make changes by an hour, up to eight hours after the sign-in', async () => {
   const visitor = await signedIn();
   const mayDoUntil = async (who: Visitor): Promise<number> => (await known(who))?.doUntil ?? 0;
   const first = await mayDoUntil(visitor);
@@ -122,8 +122,8 @@ test('whoever does something may do more for another hour, at most eight hours a
   expect((await ask(consoleRoutes.plan, visitor, draft)).pass).toBeNull();
 });
 
-describe('a pass', () => {
-  test('is asked for by all but the first two routes, with the mark of its page', async () => {
+describe('a session token', () => {
+  test('is required, with its page token, by all routes except hello and sign-in', async () => {
     const visitor = await signedIn();
     const others = Object.values(consoleRoutes).filter(
       (path) => path !== consoleRoutes.hello && path !== consoleRoutes.signIn,
@@ -135,25 +135,42 @@ describe('a pass', () => {
     expect((await ask(consoleRoutes.handover, visitor, {})).status).toBe(200);
   });
 
-  test('is of no use at a node that does not know its user', async () => {
+  test('is refused on a node where its user does not exist', async () => {
     one.bound.add('stranger');
     const { status, body } = await ask(consoleRoutes.handover, await signedIn('stranger'), {});
     expect([status, body]).toMatchObject([
       403,
-      { error: { message: 'n1 does not know stranger: create him there too' } },
+      { error: { message: 'the user stranger does not exist on n1; create the account there too' } },
     ]);
   });
 
-  test('for the case that its node dies is changed at another one, and good for nothing else', async () => {
-    const { body } = await ask(consoleRoutes.handover, await signedIn(), {});
-    const given = String(body['pass']);
-    expect((await ask(consoleRoutes.handover, { pass: given, page: '' }, {})).status).toBe(401);
-    const next = await ask(consoleRoutes.signIn, {}, { pass: given });
-    const page = (next.body as unknown as SignedIn).page;
-    expect(await known({ pass: next.pass ?? '', page })).toMatchObject({ user: 'bob', mayDo: false });
+  const handoverOf = async (visitor: Visitor): Promise<string> =>
+    String((await ask(consoleRoutes.handover, visitor, {})).body['pass']);
+  const exchange = async (token: string): Promise<Visitor> => {
+    const { pass, body } = await ask(consoleRoutes.signIn, {}, { pass: token });
+    return { pass: pass ?? '', page: (body as unknown as SignedIn).page };
+  };
+
+  test('keeps its permissions and their deadline when it is handed over to another node, and again from there', async () => {
+    const first = await signedIn();
+    const { doUntil } = (await known(first)) ?? {};
+    one.run(60_000);
+    const token = await handoverOf(first);
+    expect((await ask(consoleRoutes.handover, { pass: token, page: '' }, {})).status).toBe(401);
+    const third = await exchange(await handoverOf(await exchange(token)));
+    expect(await known(third)).toMatchObject({ user: 'bob', mayDo: true, doUntil });
+    expect(await known(first)).toMatchObject({ mayDo: true });
   });
 
-  test('ends when its user signs out, with those made from it, and no other', async () => {
+  test('is read-only if its handover token was used before, or came from a read-only session', async () => {
+    const token = await handoverOf(await signedIn());
+    const [first, second] = await Promise.all([exchange(token), exchange(token)]);
+    expect([(await known(first))?.mayDo, (await known(second))?.mayDo]).toEqual([true, false]);
+    for (const readOnly of [second, await signedIn('bob', { look: true })])
+      expect(await known(await exchange(await handoverOf(readOnly)))).toMatchObject({ mayDo: false });
+  });
+
+  test('is revoked on sign-out, together with its handover tokens, and other sessions are not', async () => {
     const [phone, laptop] = [await signedIn(), await signedIn()];
     const { body } = await ask(consoleRoutes.handover, phone, {});
     expect(await ask(consoleRoutes.signOut, phone, {})).toMatchObject({ status: 200, pass: '' });
@@ -162,7 +179,7 @@ describe('a pass', () => {
     expect(await known(laptop)).toMatchObject({ user: 'bob' });
   });
 
-  test('ends when its user signs out everywhere, with his open links; he can sign in at once', async () => {
+  test('is revoked with all unused links when its user signs out everywhere, and the user can sign in again immediately', async () => {
     const [phone, laptop, ann] = [await signedIn(), await signedIn(), await signedIn('ann')];
     const { url } = await one.client('bob').consoleLink({});
     await ask(consoleRoutes.signOut, laptop, { everywhere: true });
@@ -172,7 +189,7 @@ describe('a pass', () => {
     expect(await known(await signedIn())).toMatchObject({ user: 'bob' });
   });
 
-  test('is ended from a shell by its user, or by who may write all; its stream ends with it', async () => {
+  test('can be revoked from the shell by its user or an administrator, which also closes its stream', async () => {
     await withRoles();
     const [bob, carol] = [await signedIn(), await signedIn('carol')];
     const stream = await send(consoleRoutes.now, bob);
@@ -211,7 +228,7 @@ async function does(visitor: Partial<Visitor>, lines: readonly string[]): Promis
   return (await ask(consoleRoutes.do, visitor, { draft: { lines }, shown: body['shown'] ?? 'none' })).status;
 }
 
-test('a plan tells nothing of what the roles hide', async () => {
+test('a plan reveals nothing that the roles hide', async () => {
   await withRoles();
   const carol = await signedIn('carol');
   const { body: own } = await ask(consoleRoutes.plan, carol, { lines: ['resource stop web'] });
@@ -222,7 +239,7 @@ test('a plan tells nothing of what the roles hide', async () => {
 });
 
 test.for(['look', 'operate', 'configure'] as const)(
-  'each route answers each pass by this table, where pages may %s',
+  'each route responds to each kind of session according to this table, with console.may=%s',
   async (may) => {
     await withRoles();
     one.may = may;
@@ -233,7 +250,7 @@ test.for(['look', 'operate', 'configure'] as const)(
     const visitors = [{}, ended, await signedIn('bob', { look: true }), old, await signedIn('carol'), await signedIn()];
     const refused = statusOfCode.refused;
     const [operates, configures] = [may === 'look' ? refused : 200, may === 'configure' ? 200 : refused];
-    // No pass, ended, only looks, proof too old, bound by a role, free.
+    // No session, revoked, read-only, sign-in too old, restricted by a role, unrestricted.
     const everybody = [200, 200, 200, 200, 200, 200];
     const anyPass = [401, 401, 200, 200, 200, 200];
     const readsAll = [401, 401, 200, 200, 403, 200];
@@ -252,6 +269,8 @@ test.for(['look', 'operate', 'configure'] as const)(
       changes: [readsAll],
       difference: [readsAll, `?epoch=${one.node.cib.version.epoch}`],
       node: [readsAll],
+      dependencies: [anyPass],
+      loadBalancers: [readsAll],
       agents: [[401, 401, configures, configures, configures, configures]],
       signOut: [anyPass, {}],
     };
@@ -274,7 +293,7 @@ test.for(['look', 'operate', 'configure'] as const)(
   },
 );
 
-test('what has no route for the network is out of its reach', async () => {
+test('routes of the shell are not reachable through the console socket', async () => {
   const visitor = await signedIn();
   for (const path of [
     '/v1/status',

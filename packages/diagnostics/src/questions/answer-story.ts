@@ -5,6 +5,8 @@
 import type { Availabilities, EventRow, Failovers, Timeline, TimelineRow } from '@systole/api';
 import { measure } from '../history/availability.ts';
 import { failoversIn } from '../history/failovers.ts';
+import { nodeOutagesIn } from '../history/node-outages.ts';
+import { isProtocolEvent } from '../history/protocol-events.ts';
 import { concerns } from '../history/timeline.ts';
 
 /** All times are Unix times in milliseconds. */
@@ -13,6 +15,7 @@ export type StoryQuestion =
       readonly type: 'timeline';
       readonly levels: readonly EventRow['level'][];
       readonly about?: string;
+      readonly hidesProtocol?: boolean;
       readonly before?: number;
       readonly limit: number;
     }
@@ -52,7 +55,11 @@ export function answerStory(question: StoryQuestion, story: Story): StoryAnswers
       return { failovers: failoversIn(story.rows, resources, now).filter(({ to }) => to >= question.since) };
     case 'availability': {
       const { type: _type, ...period } = question;
-      return { resources: measure({ events: story.rows, resources, now, ...period }) };
+      return {
+        resources: measure({ events: story.rows, resources, now, ...period }),
+        nodes: nodeOutagesIn(story.rows, now),
+        at: now,
+      };
     }
   }
 }
@@ -63,10 +70,14 @@ export function answerStory(question: StoryQuestion, story: Story): StoryAnswers
  */
 function lastOf(
   all: Story['rows'],
-  { levels, about, before = Infinity, limit }: Extract<StoryQuestion, { type: 'timeline' }>,
+  { levels, about, before = Infinity, limit, hidesProtocol = false }: Extract<StoryQuestion, { type: 'timeline' }>,
 ): Pick<Timeline, 'rows' | 'hasEarlier'> {
   const found = all.filter(
-    (row) => row.at < before && levels.includes(row.level) && (about === undefined || concerns(row, about)),
+    (row) =>
+      row.at < before &&
+      levels.includes(row.level) &&
+      !(hidesProtocol && isProtocolEvent(row)) &&
+      (about === undefined || concerns(row, about)),
   );
   const oldest = found.at(-limit)?.at ?? -Infinity;
   const rows = found.filter(({ at }) => at >= oldest);

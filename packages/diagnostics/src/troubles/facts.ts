@@ -2,7 +2,7 @@
  * Context for findings that only the daemon has and that is not in the status report: times, authors and possible
  * remedies.
  */
-import type { Finding } from '@systole/api';
+import type { FailureRow, Finding } from '@systole/api';
 import type { AuthorOf } from './author.ts';
 
 export interface TroubleFacts {
@@ -16,6 +16,8 @@ export interface TroubleFacts {
   readonly certificateProblem?: string;
   /** When each stopped resource last ran, as Unix time in milliseconds. */
   readonly endings: ReadonlyMap<string, number>;
+  /** The agent's output at the most recent failure of an operation, if this node has recorded it. */
+  readonly outputOf?: (failure: FailureRow) => string | undefined;
   /** Looks up who last changed a setting. */
   readonly authorOf: AuthorOf;
   /** Returns the devices that can fence a node. */

@@ -26,12 +26,21 @@ export function resourceTroubles(report: StatusReport, facts: TroubleFacts): rea
       // Anonymous clone instances share their failures, so remove duplicates. The text names the node.
       const found = troublesOfOne(resource, own, instances.get(baseOf(id)) ?? []).filter(({ text }) => !seen.has(text));
       for (const { text } of found) seen.add(text);
-      return found;
+      return found.map((finding) => withOutput(finding, own, facts));
     }),
     ...nowhereTroubles(report, facts),
     ...unpromotedTroubles(report),
     ...unmanagedNotes(report, facts),
   ];
+}
+
+/** Adds the output of the failure that a finding is about. */
+function withOutput(finding: Trouble, failures: readonly FailureRow[], { outputOf }: TroubleFacts): Trouble {
+  const outputs = failures
+    .filter(({ node, last }) => node === finding.about.node && last * 1000 === finding.since)
+    .flatMap((failure) => outputOf?.(failure) ?? []);
+  const [output] = outputs;
+  return output === undefined ? finding : { ...finding, output: output.split('\n') };
 }
 
 function withheldTrouble(

@@ -1,6 +1,6 @@
 /** Routes the effects of the local resource manager: results to the controller, processes and files to the host. */
 import { unreachable } from '@systole/kernel';
-import type { LrmEffect } from '@systole/lrm';
+import { failureOutputOf, type LrmEffect } from '@systole/lrm';
 import type { NodeContext } from './node-context.ts';
 
 export function routeLrmEffect(
@@ -29,7 +29,7 @@ export function routeLrmEffect(
     case 'operationEnded': {
       const { operationId, resource, agent, record, alsoChanged, removed, hasSucceeded, expectedExitCode } = effect;
       const result = { operationId, resource, agent, record, alsoChanged, removed, hasSucceeded, expectedExitCode };
-      enqueue({ for: 'crm', input: { type: 'operationEnded', ...result } });
+      enqueue({ for: 'crm', input: { type: 'operationEnded', ...result, ...failureOutputOf(effect) } });
       break;
     }
     case 'operationCancelled':

@@ -7,6 +7,14 @@ import { UsageError } from '../../shell/failure.ts';
 
 const ceilings: readonly string[] = ['look', 'operate', 'configure'] satisfies readonly ConsoleCeiling[];
 
+const nextSteps = `Enable the console on the other nodes too, so that the page can continue there if this node fails.
+
+Creating a link needs a shell. To sign in with a password instead, for example from a phone, run on every node:
+  id hacluster || useradd --system --shell /usr/sbin/nologin hacluster
+  passwd hacluster
+Then sign in as hacluster. For personal accounts, set api.group in the configuration file: members of that group
+sign in with their own passwords. Root cannot sign in with a password.`;
+
 export async function enableConsole(context: Context, args: readonly string[]): Promise<void> {
   const options = { listen: { type: 'string' }, may: { type: 'string' } } as const;
   const { listen, may } = readCommandOptions(args, { options }).values;
@@ -16,11 +24,7 @@ export async function enableConsole(context: Context, args: readonly string[]): 
     ...(listen === undefined ? {} : { listen }),
     ...(may === undefined ? {} : { may: may as ConsoleCeiling }),
   });
-  await link(
-    context,
-    [],
-    '\n\nEnable the console on the other nodes too, so that the page can link to them if this node fails.',
-  );
+  await link(context, [], `\n\n${nextSteps}`);
 }
 
 export async function disableConsole(context: Context): Promise<void> {

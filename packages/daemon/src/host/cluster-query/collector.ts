@@ -11,6 +11,7 @@ import { type Instant } from '@systole/kernel';
 import { type ClusterNode, partCharactersMax, type ClusterQuery } from '@systole/node';
 import type { EventLog } from '../storage/event-log.ts';
 import type { Takeover } from '../takeover/takeover.ts';
+import { directorReports } from './director-reports.ts';
 import { nodeProfile, type NodeProfileParts } from './node-profile.ts';
 import { listInputs, readInputText } from '../policy/policy-inputs.ts';
 
@@ -57,6 +58,8 @@ export async function collect(question: ClusterQuery, parts: CollectorParts): Pr
     }
     case 'likeness':
       return await pack({ likeness: nodeProfile(parts.profile, parts.node.cib.configuration) });
+    case 'directors':
+      return await pack({ directors: await directorReports(parts.node.cib.configuration, parts.profile.places) });
     case 'console':
       return await pack({ console: await parts.answerConsole(question.notice) });
     case 'remote':

@@ -1,10 +1,13 @@
-/** A certificate that somebody else makes and renews, such as certbot: read and checked, so that no bad one is ever served. */
+/**
+ * Reads a certificate that is managed externally, for example by certbot, and validates it so that a bad one is never
+ * served.
+ */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { SystoleError } from '@systole/kernel';
 import type { Certificate } from './certificate.ts';
 
-/** @throws SystoleError with the file and what is wrong with it. */
+/** @throws SystoleError naming the file and the problem. */
 export async function readCertificateFiles(
   paths: { readonly certificate: string; readonly key: string },
   now = Date.now(),
@@ -12,12 +15,12 @@ export async function readCertificateFiles(
   const certificate = await readText(paths.certificate);
   const key = await readText(paths.key);
   const read = parsed(paths.certificate, 'certificate', () => new X509Certificate(certificate));
-  const secret = parsed(paths.key, 'private key without a password', () => createPrivateKey(key));
+  const secret = parsed(paths.key, 'unencrypted private key', () => createPrivateKey(key));
   if (!read.checkPrivateKey(secret)) {
-    throw new SystoleError('invalid', `${paths.key} is not the key of the certificate in ${paths.certificate}`);
+    throw new SystoleError('invalid', `the key in ${paths.key} does not match the certificate in ${paths.certificate}`);
   }
   if (Date.parse(read.validTo) < now) {
-    throw new SystoleError('invalid', `the certificate in ${paths.certificate} is over since ${read.validTo}`);
+    throw new SystoleError('invalid', `the certificate in ${paths.certificate} expired on ${read.validTo}`);
   }
   return { certificate, key };
 }
@@ -34,6 +37,6 @@ function parsed<T>(path: string, what: string, read: () => T): T {
   try {
     return read();
   } catch (error) {
-    throw new SystoleError('invalid', `${path} holds no ${what} in PEM`, { cause: error });
+    throw new SystoleError('invalid', `${path} contains no ${what} in PEM format`, { cause: error });
   }
 }

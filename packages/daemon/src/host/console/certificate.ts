@@ -1,6 +1,6 @@
 /**
- * The certificate that this node shows to browsers and monitoring, where the node's file names none: signed by an authority
- * that all nodes have in common. X.509 is left to the program `openssl`.
+ * The TLS certificate of this node, unless the configuration file names one. It is signed by a certificate authority
+ * that all nodes share. The `openssl` program does the X.509 work.
  */
 import { execFile } from 'node:child_process';
 import { createPublicKey, generateKeyPairSync, type KeyObject, randomBytes, X509Certificate } from 'node:crypto';
@@ -17,29 +17,29 @@ import { tokenDigest } from './derived-secrets.ts';
 const run = promisify(execFile);
 
 const authorityDays = 3650;
-/** Browsers refuse what is valid for much longer. */
+/** Browsers reject certificates with a much longer validity. */
 const certificateDays = 365;
-/** A certificate is made anew when it has less left. */
+/** A certificate is renewed when it has less time left than this. */
 const renewBeforeMs = 30 * 86_400_000;
 const opensslTimeoutMs = 20_000;
 
 export interface Certificate {
-  /** PEM, as the key. */
+  /** In PEM, like the key. */
   readonly certificate: string;
   readonly key: string;
-  /** Who has signed it. Absent where the node's file names a certificate. */
+  /** The certificate of the signing authority. Absent if the configuration file names the certificate. */
   readonly authority?: string;
 }
 
-/** What one is made for. */
+/** The subject of a certificate. */
 export interface Holder {
   readonly cluster: string;
   readonly node: string;
-  /** Host names and addresses under which the node is reached. */
+  /** The host names and IP addresses under which the node is reached. */
   readonly names: readonly string[];
 }
 
-/** The one that is kept in the folder, or a new one where it is missing, nearly over or lacks a name. */
+/** Returns the stored certificate, or issues a new one if it is missing, expires soon or lacks a name. */
 export async function keptCertificate(
   folder: string,
   holder: Holder,
@@ -59,7 +59,7 @@ export async function keptCertificate(
   return { ...made, authority: authority.certificate };
 }
 
-/** Stays the same when the cluster key changes: those who trust it would have to be told. */
+/** The authority is kept when the cluster key changes, because clients that trust it would have to be reconfigured. */
 async function keptAuthority(
   folder: string,
   cluster: string,
@@ -70,7 +70,7 @@ async function keptAuthority(
   if (kept !== undefined) return kept;
   const secret = await makeKey();
   const key = pem(secret);
-  // The same name for the same key on all nodes, so that each one's certificate is trusted through any of them.
+  // The same key yields the same name on all nodes, so trusting any node's authority certificate covers every node.
   const print = tokenDigest(createPublicKey(secret).export({ type: 'spki', format: 'pem' }).toString()).slice(0, 8);
   const name = `Systole ${plainName(cluster)}${print}`;
   const certificate = await inFolder(async (file) => {
@@ -119,7 +119,9 @@ async function signed(
 const subject = (name: string): string =>
   `[req]\nprompt=no\ndistinguished_name=name\n[name]\nCN=${name.slice(0, 64)}\n`;
 
-/** Files of openssl give signs a meaning; a cluster whose name has some goes without it. */
+/**
+ * Special characters have a meaning in openssl's configuration files, so a cluster name that contains any is omitted.
+ */
 const plainName = (cluster: string): string => (/^[\w.-]{1,32}$/.test(cluster) ? `${cluster} ` : '');
 
 const pem = (key: KeyObject): string => key.export({ type: 'pkcs8', format: 'pem' }).toString();
@@ -143,7 +145,7 @@ async function readPair(
   return { certificate: await readFile(certificate, 'utf8'), key: await readFile(key, 'utf8') };
 }
 
-/** Keys go to openssl as files that only this user can read. */
+/** Passes keys to openssl as files that only this user can read. */
 async function inFolder(
   make: (file: (name: string, text: string) => Promise<string>) => Promise<string>,
 ): Promise<string> {
@@ -166,8 +168,8 @@ async function openssl(...words: readonly (readonly string[])[]): Promise<string
     const { code, stderr } = error as NodeJS.ErrnoException & { readonly stderr?: string };
     const message =
       code === 'ENOENT'
-        ? 'there is no openssl here to make a certificate with: install it, or name one in the node’s file (console.certificate and console.key)'
-        : `openssl made no certificate: ${stderr?.trim() ?? String(error)}`;
+        ? 'cannot create a certificate: openssl is not installed; install it, or set console.certificate and console.key in the configuration file'
+        : `openssl could not create a certificate: ${stderr?.trim() ?? String(error)}`;
     throw new SystoleError('failed', message, { cause: error });
   }
 }

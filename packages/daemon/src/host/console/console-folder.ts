@@ -1,6 +1,6 @@
 /**
- * The folder through which `systole-console` learns what it may know. Root's daemon gives it to the group of that process; a
- * daemon of another user, as in development, keeps it for itself.
+ * The directory through which the daemon passes settings and the certificate to `systole-console`. A daemon that runs
+ * as root makes it readable by the group of that process; an unprivileged daemon, as in development, keeps it private.
  */
 import { chmod, chown, mkdir, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -9,7 +9,7 @@ import { SystoleError } from '@systole/kernel';
 import { userIds } from '@systole/linux/system/cluster-user';
 import type { Certificate } from './certificate.ts';
 
-/** The user that has no other rights, and its group. */
+/** The unprivileged user of `systole-console`, and its group. */
 export const consoleUser = 'systole-console';
 
 export class ConsoleFolder {
@@ -21,25 +21,22 @@ export class ConsoleFolder {
     this.#group = group;
   }
 
-  /** @throws SystoleError where the process has no user to run as. */
+  /** @throws SystoleError if that user does not exist. */
   static async open(path: string, isRoot = process.getuid?.() === 0): Promise<ConsoleFolder> {
     const ids = isRoot ? userIds(consoleUser) : undefined;
     if (isRoot && ids === undefined) {
       const make = `useradd --system --user-group --no-create-home --shell /usr/sbin/nologin ${consoleUser}`;
-      throw new SystoleError(
-        'failed',
-        `there is no user ${consoleUser}, which the network would talk to; make it: ${make}`,
-      );
+      throw new SystoleError('failed', `the user ${consoleUser} does not exist; create it with: ${make}`);
     }
     const folder = new ConsoleFolder(path, ids?.gid);
     await mkdir(path, { recursive: true });
     await folder.#give(path, 0o750);
-    // Where no systemd has made the folder around it, that is closed to all others.
+    // Without systemd, the parent directory is created without access for other users.
     if (isRoot) await chmod(dirname(path), (await stat(dirname(path))).mode | 0o111);
     return folder;
   }
 
-  /** Whose members may use the socket; undefined: only this user. */
+  /** The group whose members may use the socket; undefined if only this user may. */
   get group(): string | undefined {
     return this.#group === undefined ? undefined : consoleUser;
   }
@@ -48,14 +45,14 @@ export class ConsoleFolder {
     return join(this.#path, consoleFiles.socket);
   }
 
-  /** The settings come last: who reads them finds the certificate that belongs to them. */
+  /** Writes the settings last, so that a reader who sees them also finds the matching certificate. */
   async write(settings: ConsoleSettings, { certificate, key }: Certificate): Promise<void> {
     await this.#replace(consoleFiles.key, key);
     await this.#replace(consoleFiles.certificate, certificate);
     await this.#replace(consoleFiles.settings, `${JSON.stringify(settings, undefined, 2)}\n`);
   }
 
-  /** The process ends when its settings are gone. */
+  /** Removes the settings, which makes the process exit. */
   static async clear(path: string): Promise<void> {
     for (const name of [consoleFiles.settings, consoleFiles.certificate, consoleFiles.key])
       await rm(join(path, name), { force: true });

@@ -1,6 +1,7 @@
 /**
- * Opens this node to the network and closes it again: the node's file, the certificate, the folder and the socket of
- * `systole-console`, and the start of that process. Nothing of it is there until somebody switches it on.
+ * Enables and disables the console and the metrics endpoint on this node. It manages their settings in the
+ * configuration file, the certificate, the directory and socket of `systole-console`, and the start of that process.
+ * None of these exist until one is enabled.
  */
 import { X509Certificate } from 'node:crypto';
 import { hostname } from 'node:os';
@@ -31,22 +32,22 @@ import { authorityKey, metricsToken, tokenDigest } from './derived-secrets.ts';
 
 const consolePort = 5417;
 const metricsPort = 5418;
-/** The token that is being replaced, and the one that replaces it. */
+/** The current token and the one that it replaces. */
 const tokensMax = 2;
-/** A certificate that somebody renews is in use after so long. */
+/** How often the certificate is checked for renewal. */
 const lookMs = 60_000;
 const startPatienceMs = 5000;
-/** A process that runs already opens and closes ports at once. */
+/** Timeout for a process that is already running to open its port. */
 const changePatienceMs = 1000;
 
 interface ConsoleHostOptions {
   readonly configuration: DaemonConfiguration;
-  /** What it is called now. */
+  /** The current name of the cluster. */
   readonly cluster: () => string;
   readonly file: Pick<NodeFile, 'setFields'>;
-  /** Serves what the process may ask; answers with how to end that. */
+  /** Serves the console API on a socket, and returns a function that stops it. */
   readonly serve: (socket: { readonly path: string; readonly group?: string }) => Promise<() => void>;
-  /** This node first, with their addresses where they are known. */
+  /** All nodes, this one first, with their addresses if they are known. */
   readonly nodes: () => readonly { readonly name: string; readonly address?: string }[];
   readonly peers: Pick<ConsolePeers, 'announce' | 'urlOf'>;
   readonly log: Logger;
@@ -54,12 +55,12 @@ interface ConsoleHostOptions {
 
 const isOn = ({ listen, metrics }: ConsoleConfiguration): boolean => listen !== undefined || metrics !== undefined;
 
-/** Programs that renew certificates do so 30 days before their end; the node renews its own. */
+/** Warning threshold. Renewal tools, and the node itself, renew a certificate 30 days before it expires. */
 const endsSoonMs = 14 * 86_400_000;
 
 function endingSoon({ certificate }: Certificate): string | undefined {
   const end = new X509Certificate(certificate).validToDate;
-  return end.getTime() - Date.now() < endsSoonMs ? `it ends on ${end.toISOString().slice(0, 10)}` : undefined;
+  return end.getTime() - Date.now() < endsSoonMs ? `it expires on ${end.toISOString().slice(0, 10)}` : undefined;
 }
 
 export class ConsoleHost {
@@ -76,7 +77,7 @@ export class ConsoleHost {
     this.#wanted = options.configuration.console;
   }
 
-  /** What the file switches on. The cluster does not wait for it, and does not fail with it. */
+  /** Starts whatever the configuration file enables. The cluster neither waits for this nor fails with it. */
   begin(): Promise<void> {
     return this.#inTurn(async () => {
       try {
@@ -84,12 +85,15 @@ export class ConsoleHost {
         await this.#publish(this.#wanted, await this.#readCertificate(this.#wanted));
         await startConsole(this.#folder);
       } catch (error) {
-        this.#options.log.error({ event: 'console.failed', err: error }, 'the network cannot ask this node');
+        this.#options.log.error(
+          { event: 'console.failed', err: error },
+          'cannot start the console or the metrics endpoint',
+        );
       }
     });
   }
 
-  /** @throws SystoleError saying why not; then everything is as it was. */
+  /** @throws SystoleError with the reason; nothing has changed in that case. */
   enableConsole(request: ConsoleRequest): Promise<ConsoleAccess> {
     return this.#inTurn(async () => {
       const listen = await this.#place(request.listen, this.#wanted.listen, consolePort);
@@ -104,17 +108,17 @@ export class ConsoleHost {
     });
   }
 
-  /** Where browsers reach this node. @throws SystoleError where the console is off. */
+  /** The URL of this node's console. @throws SystoleError if the console is disabled. */
   consoleAccess(): Promise<ConsoleAccess> {
     return this.#inTurn(async () => {
       const { listen } = this.#wanted;
       if (listen === undefined || this.#certificate === undefined)
-        throw new SystoleError('refused', 'the console is off here; first: systole console enable');
+        throw new SystoleError('refused', 'the console is disabled on this node; run systole console enable');
       return await this.#accessTo(listen, this.#certificate);
     });
   }
 
-  /** @throws SystoleError saying why not; then everything is as it was. */
+  /** @throws SystoleError with the reason; nothing has changed in that case. */
   enableMetrics(request: MetricsRequest): Promise<MetricsAccess> {
     return this.#inTurn(async () => {
       const before = this.#wanted.metrics;
@@ -144,7 +148,7 @@ export class ConsoleHost {
     });
   }
 
-  /** The process stays, and tells whoever asks that the daemon does not run. */
+  /** Stops serving the socket. The process keeps running, and tells clients that the daemon is down. */
   close(): void {
     clearInterval(this.#watch);
     this.#watch = undefined;
@@ -156,7 +160,10 @@ export class ConsoleHost {
     return this.#wanted.may;
   }
 
-  /** A member that does not say where its console is has an earlier release: it is taken to have this one's port. */
+  /**
+   * A member that has not announced its console runs an older release, and is assumed to use the same port as this
+   * node.
+   */
   consoles(members: readonly string[]): readonly NodeConsole[] {
     const { nodes, peers } = this.#options;
     return nodes().map(({ name, address }) => {
@@ -168,7 +175,7 @@ export class ConsoleHost {
     });
   }
 
-  /** Why the certificate in use needs somebody's care. */
+  /** Why the current certificate needs an operator's attention. */
   get certificateProblem(): string | undefined {
     return isOn(this.#wanted) ? this.#problem : undefined;
   }
@@ -209,7 +216,10 @@ export class ConsoleHost {
     this.#announce();
   }
 
-  /** The address that was asked for, or the present one, or all with the usual port. @throws SystoleError if it is not to be had. */
+  /**
+   * The requested address, else the current one, else all addresses on the default port. @throws SystoleError if it is
+   * unavailable.
+   */
   async #place(written: string | undefined, present: ListenAddress | undefined, port: number): Promise<ListenAddress> {
     if (written === undefined && present !== undefined) return present;
     const given = readListenAddress(written ?? port);
@@ -254,7 +264,7 @@ export class ConsoleHost {
     else await this.#withdraw(wanted);
   }
 
-  /** What is switched on and off here, into the node's file. */
+  /** Writes what is enabled to the configuration file. */
   async #write({ listen, may, metrics }: ConsoleConfiguration): Promise<void> {
     const { file } = this.#options;
     const written = (address: ListenAddress | undefined): string | number | undefined =>
@@ -267,7 +277,7 @@ export class ConsoleHost {
     });
   }
 
-  /** The process ends when its settings are gone. */
+  /** Removes the published settings, which makes the process exit. */
   async #withdraw(wanted: ConsoleConfiguration): Promise<void> {
     await ConsoleFolder.clear(this.#folder);
     this.close();
@@ -275,20 +285,23 @@ export class ConsoleHost {
     this.#announce();
   }
 
-  /** A file that was written by hand names no token: then it is the one that all nodes derive. */
+  /**
+   * A hand-written configuration file may list no token. The token that all nodes derive from the cluster key applies
+   * then.
+   */
   async #withToken(metrics: NonNullable<ConsoleSettings['metrics']>): Promise<NonNullable<ConsoleSettings['metrics']>> {
     if (metrics.tokens.length > 0) return metrics;
     return { ...metrics, tokens: [tokenDigest(metricsToken(await this.#primaryKey()))] };
   }
 
-  /** Certificates end, and others renew theirs whenever they like. */
+  /** Renews the node's own certificate, or picks up one that was renewed externally. */
   async #renew(): Promise<void> {
     try {
       const certificate = await this.#readCertificate(this.#wanted);
       if (certificate.certificate !== this.#certificate?.certificate) await this.#publish(this.#wanted, certificate);
       this.#problem = endingSoon(certificate);
     } catch (error) {
-      const problem = `the certificate before stays in use: ${(error as Error).message}`;
+      const problem = `the previous certificate remains in use: ${(error as Error).message}`;
       if (problem !== this.#problem) this.#options.log.warn({ event: 'console.certificate' }, problem);
       this.#problem = problem;
     }

@@ -1,18 +1,21 @@
 /**
- * What members tell each other of their consoles: where each is, and which passes were ended. One cluster query carries both ways, so
- * it needs no quorum. It is made after each change, and while there is a member that has not heard of it.
+ * Exchanges console URLs and session revocations between members. One cluster query carries them in both directions, so
+ * no quorum is needed. It is sent after each change, and repeated until every member has responded.
  */
 import { checkRequest, type ConsoleNotice, type Gathered, type Revocation } from '@systole/api';
 import { compacted, newTo, revocationOf } from '../../http/passes/revocations.ts';
 
-/** Divided by the number of members to tell: a node that joins asks first, and then the others need not. */
+/**
+ * Delay after a membership change, divided by the number of members to inform. A joining node therefore sends first,
+ * which saves the others from sending.
+ */
 const settleMs = 3000;
-/** Members of an earlier release never answer. */
+/** Members that run an older release never respond. */
 const retryMs = 30_000;
 
-/** What survives a restart. */
+/** The state that survives a restart. */
 export interface KnownConsoles {
-  /** By node; null: its console is off. */
+  /** By node; null if its console is disabled. */
   readonly urls: Readonly<Record<string, string | null>>;
   readonly revocations: readonly Revocation[];
 }
@@ -23,7 +26,7 @@ interface Parts {
   /** Milliseconds since 1970. */
   readonly now: () => number;
   readonly members: () => readonly string[];
-  /** The answers of those who gave one. */
+  /** Sends the notice to all members, and returns the responses that arrived. */
   readonly ask: (notice: ConsoleNotice) => Promise<Gathered['parts']>;
   readonly save: (known: KnownConsoles) => Promise<void>;
   readonly complain: (error: unknown) => void;
@@ -33,7 +36,7 @@ export class ConsolePeers {
   readonly #parts: Parts;
   readonly #urls: Map<string, string | null>;
   #revocations: readonly Revocation[];
-  /** Members that know what this node knows; replaced when it knows more. */
+  /** The members that have this node's current state. Replaced whenever that state changes. */
   #informed = new Set<string>();
   #saved = '';
   #due: { readonly timer: NodeJS.Timeout; readonly ms: number } | undefined;
@@ -49,12 +52,12 @@ export class ConsolePeers {
     return this.#revocations;
   }
 
-  /** Null: it is off. Undefined: that node has never said. */
+  /** Null if the node's console is disabled; undefined if the node has never announced one. */
   urlOf(node: string): string | null | undefined {
     return this.#urls.get(node);
   }
 
-  /** Where this node's console is now. */
+  /** Announces the current URL of this node's console. */
   async announce(url: string | undefined): Promise<void> {
     const { self, complain } = this.#parts;
     if (url === (this.#urls.get(self) ?? undefined)) return;
@@ -64,7 +67,10 @@ export class ConsolePeers {
     await this.spread();
   }
 
-  /** In force here at once; the others are told soon. `after`: that of the pass that is meant. @throws if it is not on disk. */
+  /**
+   * Takes effect on this node immediately, and reaches the other members soon. `after` is that field of the revoked
+   * token. @throws if it cannot be saved.
+   */
   async revoke(what: Omit<Revocation, 'at'>, after = 0): Promise<void> {
     this.#add([revocationOf(this.#revocations, what, Math.max(this.#parts.now(), after + 1))]);
     this.#informed = new Set();
@@ -72,7 +78,15 @@ export class ConsolePeers {
     await this.#save();
   }
 
-  /** Another member has asked: it is told what it lacks. @throws if what it told is not on disk; then it asks again. */
+  /** Like `revoke`, but does not wait for the disk: a hung disk must not keep an operator from signing in. */
+  revokeSoon(what: Omit<Revocation, 'at'>): void {
+    this.revoke(what).catch(this.#parts.complain);
+  }
+
+  /**
+   * Handles another member's notice, and returns the revocations that it is missing. @throws if the notice cannot be
+   * saved; the member then retries.
+   */
   async answer(notice: ConsoleNotice): Promise<ConsoleNotice> {
     this.#take(notice);
     await this.#save();
@@ -81,7 +95,7 @@ export class ConsolePeers {
     return this.#notice(lacking);
   }
 
-  /** Members may have come or gone. `joined`: this one may have forgotten all. */
+  /** Must be called when the membership changes. `joined` is a node that may have lost its state. */
   membersChanged(joined?: string): void {
     if (this.#urls.size === 0 && this.#revocations.length === 0) return;
     const members = this.#parts.members();
@@ -90,7 +104,7 @@ export class ConsolePeers {
     if (length > 0) this.#spreadIn(settleMs / length);
   }
 
-  /** Tells the members, unless all know. Answers with those that know now. */
+  /** Informs the members that are not up to date, and returns those that now are. */
   spread(): Promise<readonly string[]> {
     const done = this.#turn.then(async () => {
       const informed = this.#informed;
@@ -121,7 +135,7 @@ export class ConsolePeers {
     const before = this.#revocations;
     this.#add(revocations);
     if (newTo(before, this.#revocations).length === 0) return;
-    // Who told it may die before all have heard: it is passed on, without hurry.
+    // The sender may die before it has reached all members, so this node forwards the news after a delay.
     this.#informed = new Set();
     this.#spreadIn(retryMs);
   }
@@ -140,7 +154,7 @@ export class ConsolePeers {
     return this.#parts.members().filter((name) => name !== this.#parts.self && !this.#informed.has(name));
   }
 
-  /** What is due sooner is not put off. */
+  /** Never postpones an exchange that is due sooner. */
   #spreadIn(ms: number): void {
     if (this.#due !== undefined && this.#due.ms <= ms) return;
     this.close();

@@ -1,4 +1,7 @@
-/** Starts `systole-console`, and says whether it answers. It is never a child of the daemon: it would have its rights. */
+/**
+ * Starts `systole-console` and checks that it is listening. It is never a child of the daemon, whose privileges it
+ * would inherit.
+ */
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
@@ -16,10 +19,12 @@ const startTimeoutMs = 10_000;
 const connectTimeoutMs = 1000;
 const lookMs = 100;
 
-/** Answers with how it is started by hand, where this daemon was not started by systemd. */
+/**
+ * If this daemon does not run under systemd, starts nothing and returns the command that starts the process by hand.
+ */
 export async function startConsole(folder: string): Promise<string | undefined> {
   if (process.env['NOTIFY_SOCKET'] !== undefined) {
-    // Not waited for: at boot systemd may be busy with this daemon.
+    // Does not wait, because during boot systemd may still be waiting for this daemon.
     await run('systemctl', ['start', '--no-block', unit], { timeout: startTimeoutMs });
     return undefined;
   }
@@ -28,12 +33,12 @@ export async function startConsole(folder: string): Promise<string | undefined> 
   return isRoot ? `setpriv --reuid=${consoleUser} --regid=${consoleUser} --clear-groups ${program}` : program;
 }
 
-/** @throws SystoleError where the process could not listen there. */
+/** @throws SystoleError if the process would be unable to listen on the address. */
 export async function checkListenAddress(listen: ListenAddress): Promise<void> {
   const { host, port } = listen;
   const first = Number(await readFile('/proc/sys/net/ipv4/ip_unprivileged_port_start', 'utf8').catch(() => 1024));
   if (port < first) {
-    throw new SystoleError('refused', `port ${port} is for root alone; take one from ${first} on`);
+    throw new SystoleError('refused', `port ${port} is privileged; choose port ${first} or higher`);
   }
   const server = createServer();
   try {
@@ -49,11 +54,11 @@ export async function checkListenAddress(listen: ListenAddress): Promise<void> {
 
 function listenProblem({ host, port }: ListenAddress, error: unknown): string {
   const { code, message } = error as NodeJS.ErrnoException;
-  if (code === 'EADDRINUSE') return `port ${port} is taken; who has it: ss -ltnp 'sport = :${port}'`;
-  return code === 'EADDRNOTAVAIL' ? `${host} is no address of this machine` : message;
+  if (code === 'EADDRINUSE') return `port ${port} is already in use; find its owner with ss -ltnp 'sport = :${port}'`;
+  return code === 'EADDRNOTAVAIL' ? `${host} is not an address of this machine` : message;
 }
 
-/** Whether somebody answers there before the time is over. */
+/** Whether the address accepts a connection before the timeout. */
 export async function isAnswering({ host, port }: ListenAddress, patienceMs: number): Promise<boolean> {
   const end = performance.now() + patienceMs;
   for (;;) {

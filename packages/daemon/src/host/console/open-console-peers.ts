@@ -1,4 +1,4 @@
-/** Joins `ConsolePeers` to this machine: its record on disk, the members, and the query to them. */
+/** Connects `ConsolePeers` to the daemon: its record on disk, the membership and cluster queries. */
 import type { Gathered } from '@systole/api';
 import type { Backend } from '../../http/request/backend.ts';
 import { memberNames } from '@systole/status/membership';
@@ -13,12 +13,12 @@ const format = 'systole-consoles/1';
 
 type Sources = Pick<Backend, 'node' | 'now' | 'wall' | 'request' | 'events'>;
 
-/** @throws SystoleError if a later release has written it. */
+/** @throws SystoleError if a newer release wrote the record. */
 export async function readKnownConsoles(store: RecordStore, now: number, log: Logger): Promise<KnownConsoles> {
   const loaded = await store.load(record);
   if (loaded.type === 'missing') return { urls: {}, revocations: [] };
   if (loaded.type === 'damaged') {
-    log.error({ event: 'record.damaged' }, `${loaded.message}; everybody is signed out of the console`);
+    log.error({ event: 'record.damaged' }, `${loaded.message}; all console sessions are revoked`);
     return { urls: {}, revocations: [{ at: now }] };
   }
   const { format: found, ...known } = JSON.parse(loaded.content) as KnownConsoles & { readonly format: string };
@@ -46,7 +46,10 @@ export function openConsolePeers(
     },
     save: (next) => store.save(record, JSON.stringify({ format, ...next })),
     complain: (error) =>
-      log.warn({ event: 'console.failed', err: error }, 'could not keep or pass on what is known of consoles'),
+      log.warn(
+        { event: 'console.failed', err: error },
+        'cannot save or distribute console URLs and session revocations',
+      ),
   });
   sources.events.listen(({ subsystem, event, fields }) => {
     if (event === 'node.joined') peers.membersChanged(String(fields['node']));

@@ -1,10 +1,13 @@
-/** Asks PAM once: a process of its own, since the answer takes up to seconds, and modules of others run in it. */
+/**
+ * Checks one password with PAM. It is a separate process because the check can take seconds and runs third-party
+ * modules.
+ */
 import { existsSync } from 'node:fs';
 import process from 'node:process';
 import { passwordCheck } from '@systole/linux/native/pam';
 import type { PasswordAnswer, PasswordQuestion } from './passwords.ts';
 
-/** Whoever has rules of his own for the console writes the first; else it is as for signing in over the network. */
+/** The PAM service `systole` is used if it is configured; otherwise the rules for SSH logins apply. */
 const services = ['systole', 'sshd'];
 
 process.once('message', (message) => {
@@ -16,5 +19,5 @@ process.once('message', (message) => {
     process.send?.(answer, () => process.exit());
   });
 });
-// The daemon has ended.
+// The daemon has exited.
 process.on('disconnect', () => process.exit());

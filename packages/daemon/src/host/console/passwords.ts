@@ -1,4 +1,4 @@
-/** Asks this machine whether a password is right, aside: two at once, and not for ever. */
+/** Checks passwords in helper processes: at most two concurrently, each with a timeout. */
 import { fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { fail, ok, type Result } from '@systole/kernel';
@@ -15,7 +15,7 @@ export interface PasswordQuestion {
   readonly from: string;
 }
 
-/** `problem`: what PAM says where it refuses. */
+/** `problem` is PAM's message if it rejects the password. */
 export interface PasswordAnswer {
   readonly problem?: string;
 }
@@ -25,7 +25,7 @@ const atOnce = 2;
 const answerMs = 10_000;
 
 interface Options {
-  /** Its members may use the shell, and so the console. */
+  /** The group whose members may use the shell, and therefore the console. */
   readonly group: string | undefined;
   readonly groupsOf: (user: string) => Promise<readonly string[] | undefined>;
 }
@@ -39,25 +39,31 @@ export class Passwords {
     this.#options = options;
   }
 
-  /** Whether this machine can be asked: it needs PAM, and koffi. */
+  /** Whether password sign-in is available. It requires PAM and koffi. */
   get areTaken(): Promise<boolean> {
     this.#isThere ??= callC(() => true, pamLibrary).then(({ calls }) => calls === true);
     return this.#isThere;
   }
 
-  /** Fails with what the user is told. Root comes by a link: its password is worth more than this cluster. */
+  /**
+   * Fails with a message for the user. Root must use a sign-in link, because its password protects more than this
+   * cluster.
+   */
   async guest(question: PasswordQuestion): Promise<Result<Guest, string>> {
-    if (this.#asking >= atOnce) return fail('others are signing in; again in a moment');
+    if (this.#asking >= atOnce) return fail('too many concurrent sign-ins; try again shortly');
     this.#asking += 1;
     try {
       const { user } = question;
-      const problem = user === 'root' ? 'root signs in by a link: systole console link' : await askProcess(question);
+      const problem =
+        user === 'root'
+          ? 'root cannot sign in with a password; create a link with systole console link'
+          : await askProcess(question);
       if (problem !== undefined) return fail(problem);
       const isPrivileged = user === clusterUser;
       const { group, groupsOf } = this.#options;
       if (isPrivileged || (group !== undefined && (await groupsOf(user))?.includes(group) === true))
         return ok({ user, isPrivileged, mayDo: true });
-      return fail(`${user} may not use this cluster: he is not in the group that api.group names`);
+      return fail(`${user} may not use this cluster: not a member of the group that api.group names`);
     } finally {
       this.#asking -= 1;
     }
@@ -71,7 +77,7 @@ function askProcess(question: PasswordQuestion): Promise<string | undefined> {
   return new Promise<string | undefined>((resolve) => {
     child.once('message', (answer) => resolve((answer as PasswordAnswer).problem));
     child.once('error', (error) => resolve(error.message));
-    child.once('exit', () => resolve('PAM has not answered'));
+    child.once('exit', () => resolve('PAM did not respond'));
     child.send(question, (error) => {
       if (error !== null) resolve(error.message);
     });

@@ -1,7 +1,8 @@
 /**
- * A pass says who somebody is who asks over the network. The daemon makes it, the browser keeps it, any member can check it, and
- * nobody stores it: `p1.KEY.PAYLOAD.MAC`, with a key that all nodes derive from the cluster key of that id. So it holds at every
- * node, without quorum, and ends when the cluster key is changed. Why no certificates of clients: `docs/design/decisions/0018-passes.md`.
+ * Session tokens identify users of the console. The daemon issues one, the browser keeps it, any member can verify it,
+ * and no node stores it. The format is `p1.KEY.PAYLOAD.MAC`, signed with a key that all nodes derive from the cluster
+ * key with that id. A token is therefore valid on every node, even without quorum, until the cluster key is rotated.
+ * For the alternatives, see `docs/design/decisions/0018-passes.md`.
  */
 import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto';
 import { fail, ok, type Result } from '@systole/kernel';
@@ -11,25 +12,30 @@ import type { ClusterKey } from '@systole/messaging';
 export interface Pass {
   readonly id: string;
   readonly user: string;
-  /** No permission of the configuration binds him. */
+  /** Whether the user is exempt from access control lists. */
   readonly isPrivileged: boolean;
-  /** It may do more than look, while its proof is new enough. */
+  /** Whether the session may make changes, as long as the sign-in is recent enough. */
   readonly mayDo: boolean;
-  /** When the user proved who he is, and when he did something last. */
+  /** When the user signed in, and when they last made a change. */
   readonly provedAt: number;
   readonly doneAt: number;
   readonly until: number;
-  /** The id of the pass that signing in gave, where this one was made from it. */
+  /** If this token was derived from another by a handover, the id of the token that the sign-in issued. */
   readonly session?: string;
-  /** The last revocation of all the user's passes before this one (`revocations.ts`). */
+  /** The time of the last revocation of all the user's sessions before this token was issued (`revocations.ts`). */
   readonly after?: number;
-  /** Only good for being exchanged at another node, for a pass that looks until then. */
+  /** Marks a handover token, which can only be exchanged on another node for a session that expires at this time. */
   readonly lookUntil?: number;
+  /**
+   * In a handover token, equal to `id`: its first use yields a session that may make changes. It is not a plain flag, because older
+   * releases copy unknown fields into the tokens that they issue.
+   */
+  readonly transfer?: string;
 }
 
 const format = 'p1';
 
-/** Doing lasts so long after the last time, and after the proof. */
+/** Changes are allowed for one hour after the last change, and for at most eight hours after the sign-in. */
 const doneMs = 3_600_000;
 const provedMs = 8 * 3_600_000;
 
@@ -46,28 +52,29 @@ export function sealPass(pass: Pass, keys: readonly ClusterKey[]): string {
   return `${text}.${macOf(key, text).toString('base64url')}`;
 }
 
-/** Fails with what the user is told. */
+/** Verifies a token. Fails with a message for the user. */
 export function openPass(sealed: string, keys: readonly ClusterKey[], now: number): Result<Pass, string> {
   const [, text = '', id = '', payload = '', mac = ''] = /^(p1\.(\d{1,5})\.([\w-]+))\.([\w-]+)$/.exec(sealed) ?? [];
-  if (text === '') return fail('this is no pass of this cluster');
+  if (text === '') return fail('the session token is not valid for this cluster');
   const key = keys.find((one) => one.id === Number(id));
-  if (key === undefined) return fail('the cluster key was changed since you signed in');
+  if (key === undefined) return fail('the cluster key has been rotated since you signed in');
   const [given, right] = [Buffer.from(mac, 'base64url'), macOf(key, text)];
-  if (given.length !== right.length || !timingSafeEqual(given, right)) return fail('this is no pass of this cluster');
+  if (given.length !== right.length || !timingSafeEqual(given, right))
+    return fail('the session token is not valid for this cluster');
   const pass = JSON.parse(Buffer.from(payload, 'base64url').toString('utf8')) as Pass;
-  return pass.until > now ? ok(pass) : fail('you signed in too long ago');
+  return pass.until > now ? ok(pass) : fail('the session has expired; sign in again');
 }
 
 /**
- * Goes with each request, in a header that only our page can set. Web servers that the cluster runs share its names, and so get
- * its cookies: they must not be able to use them.
+ * The page token, which accompanies each request in a header that only the console page can set. Web servers that the
+ * cluster runs share its host names and therefore receive its cookies; without the page token they cannot use them.
  */
 export const pageMark = ({ id }: Pass, keys: readonly ClusterKey[]): string => {
   const key = keys.find(({ primary }) => primary) ?? keys[0];
   return key === undefined ? '' : createHmac('sha256', keyFor(key, 'page')).update(id).digest('base64url');
 };
 
-/** Until when more than looking is allowed; undefined: not any more, or never. */
+/** Until when the session may make changes; undefined if it may not. */
 export function doUntil({ mayDo, provedAt, doneAt }: Pass, now: number): number | undefined {
   const end = Math.min(provedAt + provedMs, doneAt + doneMs);
   return mayDo && end > now ? end : undefined;

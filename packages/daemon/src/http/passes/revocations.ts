@@ -1,26 +1,30 @@
 /**
- * Passes that were ended before their time. Lists of different nodes are merged in any order, and what one of them ends stays ended.
+ * The list of revoked sessions. Lists of different nodes can be merged in any order, and a revoked session stays
+ * revoked.
  *
- * Clocks need not agree: a pass names the last revocation of its user that was known when it was given, and any later one ends it.
+ * Clocks need not agree: a token records the last revocation of its user that was known when it was issued, and any
+ * later one revokes it.
  */
 import { type Revocation, revocationsMax } from '@systole/api';
 import type { Pass } from './pass.ts';
 
-/** Who signs out more often while those passes would last is signed out everywhere: one user does not fill the list. */
+/**
+ * A user who exceeds this many unexpired revocations is signed out everywhere, so that one user cannot fill the list.
+ */
 const sessionsOfUserMax = revocationsMax / 4;
 
 const revocationKey = ({ user, session }: Revocation): string => JSON.stringify([user, session?.id]);
 
 const latest = (list: readonly Revocation[]): number => Math.max(0, ...list.map(({ at }) => at));
 
-/** When all passes of a user were last ended; 0: never. */
+/** When all sessions of a user were last revoked; 0 if never. */
 export const lastEnd = (list: readonly Revocation[], name: string): number =>
   latest(list.filter(({ user = name, session }) => user === name && session === undefined));
 
 export const isRevoked = (list: readonly Revocation[], pass: Pass): boolean =>
   lastEnd(list, pass.user) > (pass.after ?? 0) || list.some(({ session }) => session?.id === (pass.session ?? pass.id));
 
-/** A new one, later than all that are known. */
+/** A new revocation, with a time later than all known ones. */
 export function revocationOf(list: readonly Revocation[], what: Omit<Revocation, 'at'>, now: number): Revocation {
   const at = Math.max(now, latest(list) + 1);
   const { user } = what;
@@ -28,7 +32,7 @@ export function revocationOf(list: readonly Revocation[], what: Omit<Revocation,
   return isTooMany ? { at, user } : { at, ...what };
 }
 
-/** Without what another one covers, and without sessions that are over anyway. */
+/** Drops revocations that a broader one covers, and those of sessions that have expired anyway. */
 export function compacted(all: readonly Revocation[], now: number): readonly Revocation[] {
   const newest = new Map(all.toSorted((a, b) => a.at - b.at).map((one) => [revocationKey(one), one]));
   const isCovered = ({ at, user }: Revocation): boolean =>
@@ -39,7 +43,7 @@ export function compacted(all: readonly Revocation[], now: number): readonly Rev
   return kept.length > revocationsMax ? [{ at: latest(kept) + 1 }] : kept;
 }
 
-/** Those of `list` that `known` lacks. */
+/** The revocations in `list` that are missing from `known`. */
 export function newTo(known: readonly Revocation[], list: readonly Revocation[]): readonly Revocation[] {
   const times = new Map(known.map((one) => [revocationKey(one), one.at]));
   return list.filter((one) => one.at > (times.get(revocationKey(one)) ?? 0));

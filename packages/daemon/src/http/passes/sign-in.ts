@@ -1,4 +1,7 @@
-/** Who signs in over the network, how, and what his pass allows. Of the world it has only what it is given. */
+/**
+ * Signing in by link, password or handover, and the permissions of the resulting session. It performs no I/O of its
+ * own.
+ */
 import type { Handover, Revocation, SignedIn, SignInRequest } from '@systole/api';
 import { fail, ok, type Result } from '@systole/kernel';
 import type { ClusterKey } from '@systole/messaging';
@@ -7,18 +10,18 @@ import { doUntil, openPass, pageMark, type Pass, sealPass } from './pass.ts';
 import { isRevoked, lastEnd } from './revocations.ts';
 
 const day = 86_400_000;
-/** Looking lasts so long unless a link says otherwise; walls have no hands. */
+/** The lifetime of a session, unless its link sets another, as for a wall display. */
 const lookMs = 30 * day;
 const handoverMs = 10 * 60_000;
 
 const signedOut = 'you were signed out; sign in again';
 
-/** Whom a link is for. */
+/** The user that a link or password signs in. */
 export interface Guest {
   readonly user: string;
   readonly isPrivileged: boolean;
   readonly mayDo: boolean;
-  /** Looking lasts so long. */
+  /** The lifetime of the session. */
   readonly forMs?: number;
 }
 
@@ -26,19 +29,21 @@ interface Options {
   readonly keys: () => Promise<readonly ClusterKey[]>;
   readonly now: () => number;
   readonly revocations: () => readonly Revocation[];
-  /** 128 bits that nobody can guess. */
+  /** Adds a revocation. It must take effect on this node immediately; it reaches the disk and the other members later. */
+  readonly revoke: (what: Omit<Revocation, 'at'>) => void;
+  /** 128 unpredictable bits. */
   readonly random: () => string;
-  /** Whom a right password signs in; fails with what the user is told. Absent: no passwords are taken. */
+  /** Checks a password; fails with a message for the user. Absent if password sign-in is unavailable. */
   readonly byPassword?: (user: string, password: string, from: string) => Promise<Result<Guest, string>>;
 }
 
-/** Wrong passwords of a user from one address: after so many each costs a wait, twice as long each time. */
+/** After this many wrong passwords for one user from one address, each further attempt doubles the delay. */
 const freeFailures = 5;
 const waitMaxMs = 60_000;
 const failuresMax = 1000;
 
 export interface Given {
-  /** What the browser keeps as a cookie. */
+  /** The signed token, which the browser keeps as a cookie. */
   readonly sealed: string;
   readonly signedIn: SignedIn;
 }
@@ -52,14 +57,14 @@ export class SignIn {
     this.#options = options;
   }
 
-  /** A code that signs the guest in. */
+  /** Creates the code of a sign-in link. */
   link(guest: Guest): Result<{ readonly code: string; readonly until: number }, string> {
     const code = this.#options.random();
     const opened = this.#links.open(code, this.#dated(guest), this.#options.now());
     return opened.ok ? ok({ code, until: opened.value.until }) : opened;
   }
 
-  /** Fails with what the user is told. `from`: his address. */
+  /** Fails with a message for the user. `from` is the client's address. */
   async signIn(request: SignInRequest, from: string): Promise<Result<Given, string>> {
     const { now, keys, random } = this.#options;
     const at = now();
@@ -72,9 +77,9 @@ export class SignIn {
     if ('pass' in request) {
       const pass = openPass(request.pass, await keys(), at);
       if (!pass.ok) return pass;
-      const { lookUntil, ...same } = pass.value;
-      if (lookUntil === undefined) return fail('this pass is not for another node');
-      return await this.#give({ ...same, id: random(), until: lookUntil });
+      const { lookUntil, transfer: _transfer, ...same } = pass.value;
+      if (lookUntil === undefined) return fail('this is not a handover token');
+      return await this.#give({ ...same, id: random(), mayDo: this.#redeem(pass.value), until: lookUntil });
     }
     const guest = await this.#byPassword(request, from);
     if (!guest.ok) return guest;
@@ -87,28 +92,40 @@ export class SignIn {
     });
   }
 
+  /**
+   * Whether a handover token passes on the permission to make changes. It does so once: the token travels in a URL, which may remain
+   * in the browser's history. Its use is recorded as a revocation of its id, which no session has.
+   */
+  #redeem(token: Pass): boolean {
+    const { revocations, revoke } = this.#options;
+    const { id, user, until, transfer } = token;
+    if (transfer !== id || !this.holds(token) || revocations().some(({ session }) => session?.id === id)) return false;
+    revoke({ user, session: { id, until } });
+    return true;
+  }
+
   #dated(guest: Guest): Guest & Pick<Pass, 'after'> {
     return { ...guest, after: lastEnd(this.#options.revocations(), guest.user) };
   }
 
-  /** It is neither over nor ended. */
+  /** Whether the token has neither expired nor been revoked. */
   holds(pass: Pass): boolean {
     return pass.until > this.#options.now() && !isRevoked(this.#options.revocations(), pass);
   }
 
-  /** Others from elsewhere are not locked out by who guesses. */
+  /** Delays apply per address, so guessing a password does not lock the user out elsewhere. */
   async #byPassword(
     { user, password }: { readonly user: string; readonly password: string },
     from: string,
   ): Promise<Result<Guest, string>> {
     const { byPassword, now } = this.#options;
     if (byPassword === undefined)
-      return fail('this node takes no passwords; make a link on a node: systole console link');
+      return fail('this node does not accept passwords; create a link with systole console link');
     const key = `${from} ${user}`;
     const { until = 0 } = this.#failures.get(key) ?? {};
-    if (until > now()) return fail(`too many wrong passwords; again in ${Math.ceil((until - now()) / 1000)} s`);
+    if (until > now()) return fail(`too many wrong passwords; try again in ${Math.ceil((until - now()) / 1000)} s`);
     const guest = await byPassword(user, password, from);
-    // Others may have been tried meanwhile: each counts.
+    // Reads the count again, because concurrent attempts may have failed meanwhile.
     const count = (this.#failures.get(key)?.count ?? 0) + 1;
     this.#failures.delete(key);
     if (guest.ok) return guest;
@@ -119,31 +136,35 @@ export class SignIn {
     return guest;
   }
 
-  /** For the case that this node dies: another one makes of it a pass that looks as long as the present one. */
+  /** Issues a token that another node exchanges for a session with the same permissions and deadlines, in case this node dies. */
   async handover(pass: Pass): Promise<Handover> {
     const until = this.#options.now() + handoverMs;
+    const id = this.#options.random();
     const only: Pass = {
       session: pass.id,
       ...pass,
-      id: this.#options.random(),
+      id,
       mayDo: false,
+      ...(pass.mayDo ? { transfer: id } : {}),
       until,
       lookUntil: pass.until,
     };
     return { pass: sealPass(only, await this.#options.keys()), until };
   }
 
-  /** Who sends a request, by its pass and its page's mark. */
+  /** Authenticates a request by its session token and its page token. */
   async check(sealed: string, mark: string): Promise<Result<Pass, string>> {
     const keys = await this.#options.keys();
     const pass = openPass(sealed, keys, this.#options.now());
     if (!pass.ok) return pass;
-    if (pass.value.lookUntil !== undefined) return fail('this pass is for another node');
+    if (pass.value.lookUntil !== undefined) return fail('a handover token cannot be used as a session token');
     if (!this.holds(pass.value)) return fail(signedOut);
-    return pageMark(pass.value, keys) === mark ? pass : fail('this request does not come from the console’s page');
+    return pageMark(pass.value, keys) === mark ? pass : fail('the request does not come from the console page');
   }
 
-  /** Whoever does something may go on doing so for a while. Undefined: he may not. */
+  /**
+   * Issues a token with a later deadline for changes, after a change. Undefined if the session may not make changes.
+   */
   async prolonged(pass: Pass): Promise<string | undefined> {
     if (this.doUntil(pass) === undefined) return undefined;
     return sealPass({ ...pass, doneAt: this.#options.now() }, await this.#options.keys());

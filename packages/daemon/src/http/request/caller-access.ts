@@ -259,6 +259,7 @@ const gatheredInWords: Readonly<Record<ClusterQuery['what'], string>> = {
   inputs: 'read which inputs of decisions all nodes keep',
   input: 'read what a transition was decided from',
   console: 'end passes of the console',
+  directors: 'read the state of load balancers',
   likeness: 'compare the nodes',
   remote: 'look whether the members reach a remote node',
   takeover: 'take over the cluster of Pacemaker',

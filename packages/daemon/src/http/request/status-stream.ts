@@ -13,8 +13,10 @@ import type { Send } from './event-stream.ts';
 const pauseMs = 250;
 /** The statuses of all who read may cost a tenth of the time together, with the collection of their garbage afterwards. */
 const pauseShare = 14;
-/** A page that hears nothing for longer than twice this takes the node for silent. */
-const aliveMs = 5000;
+/** A page marks its data as stale after three of these intervals without a message. */
+export const heartbeatMs = 500;
+/** The status and the list of consoles are refreshed with every tenth heartbeat. */
+const heartbeatsPerRefresh = 10;
 
 /** Readers who see the same. */
 interface Audience {
@@ -75,12 +77,14 @@ export class StatusStream {
   }
 
   #begin(): void {
+    let heartbeats = 0;
     const alive = setInterval(() => {
-      // Time alone changes things, too: failures expire, rules begin to hold.
-      this.#soon();
-      const sign = { at: this.#backend.wall(), nodes: this.#backend.network.consoles() };
-      for (const { readers } of this.#audiences.values()) tell(readers, 'alive', sign);
-    }, aliveMs);
+      const isRefresh = ++heartbeats % heartbeatsPerRefresh === 0;
+      // The status also changes with time alone: failures expire and date rules take effect.
+      if (isRefresh) this.#soon();
+      const heartbeat = { at: this.#backend.wall(), ...(isRefresh ? { nodes: this.#backend.network.consoles() } : {}) };
+      for (const { readers } of this.#audiences.values()) tell(readers, 'alive', heartbeat);
+    }, heartbeatMs);
     this.#ends = [
       () => clearInterval(alive),
       this.#backend.afterTurn(() => this.#soon()),

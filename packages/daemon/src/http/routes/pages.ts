@@ -8,11 +8,13 @@ import { nowRoutes } from './now.ts';
 import { questionRoutes } from './questions.ts';
 import { resilienceRoutes } from './resilience.ts';
 import { storyRoutes } from './story.ts';
+import { topologyRoutes } from './topology.ts';
 
 export function pageRoutes(app: App, backend: Backend, rightsOf: (context: AppContext) => DraftRights): void {
   nowRoutes(app, backend);
   resilienceRoutes(app, backend, consoleRoutes.resilience);
   questionRoutes(app, backend);
   storyRoutes(app, backend);
+  topologyRoutes(app, backend);
   draftRoutes(app, backend, rightsOf);
 }

@@ -1,4 +1,4 @@
-/** Who answers, who asks, and the pass that says so: what must be there before anything else is told to the network. */
+/** Sign-in, sign-out and handover, and the middleware that authenticates every other console route. */
 import {
   type ConsoleCeiling,
   consoleRoutes,
@@ -13,9 +13,10 @@ import type { DraftRights } from '../request/draft-actions.ts';
 import type { Backend } from '../request/backend.ts';
 import { CallerAccess } from '../request/caller-access.ts';
 import { type App, type AppContext, refuse, withJson } from '../request/respond.ts';
+import { heartbeatMs } from '../request/status-stream.ts';
 
 export interface ConsoleFacts {
-  /** Of a user that this node knows; undefined: it does not know him. */
+  /** The groups of a user; undefined if the user does not exist on this node. */
   readonly groupsOf: (user: string, isFresh: boolean) => Promise<readonly string[] | undefined>;
   /** `api.group`: only its members may use the cluster, apart from root and the cluster's own user. */
   readonly group: string | undefined;
@@ -24,7 +25,7 @@ export interface ConsoleFacts {
   readonly may: () => ConsoleCeiling;
 }
 
-/** Set by `systole-console`: the cookie, the mark of the page, and who is at the other end. */
+/** Set by `systole-console`: the session cookie, the page token and the client's address. */
 const headers = { pass: 'x-systole-pass', page: 'x-systole-page', from: 'x-systole-from' } as const;
 
 const needsPass = (context: AppContext, message: string): Response =>
@@ -46,7 +47,7 @@ export function signInRoutes(app: App, backend: Backend, facts: ConsoleFacts): v
       const way = 'code' in request ? 'link' : 'pass' in request ? 'handover' : 'password';
       const given = await signIn.signIn(request, from);
       if (!given.ok) {
-        backend.record('warn', 'access.refused', `somebody at ${from} could not sign in: ${given.error}`, {
+        backend.record('warn', 'access.refused', `sign-in from ${from} failed: ${given.error}`, {
           from,
           way,
         });
@@ -60,7 +61,7 @@ export function signInRoutes(app: App, backend: Backend, facts: ConsoleFacts): v
     }),
   );
 
-  // From here on nobody is told anything without a pass.
+  // All routes after this point require a session.
   app.use('/v1/console/*', async (context, next) => {
     const pass = await passOf(context);
     if (!pass.ok) return needsPass(context, pass.error);
@@ -81,7 +82,7 @@ export function signInRoutes(app: App, backend: Backend, facts: ConsoleFacts): v
   });
   app.post(consoleRoutes.signOut, (context) =>
     withJson<SignOutRequest>(context, 'signOut', async ({ everywhere = false }) => {
-      if (context.var.pass === undefined) return needsPass(context, 'nobody is signed in');
+      if (context.var.pass === undefined) return needsPass(context, 'not signed in');
       const { user, id, session = id, until, after } = context.var.pass;
       await backend.passes.revoke(everywhere ? { user } : { user, session: { id: session, until } }, after);
       const from = context.req.header(headers.from) ?? 'nowhere';
@@ -104,7 +105,7 @@ export function signInRoutes(app: App, backend: Backend, facts: ConsoleFacts): v
     if (isPrivileged) return ok([]);
     const { self } = backend.node;
     const groups = await facts.groupsOf(user, isFresh);
-    if (groups === undefined) return fail(`${self} does not know ${user}: create him there too`);
+    if (groups === undefined) return fail(`the user ${user} does not exist on ${self}; create the account there too`);
     if (facts.group !== undefined && groups.includes(facts.group)) return ok(groups);
     return fail(`${user} may not use this cluster: not a member of the group that api.group names on ${self}`);
   }
@@ -140,20 +141,21 @@ export function signInRoutes(app: App, backend: Backend, facts: ConsoleFacts): v
       mayDo: end !== undefined && may !== 'look',
       ...(end === undefined ? {} : { doUntil: end }),
       nodes: backend.network.consoles(),
+      heartbeatMs,
     };
   }
 }
 
-/** What the pass of who asks lets him do. */
+/** The changes that the caller's session allows. */
 export const draftRights =
   ({ signIn }: Backend, { may }: ConsoleFacts) =>
   ({ var: { pass } }: AppContext): DraftRights => {
     if (pass !== undefined && signIn.doUntil(pass) !== undefined) return { may: may() };
-    const why = pass?.mayDo === true ? 'you signed in too long ago to change anything' : 'you signed in only to look';
+    const why = pass?.mayDo === true ? 'too much time has passed since you signed in' : 'this session is read-only';
     const refusal: DraftRights['refusal'] = {
       ok: false,
       code: 'signIn',
-      message: `${why}; sign in again`,
+      message: `${why}; sign in again to make changes`,
       details: { need: 'proof' },
     };
     return { may: may(), refusal };

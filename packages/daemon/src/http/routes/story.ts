@@ -36,6 +36,7 @@ export function storyRoutes(app: App, backend: Backend): void {
         type: 'timeline',
         levels: wanted,
         limit: Math.min(rowsMax, Math.max(1, Math.floor(numberIn(query, 'limit') ?? rowsUsual))),
+        hidesProtocol: query['protocol'] === 'hide',
         ...(about === '' ? {} : { about }),
         ...(before === undefined ? {} : { before }),
       } as const;

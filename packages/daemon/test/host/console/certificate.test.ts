@@ -26,12 +26,12 @@ const made = (node: string, more: Partial<typeof holder> = {}, byte = 1, now?: n
     now,
   );
 
-test('nodes with the same cluster key have the same token, others another one', () => {
+test('nodes derive the same token if and only if they have the same cluster key', () => {
   expect(metricsToken(clusterKey(1))).toBe(metricsToken(clusterKey(1)));
   expect(metricsToken(clusterKey(1))).not.toBe(metricsToken(clusterKey(2)));
 });
 
-test('every key gives an authority, whatever zeros it begins with', () => {
+test('every cluster key yields an authority key, even one with leading zeros', () => {
   for (let byte = 0; byte < 256; byte += 1) expect(authorityKey(clusterKey(byte)).asymmetricKeyType).toBe('ec');
 });
 
@@ -49,7 +49,7 @@ describe.skipIf(areMissing)(`the certificate of a node${note}`, () => {
     expect(read.checkHost('n2')).toBeUndefined();
   });
 
-  test('stays until it lacks a name or ends within a month; its authority outlives the cluster key', async () => {
+  test('is kept until it lacks a name or expires within a month, and its authority survives a key rotation', async () => {
     const first = await made('n1');
     expect(await made('n1')).toEqual(first);
     const named = await made('n1', { names: [...holder.names, 'shop.example'] }, 2);
@@ -59,7 +59,7 @@ describe.skipIf(areMissing)(`the certificate of a node${note}`, () => {
     expect((await made('n1', {}, 1, later)).certificate).not.toBe(named.certificate);
   });
 
-  test('that somebody else makes is refused with the file that is wrong', async () => {
+  test('is rejected, naming the file, if it is supplied externally and is invalid', async () => {
     const [one, two] = [await made('n1'), await made('n2')];
     const file = (name: string, text: string): string => {
       writeFileSync(join(folder, name), text);
@@ -69,9 +69,11 @@ describe.skipIf(areMissing)(`the certificate of a node${note}`, () => {
     expect(await readCertificateFiles(paths)).toEqual({ certificate: one.certificate, key: one.key });
     const refusal = (changed: Partial<typeof paths>, now?: number) =>
       readCertificateFiles({ ...paths, ...changed }, now).then(String, (error: Error) => error.message);
-    expect(await refusal({ key: file('other.pem', two.key) })).toContain('other.pem is not the key of');
-    expect(await refusal({ key: file('text.pem', 'secret') })).toContain('text.pem holds no private key');
+    expect(await refusal({ key: file('other.pem', two.key) })).toContain('other.pem does not match');
+    expect(await refusal({ key: file('text.pem', 'secret') })).toContain(
+      'text.pem contains no unencrypted private key',
+    );
     expect(await refusal({ certificate: join(folder, 'missing.pem') })).toContain('cannot read');
-    expect(await refusal({}, Date.now() + 400 * day)).toContain('c.pem is over since');
+    expect(await refusal({}, Date.now() + 400 * day)).toContain('c.pem expired on');
   });
 });

@@ -1,4 +1,4 @@
-/** Nodes with clocks that differ end passes while they are cut off, restart and lose messages. */
+/** Nodes with skewed clocks revoke sessions while they are partitioned, restart and lose messages. */
 import { revocationsMax } from '@systole/api';
 import fc from 'fast-check';
 import { afterEach, expect, test, vi } from 'vitest';
@@ -24,7 +24,7 @@ const passOf = (id: string, user: string, after: number): Pass => ({
 
 class Cluster {
   readonly cutOff = new Set<string>();
-  /** What these answer is lost. */
+  /** The nodes whose responses are lost. */
   readonly mute = new Set<string>();
   queries = 0;
   readonly #disks = new Map<string, KnownConsoles>();
@@ -66,7 +66,7 @@ const step = fc.record({
   waitMs: fc.constantFrom(0, 5000),
 });
 
-test('what a node has ended is ended on all once they meet, all know all consoles, and then they are quiet', async () => {
+test('once nodes are connected, all have every revocation and console URL, and stop sending', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] });
   const law = fc.asyncProperty(fc.array(step, { maxLength: 30, size: 'max' }), async (steps) => {
     const cluster = new Cluster();
@@ -110,7 +110,7 @@ test('what a node has ended is ended on all once they meet, all know all console
   await fc.assert(law, { numRuns: 300 });
 });
 
-test('a list that is too long ends more passes, never fewer', () => {
+test('an overflowing list revokes more sessions, never fewer', () => {
   const many = Array.from({ length: revocationsMax + 1 }, (_, at) => ({ at: at + 1, user: `user${at}` }));
   const list = compacted(many, 0);
   expect(list).toHaveLength(1);

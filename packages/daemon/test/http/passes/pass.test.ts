@@ -14,18 +14,18 @@ const pass: Pass = {
   until: 100 * hour,
 };
 
-test('a pass made at one node holds at all, until its end', () => {
+test('a token issued by one node is valid on all nodes until it expires', () => {
   const sealed = sealPass(pass, [key(0)]);
   expect(openPass(sealed, [key(0)], hour)).toEqual({ ok: true, value: pass });
   expect(openPass(sealed, [key(1), key(0, false)], hour)).toMatchObject({ ok: true });
   expect(openPass(sealed, [key(0)], 100 * hour)).toMatchObject({ ok: false });
   expect(openPass(sealed, [key(1)], hour)).toEqual({
     ok: false,
-    error: expect.stringContaining('key was changed') as string,
+    error: expect.stringContaining('key has been rotated') as string,
   });
 });
 
-test('a pass of which anything was altered is none', () => {
+test('a token with any alteration is rejected', () => {
   const sealed = sealPass(pass, [key(0), key(1, false)]);
   const [format, id, payload = '', mac = ''] = sealed.split('.');
   const forged = Buffer.from(JSON.stringify({ ...pass, isPrivileged: true })).toString('base64url');
@@ -43,20 +43,20 @@ test('a pass of which anything was altered is none', () => {
     expect(openPass(other, [key(0), key(1, false)], hour), other).toMatchObject({ ok: false });
 });
 
-test('a page’s mark belongs to one pass and one cluster', () => {
+test('a page token is specific to one session and one cluster', () => {
   const marks = [pageMark(pass, [key(0)]), pageMark({ ...pass, id: 'b' }, [key(0)]), pageMark(pass, [key(1)])];
   expect(new Set(marks).size).toBe(3);
   expect(sealPass(pass, [key(0)])).not.toContain(marks[0]);
 });
 
-test('doing lasts an hour after the last time, and eight after the proof', () => {
+test('changes are allowed for an hour after the last one, and eight hours after the sign-in', () => {
   expect(doUntil(pass, 0)).toBe(hour);
   expect(doUntil(pass, hour)).toBeUndefined();
   expect(doUntil({ ...pass, doneAt: 7.5 * hour }, 7.6 * hour)).toBe(8 * hour);
   expect(doUntil({ ...pass, mayDo: false }, 0)).toBeUndefined();
 });
 
-test('a link is good once, for ten minutes, and says what became of it', () => {
+test('a link is single-use, expires after ten minutes, and reports why it is invalid', () => {
   const links = new Links<string>();
   expect(links.open('one', 'bob', 0)).toEqual({ ok: true, value: { until: 600_000 } });
   expect(links.use('one', '10.0.0.9', 60_000)).toEqual({ ok: true, value: 'bob' });
@@ -67,7 +67,7 @@ test('a link is good once, for ten minutes, and says what became of it', () => {
   expect(links.use('other', '10.0.0.9', 0)).toMatchObject({ ok: false });
 });
 
-test('no more than 32 links are open', () => {
+test('at most 32 links can be unused', () => {
   const links = new Links<string>();
   for (let n = 0; n < 32; n += 1) expect(links.open(String(n), 'bob', 0).ok).toBe(true);
   expect(links.open('more', 'bob', 0)).toMatchObject({ ok: false });

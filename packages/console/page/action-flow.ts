@@ -1,0 +1,222 @@
+/**
+ * The state machine of one action: it is planned, previewed, applied exactly as previewed, and followed until the cluster is idle.
+ * All descriptions come from the node; this file only tracks progress.
+ */
+import type { Draft, ResourceRow, Trouble } from '@systole/api';
+import {
+  type ConsoleStatus,
+  consoleRoutes,
+  type Done,
+  type DoRequest,
+  type Plan,
+  type PlanStep,
+} from '@systole/api/console';
+import { ApiError } from './api.ts';
+import { baseName } from './model/states.ts';
+
+/** The action behind a button. */
+export interface Proposal {
+  readonly label: string;
+  readonly draft: Draft;
+  readonly isDestructive?: boolean;
+}
+
+export type Stage =
+  | { readonly at: 'planning' }
+  /** The node could not plan the action. */
+  | { readonly at: 'refused'; readonly problem: string }
+  | { readonly at: 'preview'; readonly plan: Plan; readonly notice?: string }
+  /** The user must sign in again; the action is applied afterwards. */
+  | { readonly at: 'signIn'; readonly plan: Plan; readonly problem: string }
+  /** `isLost`: no response arrived. The request is retried until one does; the node never applies it twice. */
+  | { readonly at: 'submitted'; readonly plan: Plan; readonly isLost: boolean }
+  | { readonly at: 'working'; readonly plan: Plan }
+  | { readonly at: 'finished'; readonly plan: Plan; readonly outcome: Outcome };
+
+export interface Outcome {
+  readonly tookMs: number;
+  /** Errors that were not present before the action. */
+  readonly errors: readonly Trouble[];
+  /** The response of a fence device that was tested. */
+  readonly answer?: string;
+  /** Why a temporary constraint or setting was not removed. */
+  readonly keptReason?: string;
+  readonly undo?: Draft;
+}
+
+/** The node and the clock; tests replace them. */
+export interface Environment {
+  readonly post: <T>(path: string, body: object) => Promise<T>;
+  readonly status: () => ConsoleStatus | undefined;
+  readonly now: () => number;
+  /** Waits before a retry. */
+  readonly pause: () => Promise<unknown>;
+}
+
+export class ActionFlow {
+  readonly proposal: Proposal;
+  readonly #environment: Environment;
+  readonly #notify: () => void;
+  #stage: Stage = { at: 'planning' };
+  /** Whether the cluster had quorum when the plan was made. */
+  #isQuorate: boolean | undefined;
+  #waiting: { readonly condition: (status: ConsoleStatus) => boolean; readonly resolve: () => void } | undefined;
+
+  /** `notify` is called after each change of stage. */
+  constructor(proposal: Proposal, environment: Environment, notify: () => void) {
+    this.proposal = proposal;
+    this.#environment = environment;
+    this.#notify = notify;
+    void this.plan();
+  }
+
+  get stage(): Stage {
+    return this.#stage;
+  }
+
+  /** The previous plan remains visible until the new one arrives. */
+  async plan(): Promise<void> {
+    const isQuorate = this.#environment.status()?.quorate;
+    let next: Stage;
+    try {
+      next = { at: 'preview', plan: await this.#environment.post<Plan>(consoleRoutes.plan, this.proposal.draft) };
+    } catch (error) {
+      next = { at: 'refused', problem: (error as Error).message };
+    }
+    if (this.#stage.at !== 'planning' && this.#stage.at !== 'preview') return;
+    this.#isQuorate = isQuorate;
+    this.#enter(next);
+    this.statusChanged();
+  }
+
+  /** Applies the previewed plan, and waits until the cluster has finished. */
+  async apply(): Promise<void> {
+    if (this.#stage.at !== 'preview' && this.#stage.at !== 'signIn') return;
+    const { plan } = this.#stage;
+    const { status, now } = this.#environment;
+    const [before, startedAt] = [status(), now()];
+    const done = await this.#submit(plan);
+    if (done === undefined) return;
+    this.#enter({ at: 'working', plan });
+    const { finish } = plan;
+    let { version } = done;
+    let keptReason: string | undefined;
+    const isFinished = (present: ConsoleStatus): boolean =>
+      present.transition.state === 'idle' && isAtLeast(present, version) && this.#isFenced(present, before);
+    if (finish !== undefined) {
+      const isDown = (present: ConsoleStatus): boolean =>
+        isAtLeast(present, version) && plan.steps.every((step) => !isOnSource(step, present.resources));
+      await this.#until((present) => isFinished(present) || (finish.when === 'stopped' && isDown(present)));
+      const finished = await this.#finish(finish.draft);
+      if (typeof finished === 'string') keptReason = finished;
+      else version = finished.version;
+    }
+    const after = await this.#until(isFinished);
+    const known = new Set(before?.troubles.map(({ text }) => text));
+    const back = plan.back ?? (finish === undefined && done.before !== undefined ? { undo: done.before } : undefined);
+    this.#enter({
+      at: 'finished',
+      plan,
+      outcome: {
+        tookMs: now() - startedAt,
+        errors: after.troubles.filter(({ level, text }) => level === 'error' && !known.has(text)),
+        ...(done.reason === undefined ? {} : { answer: done.reason }),
+        ...(keptReason === undefined ? {} : { keptReason }),
+        ...(back === undefined ? {} : { undo: back }),
+      },
+    });
+  }
+
+  /** Must be called whenever the status changes. */
+  statusChanged(): void {
+    const status = this.#environment.status();
+    if (status === undefined) return;
+    if (this.#waiting?.condition(status) === true) this.#waiting.resolve();
+    // Gaining or losing quorum changes whether the action is allowed.
+    if (this.#stage.at === 'preview' && this.#isQuorate !== status.quorate) {
+      this.#isQuorate = status.quorate;
+      void this.plan();
+    }
+  }
+
+  #enter(stage: Stage): void {
+    this.#stage = stage;
+    this.#notify();
+  }
+
+  /** Returns undefined if the action was not applied; the stage then has the reason. */
+  async #submit(plan: Plan): Promise<Done | undefined> {
+    for (let isLost = false; ; isLost = true) {
+      this.#enter({ at: 'submitted', plan, isLost });
+      const request: DoRequest = { draft: this.proposal.draft, shown: plan.shown, ...(isLost ? { again: true } : {}) };
+      try {
+        return await this.#environment.post<Done>(consoleRoutes.do, request);
+      } catch (error) {
+        const { code, message, details } = error instanceof ApiError ? error : new ApiError('failed', String(error));
+        if (code === 'signIn') this.#enter({ at: 'signIn', plan, problem: message });
+        else if (!outcomeUnknown.has(code))
+          this.#enter({ at: 'preview', plan: (details['plan'] as Plan | undefined) ?? plan, notice: message });
+        if (!outcomeUnknown.has(code)) return undefined;
+      }
+      await this.#environment.pause();
+    }
+  }
+
+  async #until(condition: (status: ConsoleStatus) => boolean): Promise<ConsoleStatus> {
+    await new Promise<void>((resolve) => {
+      this.#waiting = { condition, resolve };
+      this.statusChanged();
+    });
+    this.#waiting = undefined;
+    return this.#environment.status() as ConsoleStatus;
+  }
+
+  /** Removes the temporary part of an action, unless that would disrupt a service. Returns the reason if it is kept. */
+  async #finish(draft: Draft): Promise<Done | string> {
+    try {
+      const plan = await this.#environment.post<Plan>(consoleRoutes.plan, draft);
+      const moved = plan.steps.filter(({ disturbs, isAnyway }) => disturbs && !isAnyway).map(({ text }) => text);
+      if (moved.length > 0)
+        return `The location constraint was kept. Without it, the cluster would ${moved.join('; ')}.`;
+      return await this.#environment.post<Done>(consoleRoutes.do, { draft, shown: plan.shown });
+    } catch (error) {
+      return (error as Error).message;
+    }
+  }
+
+  /** The cluster may be idle while a fence device is still working, so the fencing history is checked too. */
+  #isFenced({ fencing }: ConsoleStatus, before: ConsoleStatus | undefined): boolean {
+    const { draft } = this.proposal;
+    if (!('act' in draft) || draft.act !== 'fence') return true;
+    const known = new Set(before?.fencing.filter(({ endedAt }) => endedAt !== undefined).map(({ id }) => id));
+    return fencing.some(({ id, target, endedAt }) => target === draft.node && endedAt !== undefined && !known.has(id));
+  }
+}
+
+/** Error codes after which the outcome of a request is unknown. */
+const outcomeUnknown: ReadonlySet<string> = new Set(['unreachable', 'unavailable', 'timedOut']);
+
+/** Whether the status is at least as new as `version`, such as `0.41.2`. */
+function isAtLeast({ cibVersion }: ConsoleStatus, version = ''): boolean {
+  const [present, wanted] = [cibVersion, version].map((text) => text.split('.').map(Number)) as [number[], number[]];
+  const at = wanted.findIndex((number, place) => number !== present[place]);
+  return at === -1 || (present[at] ?? 0) >= (wanted[at] ?? 0);
+}
+
+const nodesOf = (rows: readonly ResourceRow[], resource: string | undefined): readonly string[] =>
+  rows.filter(({ rsc }) => baseName(rsc) === resource).flatMap(({ nodes }) => nodes);
+
+const isOnSource = ({ resource, from }: PlanStep, rows: readonly ResourceRow[]): boolean =>
+  from !== undefined && nodesOf(rows, resource).includes(from);
+
+/** Derives the progress of a step from the status. */
+export function progressOf(step: PlanStep, { resources, transition }: ConsoleStatus): 'pending' | 'running' | 'done' {
+  const { resource, from, to } = step;
+  const rows = resources.filter(({ rsc }) => baseName(rsc) === resource);
+  if (transition.running?.some((action) => baseName(action.resource ?? '') === resource) === true) return 'running';
+  if (rows.some(({ role }) => role.endsWith('ing'))) return 'running';
+  // A restart cannot be told from its final state, so it counts as done only with the whole action.
+  if (resource === undefined || from === to) return 'pending';
+  const isThere = to === undefined || nodesOf(rows, resource).includes(to);
+  return isThere && !isOnSource(step, rows) ? 'done' : 'pending';
+}

@@ -1,0 +1,27 @@
+/** The cluster as all views see it: the latest status, classified once, and whether it is stale. */
+import type { ConsoleStatus } from '@systole/api/console';
+import { createContext } from 'preact';
+import { useContext } from 'preact/hooks';
+import type { Instance } from './model/states.ts';
+
+export interface Cluster {
+  readonly status: ConsoleStatus;
+  readonly instances: readonly Instance[];
+  /** The names of all nodes and resources. */
+  readonly names: ReadonlySet<string>;
+  /** Grows with each cluster event. */
+  readonly eventCount: number;
+  /** Milliseconds since 1970; updated at least twice a minute. */
+  readonly now: number;
+}
+
+export const ClusterContext = createContext<Cluster | undefined>(undefined);
+
+/** True while the status may be out of date. Nothing may look healthy then. */
+export const StaleContext = createContext(false);
+
+export function useCluster(): Cluster {
+  const cluster = useContext(ClusterContext);
+  if (cluster === undefined) throw new Error('useCluster was called before the status was loaded');
+  return cluster;
+}

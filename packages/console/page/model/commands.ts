@@ -1,0 +1,31 @@
+/** Finds the shell commands in a message, so that they can be set as code, and recognizes destructive actions. */
+import type { Draft } from '@systole/api';
+
+export interface Segment {
+  readonly text: string;
+  readonly isCommand: boolean;
+}
+
+const programs = 'systole|systemctl|journalctl|timedatectl|chronyc|passwd|usermod';
+/** A command follows a colon or "run", and ends with its clause. Quoted arguments may contain anything. */
+const command = new RegExp(
+  `\`([^\`]+)\`|(?<=^|[:;] |\\b[Rr]un |\\bwith )((?:${programs}) (?:'[^']*'|(?![;,.](?: |$)| \\(| (?:on|to|for|and|or|there|shows|says|first) ).)+)`,
+  'g',
+);
+
+export function segmentsOf(message: string): readonly Segment[] {
+  const segments: Segment[] = [];
+  let end = 0;
+  for (const { 0: whole, 1: quoted, index } of message.matchAll(command)) {
+    segments.push({ text: message.slice(end, index), isCommand: false }, { text: quoted ?? whole, isCommand: true });
+    end = index + whole.length;
+  }
+  return [...segments, { text: message.slice(end), isCommand: false }].filter(({ text }) => text !== '');
+}
+
+/** Whether an action takes a service or a node down, deletes something, or risks data. */
+export function isDestructive(draft: Draft): boolean {
+  if ('lines' in draft) return draft.lines.some((line) => /^(?:resource stop|configure delete) /.test(line));
+  if (!('act' in draft)) return false;
+  return draft.act === 'confirmDown' || (draft.act === 'fence' && draft.action !== 'on');
+}

@@ -1,0 +1,38 @@
+/** CSV export (RFC 4180). */
+import type { Availability } from '@systole/api';
+
+type Cell = string | number;
+
+/** Names and causes are untrusted text, so cells that a spreadsheet would evaluate as a formula are escaped. */
+const cellText = (cell: Cell): string => {
+  const text = typeof cell === 'string' && /^[=+\-@\t\r]/.test(cell) ? `'${cell}` : String(cell);
+  return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+};
+
+export const csvOf = (rows: readonly (readonly Cell[])[]): string =>
+  rows.map((row) => `${row.map(cellText).join(',')}\r\n`).join('');
+
+const iso = (at: number): string => new Date(at).toISOString();
+
+/** `until`: the end of the measured period, in milliseconds since 1970. */
+export const summaryCsv = (rows: readonly Availability[], until: number): string =>
+  csvOf([
+    ['resource', 'since', 'until', 'percent', 'outages', 'down_seconds', 'mean_repair_seconds'],
+    ...rows.map(({ resource, since, percent, outages, downMs, meanRepairMs }) => [
+      resource,
+      iso(since),
+      iso(until),
+      percent,
+      outages.length,
+      downMs / 1000,
+      meanRepairMs === undefined ? '' : meanRepairMs / 1000,
+    ]),
+  ]);
+
+export const outagesCsv = (rows: readonly Availability[]): string =>
+  csvOf([
+    ['resource', 'from', 'to', 'seconds', 'cause'],
+    ...rows.flatMap(({ resource, outages }) =>
+      outages.map(({ from, to, cause }) => [resource, iso(from), iso(to), (to - from) / 1000, cause]),
+    ),
+  ]);

@@ -1,0 +1,256 @@
+/** The first page: problems, counts by state, the nodes with their services, fault tolerance and recent activity. */
+import type { NodeRow } from '@systole/api';
+import { consoleRoutes, type Failovers, type Timeline } from '@systole/api/console';
+import { Boxes, type IconNode, Server, Timer, Vote } from 'lucide';
+import type { ComponentChildren, JSX } from 'preact';
+import { useContext } from 'preact/hooks';
+import { StaleContext, useCluster } from '../cluster.ts';
+import { Events } from '../components/events.tsx';
+import { Icon } from '../components/icon.tsx';
+import { Card, PageHeader, Pending, usePaged } from '../components/layout.tsx';
+import { Problems } from '../components/problems.tsx';
+import { Badge, Meter, StateMeter, StatusIcon, StatusLine } from '../components/status.tsx';
+import { ageOf, countOf, durationOf, exactTimeOf, listOf } from '../format.ts';
+import { useHistoryVersion, useQuery } from '../hooks.ts';
+import { type Problem, problemsOf } from '../model/problems.ts';
+import { countByState, type Instance, isUp, nodeState, resourceStates, urgencyOf } from '../model/states.ts';
+import { pathTo, urlOf } from '../router.ts';
+import { Resilience } from './resilience.tsx';
+
+/** The history is collected from all nodes, so the overview reloads it only this often. */
+const historyEveryMs = 5000;
+const chipsMax = 9;
+
+export function Overview(): JSX.Element {
+  const { status, instances } = useCluster();
+  const problems = problemsOf(status.troubles, instances);
+  const isStale = useContext(StaleContext);
+  const readsHistory = status.isPartial !== true;
+  return (
+    <>
+      <PageHeader title="Overview" badge={<Health problems={problems} />} />
+      {isStale && <p>The last known state is shown below. It may no longer be true.</p>}
+      <Problems problems={problems.filter(({ level }) => level !== 'note')} />
+      <Transition />
+      <div class="tiles">
+        <NodesTile />
+        <ResourcesTile />
+        <QuorumTile />
+        {readsHistory && <FailoverTile />}
+      </div>
+      <Problems problems={problems.filter(({ level }) => level === 'note')} />
+      <NodeCards />
+      {readsHistory && (
+        <div class="columns even">
+          <Resilience />
+          <RecentActivity />
+        </div>
+      )}
+    </>
+  );
+}
+
+function Health({ problems }: { readonly problems: readonly Problem[] }): JSX.Element {
+  const { status, instances } = useCluster();
+  const open = problems.filter(({ level }) => level !== 'note');
+  const expected = instances.filter(({ state }) => state !== 'inactive');
+  if (useContext(StaleContext)) return <Badge tone="neutral">Status unknown</Badge>;
+  if (expected.length > 0 && !expected.some(isUp)) return <Badge tone="error">No services are running</Badge>;
+  if (open.length > 0) {
+    const isSevere = open.some(({ level, impact }) => (impact === undefined ? level === 'error' : !impact.isUp));
+    return <Badge tone={isSevere ? 'error' : 'warning'}>{countOf(open.length, 'problem')}</Badge>;
+  }
+  if (status.transition.state !== 'idle') return <Badge tone="busy">Applying changes</Badge>;
+  return <Badge tone="ok">Cluster is healthy</Badge>;
+}
+
+function Transition(): JSX.Element | null {
+  const { state, done = 0, pending, running = [], waitsFor } = useCluster().status.transition;
+  if (state === 'idle') return null;
+  const actions = running.map(({ operation, resource, node }) =>
+    [operation, resource, node === undefined ? undefined : `on ${node}`].filter(Boolean).join(' '),
+  );
+  return (
+    <section class="callout busy" aria-label="Transition in progress">
+      <StatusLine tone="busy">
+        <strong>In progress{pending === undefined ? '' : `: ${done} of ${done + pending} steps done`}</strong>
+        {actions.length > 0 && <p>Running: {listOf(actions, 5)}</p>}
+        {waitsFor !== undefined && (
+          <p>
+            Waiting until {exactTimeOf(waitsFor.until)}: {waitsFor.reason}
+          </p>
+        )}
+        {pending !== undefined && <progress max={done + pending} value={done} aria-label="Steps done" />}
+      </StatusLine>
+    </section>
+  );
+}
+
+interface TileProps {
+  readonly title: string;
+  readonly icon: IconNode;
+  readonly value: ComponentChildren;
+  readonly unit?: string;
+  readonly children: ComponentChildren;
+}
+
+const Tile = ({ title, icon, value, unit, children }: TileProps): JSX.Element => (
+  <div class="card tile">
+    <h2>
+      {title} <Icon of={icon} />
+    </h2>
+    <p class="tile-value">
+      {value} <span>{unit}</span>
+    </p>
+    {children}
+  </div>
+);
+
+function NodesTile(): JSX.Element {
+  const { nodes } = useCluster().status;
+  const states = nodes.map(nodeState);
+  const online = nodes.filter(({ state }) => state === 'online').length;
+  return (
+    <Tile title="Nodes" icon={Server} value={online} unit={`of ${nodes.length} online`}>
+      <Meter parts={states.map(({ tone }) => [tone, 1])} />
+      <p class="legend">
+        {[...Map.groupBy(states, ({ label }) => label)].map(([label, own]) => (
+          <span key={label}>
+            <span class={`dot ${own[0]?.tone}`} /> {own.length} {label.toLowerCase()}
+          </span>
+        ))}
+      </p>
+    </Tile>
+  );
+}
+
+function ResourcesTile(): JSX.Element {
+  const { instances } = useCluster();
+  const expected = instances.filter(({ state }) => state !== 'inactive');
+  return (
+    <Tile title="Resources" icon={Boxes} value={expected.filter(isUp).length} unit={`of ${expected.length} running`}>
+      <StateMeter instances={instances} />
+      <p class="legend">
+        {countByState(instances).map(([state, count]) => (
+          <a key={state} href={urlOf('/resources', { state })}>
+            <span class={`dot ${resourceStates[state].tone}`} /> {count} {resourceStates[state].label.toLowerCase()}
+          </a>
+        ))}
+      </p>
+    </Tile>
+  );
+}
+
+function QuorumTile(): JSX.Element {
+  const { quorate, quorum, dc } = useCluster().status;
+  const isStale = useContext(StaleContext);
+  const value = isStale ? (
+    'Unknown'
+  ) : (
+    <>
+      <StatusIcon tone={quorate ? 'ok' : 'error'} /> {quorate ? 'Held' : 'Lost'}
+    </>
+  );
+  return (
+    <Tile title="Quorum" icon={Vote} value={value}>
+      <p class="legend">{quorum.reason}</p>
+      <p class="legend">{dc === undefined ? 'No DC is elected' : `DC: ${dc}`}</p>
+    </Tile>
+  );
+}
+
+function FailoverTile(): JSX.Element {
+  const { now } = useCluster();
+  const { data, error } = useQuery<Failovers>(consoleRoutes.failovers, useHistoryVersion(historyEveryMs));
+  const [last] = data?.failovers ?? [];
+  const value = last === undefined ? (data === undefined ? '–' : 'None') : durationOf(last.to - last.from);
+  return (
+    <Tile title="Last incident" icon={Timer} value={value} unit={last === undefined ? '' : ageOf(now - last.from)}>
+      <p class="legend clamp">
+        {last === undefined ? (
+          (error ?? (data === undefined ? 'Loading…' : 'No failover is on record'))
+        ) : (
+          <a href={urlOf('/timeline', { at: Math.round(last.from) })}>{last.cause}</a>
+        )}
+      </p>
+    </Tile>
+  );
+}
+
+function NodeCards(): JSX.Element {
+  const { status, instances } = useCluster();
+  const placed = Map.groupBy(
+    instances.flatMap((instance) => instance.row.nodes.map((node) => ({ node, instance }))),
+    ({ node }) => node,
+  );
+  const isFine = (node: NodeRow): number => Number(nodeState(node).tone === 'ok');
+  // A few cards keep their places. Of many, those with problems must not end up behind "Show more".
+  const nodes = status.nodes.length <= 6 ? status.nodes : status.nodes.toSorted((a, b) => isFine(a) - isFine(b));
+  const { shown, more } = usePaged(nodes, 12);
+  return (
+    <section aria-label="Nodes" class="stack">
+      <div class="node-cards">
+        {shown.map((node) => (
+          <NodeCard key={node.name} node={node} instances={placed.get(node.name)?.map((one) => one.instance) ?? []} />
+        ))}
+      </div>
+      {more}
+    </section>
+  );
+}
+
+function NodeCard({
+  node,
+  instances,
+}: {
+  readonly node: NodeRow;
+  readonly instances: readonly Instance[];
+}): JSX.Element {
+  const { tone, label } = nodeState(node);
+  const shown = instances.toSorted((a, b) => urgencyOf(a) - urgencyOf(b)).slice(0, chipsMax);
+  const role = node.kind === 'member' ? (node.isDc ? 'DC' : '') : `${node.kind} node`;
+  return (
+    <div class={`card node-card ${tone}`}>
+      <div class="card-header">
+        <span class="node-icon">
+          <Icon of={Server} />
+        </span>
+        <div>
+          <h2>
+            <a href={pathTo('node', node.name)}>{node.name}</a>
+          </h2>
+          <p class="legend">{[countOf(instances.length, 'resource'), role].filter(Boolean).join(' · ')}</p>
+        </div>
+        <Badge tone={tone}>{label}</Badge>
+      </div>
+      <div class="chips">
+        {shown.map(({ row, name, tone: own, label: state }) => (
+          <a key={row.id} class={`chip ${own}`} href={pathTo('resource', name)} title={state}>
+            <StatusIcon tone={own} />
+            {row.id}
+            {state !== 'Running' && <small>{state}</small>}
+          </a>
+        ))}
+        {instances.length > shown.length && (
+          <a class="chip" href={urlOf('/resources', { node: node.name })}>
+            {instances.length - shown.length} more
+          </a>
+        )}
+        {instances.length === 0 && <p class="muted">No resources run here.</p>}
+      </div>
+    </div>
+  );
+}
+
+function RecentActivity(): JSX.Element {
+  const limit = 6;
+  const path = urlOf(consoleRoutes.timeline, { protocol: 'hide', limit });
+  const query = useQuery<Timeline>(path, useHistoryVersion(historyEveryMs));
+  return (
+    <Card title="Recent activity" aside={<a href="/timeline">View timeline</a>}>
+      <Pending query={query} />
+      <Events showsDates rows={query.data?.rows.toReversed().slice(0, limit) ?? []} />
+      {query.data?.rows.length === 0 && <p class="muted">No events yet.</p>}
+    </Card>
+  );
+}

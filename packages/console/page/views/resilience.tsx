@@ -1,0 +1,88 @@
+/** The overview's card on fault tolerance: which single failures the cluster would survive. */
+import type { Loss, Resilience as Analysis } from '@systole/api';
+import { consoleRoutes } from '@systole/api/console';
+import type { JSX } from 'preact';
+import { useCluster } from '../cluster.ts';
+import { Card, Pending, ShortList } from '../components/layout.tsx';
+import { StatusIcon, StatusLine } from '../components/status.tsx';
+import { Message } from '../components/text.tsx';
+import { useClock, useQuery, useStateVersion } from '../hooks.ts';
+import type { Tone } from '../model/states.ts';
+import { urlOf } from '../router.ts';
+
+/** A large cluster is analysed in the background, and a link can fail without a change to the CIB, so the result is polled. */
+const pollMs = 5000;
+const chipsMax = 12;
+
+const kinds: Readonly<Record<Loss['kind'], string>> = {
+  node: 'node',
+  link: 'link',
+  'fence-device': 'fence device',
+  arbiter: 'arbiter',
+};
+const tones: Readonly<Record<Analysis['state'], Tone>> = { resilient: 'ok', degraded: 'warning', unknown: 'neutral' };
+
+const toneOf = ({ isSurvived, problems }: Loss): Tone =>
+  isSurvived ? (problems.length === 0 ? 'ok' : 'warning') : 'error';
+
+export function Resilience(): JSX.Element {
+  const { quorate } = useCluster().status;
+  const version = `${useStateVersion()} ${quorate} ${useClock(pollMs)}`;
+  const query = useQuery<Analysis>(urlOf(consoleRoutes.resilience, { wait: 'false' }), version);
+  const { state = 'unknown', summary, fix, losses = [] } = query.data ?? {};
+  const sorted = losses.toSorted((a, b) => Number(a.isSurvived) - Number(b.isSurvived));
+  const weak = sorted.filter(({ problems }) => problems.length > 0);
+  return (
+    <Card title="What the cluster would survive">
+      <Pending query={query} />
+      {summary !== undefined && (
+        <div class={`callout ${tones[state]}`}>
+          <StatusLine tone={tones[state]}>
+            <strong>
+              <Message text={summary} />
+            </strong>
+            {fix !== undefined && (
+              <p>
+                <Message text={fix} />
+              </p>
+            )}
+          </StatusLine>
+        </div>
+      )}
+      <div class="chips">
+        {sorted.slice(0, chipsMax).map((loss) => (
+          <span key={`${loss.kind} ${loss.name}`} class={`chip ${toneOf(loss)}`}>
+            <StatusIcon tone={toneOf(loss)} />
+            <span class="visually-hidden">{loss.isSurvived ? 'Survives' : 'Does not survive'} the loss of</span>
+            {!loss.name.startsWith(kinds[loss.kind]) && <small>{kinds[loss.kind]}</small>} {loss.name}
+          </span>
+        ))}
+        {sorted.length > chipsMax && <span class="chip">{sorted.length - chipsMax} more</span>}
+      </div>
+      {weak.length > 0 && (
+        <details>
+          <summary>Weak points: {weak.length}</summary>
+          <ShortList>
+            {weak.map((loss) => (
+              <li key={`${loss.kind} ${loss.name}`}>
+                <StatusLine tone={toneOf(loss)}>
+                  <strong>
+                    Loss of {loss.name.startsWith(kinds[loss.kind]) ? '' : kinds[loss.kind]} {loss.name}
+                  </strong>
+                  {loss.problems.map((problem) => (
+                    <div key={problem.text}>
+                      <Message text={problem.text} />
+                      <div class="muted">
+                        <Message text={problem.fix} />
+                      </div>
+                    </div>
+                  ))}
+                </StatusLine>
+              </li>
+            ))}
+          </ShortList>
+        </details>
+      )}
+    </Card>
+  );
+}

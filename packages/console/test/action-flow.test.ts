@@ -1,0 +1,139 @@
+import { type ConsoleStatus, consoleRoutes, type Done, type Plan } from '@systole/api/console';
+import { expect, test } from 'vitest';
+import { ApiError } from '../page/api.ts';
+import { ActionFlow, progressOf, type Proposal } from '../page/action-flow.ts';
+import { plan, resource, status, finding } from './fake-daemon.ts';
+
+/** An action flow with scripted responses, and a status that the test advances. */
+class Fixture {
+  status = status();
+  now = 0;
+  readonly requests: object[] = [];
+  readonly responses: (Plan | Done | ApiError)[];
+  readonly flow: ActionFlow;
+
+  constructor(proposal: Proposal, ...responses: readonly (Plan | Done | ApiError)[]) {
+    this.responses = [...responses];
+    const post = async <T>(path: string, body: object): Promise<T> => {
+      this.requests.push(path === consoleRoutes.do ? { do: body } : body);
+      const response = this.responses.shift();
+      if (response instanceof ApiError) throw response;
+      return response as T;
+    };
+    const environment = { post, status: () => this.status, now: () => this.now, pause: () => Promise.resolve() };
+    this.flow = new ActionFlow(proposal, environment, () => undefined);
+  }
+
+  async reaches(at: string): Promise<void> {
+    await expect.poll(() => this.flow.stage.at, { interval: 1 }).toBe(at);
+  }
+
+  update(more: Partial<ConsoleStatus>): void {
+    this.status = { ...this.status, ...more };
+    this.flow.statusChanged();
+  }
+}
+
+const busy = { state: 'busy', controller: 'dc.executing' } as const;
+const idle = { state: 'idle', controller: 'dc.idle' } as const;
+
+test('a restart starts the resource again as soon as it has stopped', async () => {
+  const again = { lines: ['resource restart backup (done)'] };
+  const step = { text: 'restart backup on n1', disturbs: true, isAnyway: false };
+  const fixture = new Fixture(
+    { label: 'Restart backup', draft: { lines: ['resource restart backup'] } },
+    plan({
+      steps: [{ ...step, resource: 'backup', from: 'n1', to: 'n1' }],
+      finish: { when: 'stopped', draft: again },
+    }),
+    { version: '0.42.0', before: 41 },
+    plan({ shown: 'second' }),
+    { version: '0.43.0', before: 42 },
+  );
+  await fixture.reaches('preview');
+  void fixture.flow.apply();
+  await fixture.reaches('working');
+  fixture.update({ cibVersion: '0.42.1', transition: busy });
+  expect(fixture.requests).toHaveLength(2);
+  fixture.update({ cibVersion: '0.42.2', resources: [resource('backup', [])] });
+  await expect.poll(() => fixture.requests.length).toBe(4);
+  expect(fixture.requests.at(-1)).toEqual({ do: { draft: again, shown: 'second' } });
+  fixture.now = 2100;
+  // Idle does not count until the status includes the last change.
+  fixture.update({ transition: idle });
+  await fixture.reaches('working');
+  fixture.update({ cibVersion: '0.43.1', resources: [resource('backup', ['n1'])] });
+  await fixture.reaches('finished');
+  expect(fixture.flow.stage).toMatchObject({ outcome: { tookMs: 2100, errors: [] } });
+  expect(fixture.flow.stage).not.toHaveProperty('outcome.undo');
+});
+
+test('a move keeps its location constraint if the service would move back without it', async () => {
+  const back = { lines: ['resource move backup n1'] };
+  const fixture = new Fixture(
+    { label: 'Move backup', draft: { lines: ['resource move backup n2'] } },
+    plan({ finish: { when: 'idle', draft: { lines: ['resource clear backup'] } }, back }),
+    { version: '0.42.0', before: 41 },
+    plan({ steps: [{ text: 'move backup from n2 to n1', disturbs: true, isAnyway: false }] }),
+  );
+  await fixture.reaches('preview');
+  void fixture.flow.apply();
+  await fixture.reaches('working');
+  const failed = finding('resource.failed', 'error', 'db has failed on n2');
+  fixture.update({ cibVersion: '0.42.3', troubles: [failed] });
+  await fixture.reaches('finished');
+  expect(fixture.flow.stage).toMatchObject({
+    outcome: {
+      keptReason: expect.stringContaining('move backup from n2 to n1') as string,
+      undo: back,
+      errors: [failed],
+    },
+  });
+  expect(fixture.requests).toHaveLength(3);
+});
+
+test('fencing finishes when the device has responded, even if the cluster is idle before that', async () => {
+  const draft = { act: 'fence', node: 'n3', action: 'reboot' } as const;
+  const fixture = new Fixture({ label: 'Fence n3', draft }, plan(), {});
+  await fixture.reaches('preview');
+  void fixture.flow.apply();
+  await fixture.reaches('working');
+  const row = {
+    id: 'f1',
+    target: 'n3',
+    action: 'reboot',
+    state: 'pending',
+    devices: [],
+    originator: 'n2',
+    client: 'bob',
+    startedAt: 1,
+    reason: '',
+  };
+  fixture.update({ fencing: [row] });
+  expect(fixture.flow.stage.at).toBe('working');
+  fixture.update({ fencing: [{ ...row, state: 'ok', endedAt: 2 }] });
+  await fixture.reaches('finished');
+});
+
+test('a plan cannot be applied until quorum returns', async () => {
+  const fixture = new Fixture(
+    { label: 'Stop backup', draft: { lines: ['resource stop backup'] } },
+    plan(),
+    plan({ refusal: 'without quorum nothing can be changed from here' }),
+    plan({ shown: 'second' }),
+  );
+  fixture.update({ quorate: false });
+  await expect.poll(() => fixture.flow.stage).toMatchObject({ plan: { refusal: expect.any(String) as string } });
+  fixture.update({ quorate: true });
+  await expect.poll(() => fixture.flow.stage).toEqual({ at: 'preview', plan: plan({ shown: 'second' }) });
+});
+
+test('the progress of a step is derived from the status', () => {
+  const step = { text: '', disturbs: true, isAnyway: false, resource: 'backup', from: 'n1', to: 'n2' };
+  const running = [{ operation: 'stop', resource: 'backup', node: 'n1' }];
+  const at = (...nodes: readonly string[]): ConsoleStatus => status({ resources: [resource('backup', nodes)] });
+  expect(progressOf(step, at('n1'))).toBe('pending');
+  expect(progressOf(step, { ...at('n1'), transition: { ...busy, running } })).toBe('running');
+  expect(progressOf(step, at('n2'))).toBe('done');
+  expect(progressOf({ ...step, to: 'n1' }, at('n1'))).toBe('pending');
+});

@@ -1,0 +1,92 @@
+/** The pages that show the past: timeline, availability and configuration history. */
+import { readFileSync } from 'node:fs';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { needs } from '../../../test/support/needs.ts';
+import { PageFixture } from './browser.ts';
+import { loadExample } from './example-cluster.ts';
+
+const { areMissing, note } = needs('chromium', 'openssl');
+const timeout = 120_000;
+
+describe.skipIf(areMissing)(`the history pages${note}`, { timeout }, () => {
+  let fixture: PageFixture;
+  const lastLogRequest = (): string | undefined => fixture.daemon.requests.findLast((url) => url.includes('/timeline'));
+  beforeAll(async () => {
+    fixture = await PageFixture.open();
+  }, timeout);
+  afterAll(() => fixture.close());
+  beforeEach(() => loadExample(fixture.daemon, { now: Date.now(), isBroken: true }));
+  afterEach(async () => {
+    await fixture.closePages();
+    expect(fixture.browserLog.splice(0)).toEqual([]);
+  });
+
+  test('selecting an outage in a lane shows the phases and the cause of its incident', async () => {
+    const page = await fixture.signedIn({}, '/timeline');
+    await page.locator('.lane').filter({ hasText: 'nfs' }).locator('.outage').click();
+    expect(await page.getByRole('row', { name: /Fencing/ }).textContent()).toContain('7.9 s');
+    expect(await page.getByRole('button', { expanded: true }).textContent()).toContain('n3 is lost');
+    await page.getByText('systole history transition show tr_1').waitFor();
+  });
+
+  test('the event log hides protocol events by default, filters, pages, and names nodes that did not respond', async () => {
+    fixture.daemon.timeline = { ...fixture.daemon.timeline, missing: ['n3'] };
+    const page = await fixture.signedIn({}, '/timeline');
+    await page.getByText('No response from n3').waitFor();
+    expect(lastLogRequest()).toBe('/v1/console/timeline?protocol=hide&limit=50');
+    await page.getByRole('checkbox', { name: 'Protocol events' }).check();
+    await page.getByRole('combobox', { name: 'Level' }).selectOption('Errors');
+    await page.getByRole('combobox', { name: 'Resource or node' }).fill('nginx');
+    await page.getByRole('button', { name: 'Earlier events' }).click();
+    const before = fixture.daemon.timeline.rows[0]?.at;
+    await expect.poll(lastLogRequest).toBe(`/v1/console/timeline?about=nginx&level=error&before=${before}&limit=50`);
+    await page.getByRole('button', { name: 'Newest events' }).waitFor();
+  });
+
+  test('a problem links to its incident', async () => {
+    const page = await fixture.signedIn({ hasTouch: true });
+    await page.getByRole('article').filter({ hasText: 'n3 is offline' }).getByRole('link', { name: 'History' }).tap();
+    expect(await page.getByRole('row', { name: /Detection/ }).textContent()).toContain('0.35 s');
+  });
+
+  test('availability is compared with a target day by day, and can be exported', async () => {
+    const page = await fixture.signedIn({ acceptDownloads: true }, '/availability');
+    await page.getByText('All met 99.9%').waitFor();
+    await page.getByRole('textbox', { name: 'Target' }).fill('99.999');
+    await page.getByText('2 of 10 missed 99.999%').waitFor();
+    const nginx = page.getByRole('listitem').filter({ hasText: 'nginx' }).first();
+    expect(await nginx.locator('.strip > .error').count()).toBeGreaterThanOrEqual(2);
+    await nginx.getByRole('button', { name: /^2 outages, 4 min/ }).click();
+    await nginx.getByText('monitor of nginx on n1 failed').waitFor();
+    const [file] = await Promise.all([
+      page.waitForEvent('download'),
+      page.getByRole('button', { name: 'Export summary' }).click(),
+    ]);
+    expect(file.suggestedFilename()).toBe('shop-availability.csv');
+    const lines = readFileSync(await file.path(), 'utf8').split('\r\n');
+    expect(lines[0]).toBe('resource,since,until,percent,outages,down_seconds,mean_repair_seconds');
+    expect(lines[2]).toMatch(/^nginx,.*Z,99.989\d+,2,242.1,$/);
+    await page.getByRole('textbox', { name: 'Target' }).fill('many');
+    await page.getByText('must be a percentage such as 99.9, not “many”').waitFor();
+  });
+
+  test('the configuration can be searched, and a change can be undone', async () => {
+    const page = await fixture.signedIn({}, '/configuration');
+    await page.getByText('password=******').waitFor();
+    await page.getByRole('searchbox').fill('nginx MONITOR');
+    await page.getByText('password=******').waitFor({ state: 'detached' });
+    await page.getByText('bob location web-prefers-n2').click();
+    await page.getByText('+ location web-prefers-n2 web 50: n2').waitFor();
+    await page.getByRole('button', { name: 'Undo this change' }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Apply' }).click();
+    await expect.poll(() => fixture.daemon.actions.at(-1)).toMatchObject({ draft: { undo: 40 } });
+  });
+
+  test('the wall display shows the most severe problem', async () => {
+    const page = await fixture.page({ viewport: { width: 1280, height: 800 } });
+    fixture.daemon.codes.add('right');
+    await page.goto(`${fixture.url}/?wall#in=right`);
+    await page.getByText('Start of nginx failed on n1').waitFor();
+    expect(page.url()).toBe(`${fixture.url}/?wall`);
+  });
+});
