@@ -465,9 +465,11 @@ export const variants: readonly Variant[] = [
   {
     name: 'a dependent does not wait for the start of its prerequisite in an earlier transition',
     file: 'crm/src/dc/hold-back.ts',
-    find: 'for (const index of dependents) block(actions[index], blocker);',
-    replace: 'void [dependents, blocker];',
-    seeds: 200,
+    find: 'withoutActions(planned, (action) => blockers.has(action));',
+    replace:
+      '{ ...planned, orderings: [], actions: planned.actions.filter((a) => inFlight.every((o) => o.resource !== a.resource)) };',
+    scenario: 'S35-abort-during-long-start.json',
+    seeds: 1,
     took: 1,
   },
 ];

@@ -1,6 +1,6 @@
 /** `systole status` and its views. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { StatusReport } from '@systole/api';
+import type { Resilience, StatusReport } from '@systole/api';
 import { parseDuration, SystoleError } from '@systole/kernel';
 import { rowsNamed } from '@systole/diagnostics/troubles/names';
 import { didYouMean } from '@systole/language/suggest';
@@ -9,6 +9,7 @@ import { renderStatus, type StatusView } from '../render/status.ts';
 import { troublesIn } from '@systole/diagnostics/troubles/troubles';
 import type { Context } from '../shell/context.ts';
 import { exitStatus, UsageError } from '../shell/failure.ts';
+import { knownResilience } from '../shell/resilience.ts';
 import { wantsColours } from '../shell/settings.ts';
 
 const views = [
@@ -45,8 +46,11 @@ export async function status(context: Context, args: readonly string[]): Promise
   }
   if (args.includes('--watch')) return await watch(context, words);
   const report = await context.client.status();
-  if (context.isJson) context.out(JSON.stringify(withTroubles(report)));
-  else await show(context, report, words);
+  const resilience = ['simple', 'xml'].some((view) => words.includes(view))
+    ? undefined
+    : await knownResilience(context);
+  if (context.isJson) context.out(JSON.stringify({ ...withTroubles(report), resilience }));
+  else await show(context, report, words, resilience);
   return words.includes('simple') ? simpleExit(report) : undefined;
 }
 
@@ -65,16 +69,21 @@ function simpleExit(report: StatusReport): number {
   return worst === undefined || worst.level === 'note' ? 0 : worst.level === 'warning' ? 1 : 2;
 }
 
-async function show(context: Context, report: StatusReport, words: readonly string[]): Promise<void> {
+async function show(
+  context: Context,
+  report: StatusReport,
+  words: readonly string[],
+  resilience: Resilience | undefined,
+): Promise<void> {
   if (words.includes('simple')) context.out(simpleStatus(report));
   else if (words.includes('xml')) {
     const { statusXml } = await import('../render/status-xml.ts');
     context.out(statusXml(report));
   } else if (words.includes('html')) {
     const { statusHtml } = await import('../render/status-html.ts');
-    context.out(statusHtml(report, renderStatus(report, { ...viewOf(context, words), hasColours: false })));
+    context.out(statusHtml(report, renderStatus(report, { ...viewOf(context, words), hasColours: false }, resilience)));
   } else {
-    context.out(renderStatus(report, viewOf(context, words)), true);
+    context.out(renderStatus(report, viewOf(context, words), resilience), true);
     if (words.includes('ops') || words.includes('timing') || words.includes('full')) {
       const { operations } = await import('./resource/resource.ts');
       await operations(context, []);
@@ -119,7 +128,9 @@ async function watch(context: Context, words: readonly string[]): Promise<void> 
 async function oneLook(context: Context, words: readonly string[]): Promise<string> {
   try {
     const report = await context.client.status();
-    return context.isJson ? `${JSON.stringify(withTroubles(report))}\n` : renderStatus(report, viewOf(context, words));
+    const resilience = await knownResilience(context);
+    if (context.isJson) return `${JSON.stringify({ ...withTroubles(report), resilience })}\n`;
+    return renderStatus(report, viewOf(context, words), resilience);
   } catch (error) {
     // The daemon may be restarting, so keep watching.
     if (!(error instanceof SystoleError) || error.code !== 'unavailable') throw error;

@@ -2,7 +2,7 @@
  * Renders the status as text: problems and their remedies first, then nodes, then resources. A healthy cluster needs
  * one line for the first part.
  */
-import type { NodeRow, ResourceRow, StatusReport, Trouble } from '@systole/api';
+import type { NodeRow, Resilience, ResourceRow, StatusReport, Trouble } from '@systole/api';
 import { printableValues } from '@systole/kernel';
 import { styleText } from 'node:util';
 import { table } from './table.ts';
@@ -23,11 +23,12 @@ export interface StatusView {
   readonly now: number;
 }
 
-export function renderStatus(told: StatusReport, view: StatusView): string {
+export function renderStatus(told: StatusReport, view: StatusView, resilience?: Resilience): string {
   const report = printableValues(told);
   const paint = painter(view.hasColours);
   const found = troublesIn(report, view.now);
-  const parts = [headline(report, paint), troubleLines(found, paint, view.now), nodeLines(report, paint)];
+  const health = [troubleLines(found, paint, view.now), ...resilienceLines(report, resilience, paint)];
+  const parts = [headline(report, paint), health.join('\n'), nodeLines(report, paint)];
   // Playbooks wait for this exact phrase from `crm status`.
   if (report.modes?.includes('maintenance') === true) parts.push(paint('yellow', 'Resource management is DISABLED'));
   if (view.isBrief !== true)
@@ -67,6 +68,14 @@ function troubleLines(found: readonly Trouble[], paint: Paint, now: number): str
       return `${mark} ${troubleText(trouble)}${since === '' ? '' : `, ${since}`}${output.join('')}${todo.join('')}`;
     })
     .join('\n');
+}
+
+/** Nothing while the cluster is busy or has no quorum, which the headline reports. */
+function resilienceLines(report: StatusReport, resilience: Resilience | undefined, paint: Paint): readonly string[] {
+  if (resilience === undefined || !report.quorate || report.transition.state !== 'idle') return [];
+  const { state, summary, fix } = printableValues(resilience);
+  const style = ({ resilient: 'green', degraded: 'yellow', unknown: 'dim' } as const)[state];
+  return [paint(style, `${summary}.`), ...(fix === undefined ? [] : [`        ${paint('dim', `→ ${fix}`)}`])];
 }
 
 function nodeLines(report: StatusReport, paint: Paint): string {

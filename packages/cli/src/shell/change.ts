@@ -8,6 +8,7 @@ import type { Context } from './context.ts';
 import { present, setTimeZone } from './time-zone.ts';
 import { secretsIn, withoutSecrets } from '@systole/language/redaction';
 import { admitLocally, overrideOf, printWarnings } from './admission.ts';
+import { warnOfRiskyChange } from './resilience.ts';
 import { findOut } from './unknown-outcome.ts';
 import { waitIfAsked } from './wait.ts';
 import { type Subject, subjectsOf, type WantedState } from './wanted-state.ts';
@@ -51,6 +52,7 @@ export async function changeConfiguration(
   const after: Cib = { ...cib, configuration: draft.finish() };
   for (const remark of draft.remarks) context.remark(remark);
   const resources = untagged(draft, about);
+  if (asks) await warnOfRiskyChange(context, cib, after);
   if (asks && !(await isAgreed(context, cib, after, namesWithin(draft, resources)))) return undefined;
   return await commit(context, command, cib, after, wants?.(subjectsOf(draft, resources)));
 }
@@ -81,6 +83,7 @@ export async function commit(
     if (!context.options.isDryRun && context.copy === undefined) await waitIfAsked(context, wanted);
     return undefined;
   }
+  await warnOfRiskyChange(context, before, after);
   if (context.options.isDryRun) {
     const { renderPlan } = await import('@systole/diagnostics/decision/plan');
     context.out(renderPlan(before, after, present()));

@@ -1,17 +1,20 @@
 /** Asks the daemon what the cluster would survive, now or after a planned operation. */
 import type { Resilience, ResiliencePreviewRequest } from '@systole/api';
-import { allPrimitives, type Configuration } from '@systole/cib';
+import { allPrimitives, type Cib, type Configuration, diff } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import type { Context } from './context.ts';
 
 const warningsMax = 3;
 
-/** Undefined if the daemon is of an earlier release, or the user may read only part of the configuration. */
+/**
+ * The analysis is advisory, and must not make a command fail: the daemon may be of an earlier release, or the user may read only
+ * part of the configuration. If the daemon is unavailable, the command's own request reports that.
+ */
 async function ifOffered<T>(answer: Promise<T>): Promise<T | undefined> {
   try {
     return await answer;
   } catch (error) {
-    if (error instanceof SystoleError && ['notFound', 'permission', 'conflict'].includes(error.code)) return undefined;
+    if (error instanceof SystoleError) return undefined;
     throw error;
   }
 }
@@ -21,7 +24,7 @@ export const knownResilience = (context: Context): Promise<Resilience | undefine
   ifOffered(context.client.resilience({ wait: false }));
 
 /** Whether a change touches quorum policy, fencing or where resources may run. */
-export function affectsResilience(before: Configuration, after: Configuration): boolean {
+function affectsResilience(before: Configuration, after: Configuration): boolean {
   const relevant = ({ nodes, constraints, options, fencingLevels, resources }: Configuration): string =>
     JSON.stringify([
       nodes,
@@ -33,12 +36,17 @@ export function affectsResilience(before: Configuration, after: Configuration): 
   return relevant(before) !== relevant(after);
 }
 
-/** Prints a warning for each loss that the operation makes fatal. Returns whether there was any. */
-export async function warnOfLowerResilience(context: Context, planned: ResiliencePreviewRequest): Promise<boolean> {
+/** Prints a warning for each loss that the operation makes fatal, unless this command has printed it already. */
+export async function warnOfLowerResilience(context: Context, planned: ResiliencePreviewRequest): Promise<void> {
   const { lowered = [] } = (await ifOffered(context.client.previewResilience(planned))) ?? {};
-  for (const { name, problems } of lowered.slice(0, warningsMax))
-    context.remark(
-      `warning: after this, the cluster would not survive the loss of ${name}: ${problems[0]?.text ?? ''}`,
-    );
-  return lowered.length > 0;
+  for (const { name, problems } of lowered.slice(0, warningsMax)) {
+    const text = `warning: after this, the cluster would not survive the loss of ${name}: ${problems[0]?.text ?? ''}`;
+    if (!context.remarks.includes(text)) context.remark(text);
+  }
+}
+
+/** The same for a change of the live configuration. */
+export async function warnOfRiskyChange(context: Context, before: Cib, after: Cib): Promise<void> {
+  if (context.copy === undefined && affectsResilience(before.configuration, after.configuration))
+    await warnOfLowerResilience(context, { change: diff(before, after) });
 }

@@ -54,6 +54,16 @@ export const root: Level = {
       isRaw: true,
       run: async (context, args) => (await import('../commands/status.ts')).status(context, args),
     },
+    {
+      word: 'resilience',
+      summary: 'show which single failures the cluster would survive',
+      details:
+        'For the loss of each node, link, fence device and arbiter, shows whether quorum holds, whether the node can be ' +
+        'fenced, and whether every running service can be recovered, with a fix for each weak point. Nothing is changed.',
+      arguments: [],
+      examples: ['systole resilience', 'systole --json resilience'],
+      run: async (context) => (await import('../commands/resilience.ts')).resilience(context),
+    },
     cluster,
     node,
     remote,

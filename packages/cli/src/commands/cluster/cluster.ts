@@ -7,6 +7,7 @@ import { troubleInWords } from '@systole/diagnostics/troubles/in-words';
 import { troublesIn } from '@systole/diagnostics/troubles/troubles';
 import { type Context, DEFAULT_CONFIG } from '../../shell/context.ts';
 import { UsageError, exitStatus } from '../../shell/failure.ts';
+import { warnOfLowerResilience } from '../../shell/resilience.ts';
 import { emptied } from '../../shell/wanted-state.ts';
 import { preflight } from './preflight.ts';
 
@@ -29,6 +30,7 @@ export async function stop(context: Context): Promise<void> {
   const report = await context.client.status();
   const here = report.resources.filter((row) => row.nodes.includes(report.node)).map((row) => row.id);
   if (report.messages.length > 0) await (await import('../../shell/ticket-warnings.ts')).warnOfTickets(context);
+  await warnOfLowerResilience(context, { stoppedNode: report.node });
   if (
     context.terminal.isInteractive &&
     here.length > 0 &&
