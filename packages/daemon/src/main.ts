@@ -1,9 +1,10 @@
 /**
- * `systoled --config FILE`: one node of a cluster, in the foreground.
+ * `systoled --config FILE`: runs one cluster node in the foreground.
  *
- * Reads the file, the key and what the previous run left, opens the sockets, and runs until the node has left: on
- * SIGTERM or SIGINT in order, its resources first; a second signal leaves at once. Exit codes: 0 left in order, 1 could
- * not start or left with resources running, 2 wrong use, 70 a rule that must hold did not, 75 start again.
+ * On SIGTERM or SIGINT the node stops its resources and leaves gracefully. A second signal stops it immediately.
+ *
+ * Exit codes: 0 after leaving gracefully; 1 if it could not start or left with resources running; 2 for a usage error;
+ * 70 for an internal error; 75 if it must be restarted.
  */
 import { readFileSync } from 'node:fs';
 import module from 'node:module';
@@ -23,7 +24,7 @@ import { openStorage } from './startup/open-storage.ts';
 import { serveAndRun } from './startup/serve-and-run.ts';
 import { startNode } from './startup/start-node.ts';
 
-/** The folder of all packages, which have their places beside each other also where they are bundled. */
+/** The directory of all packages. The layout is the same in a checkout and in a build. */
 const packages = join(dirname(fileURLToPath(import.meta.url)), '..', '..');
 
 async function main(): Promise<number> {
@@ -59,7 +60,7 @@ async function main(): Promise<number> {
   return run(configuration, values.config);
 }
 
-/** @throws SystoleError naming every problem. */
+/** @throws SystoleError listing every problem. */
 function load(path: string): DaemonConfiguration {
   let content: string;
   try {
@@ -80,7 +81,7 @@ async function run(configuration: DaemonConfiguration, path: string): Promise<nu
   );
   if (!takeover.isBeside) refuseBesidePacemaker();
   const { node: self, cluster } = configuration;
-  // Threads read the cache that the launcher has opened for this one: a start costs half as much.
+  // Let worker threads use the launcher's compile cache, which halves the startup cost.
   const cache = module.getCompileCacheDir();
   if (cache !== undefined) process.env['NODE_COMPILE_CACHE'] ??= cache;
   const log = createLogger(configuration.logLevel, self, cluster);
@@ -109,5 +110,5 @@ try {
   process.stderr.write(`systoled: ${text}\n`);
   process.exitCode = String((error as { code?: unknown }).code).startsWith('ERR_PARSE_ARGS') ? 2 : 1;
 }
-// Whatever else keeps the event loop alive has no more business here.
+// Exit even if some handle still keeps the event loop alive.
 process.exit();

@@ -1,8 +1,8 @@
 /**
- * `systole-remote --config FILE`: the executor of a remote node, a machine that runs services of a cluster and has no vote.
+ * `systole-remote --config FILE`: the executor of a remote node, which runs a cluster's services but has no vote.
  *
- * Members connect to it; it connects to nobody. Its services outlive it, and every link. Exit codes: 0 after SIGTERM, 1 could
- * not start, 2 wrong use, 70 a rule that must hold did not.
+ * Members connect to it; it opens no connections itself. Services keep running when it exits or a link fails. Exit
+ * codes: 0 after SIGTERM, 1 if it could not start, 2 for a usage error, 70 for an internal error.
  */
 import { dirname, join } from 'node:path';
 import process from 'node:process';
@@ -42,7 +42,7 @@ async function main(): Promise<number> {
     log,
     listen: async (executor) => {
       const server = await listenForMembers(executor, settings, keys, log);
-      log.info({ event: 'remote.ready', port, pid: process.pid }, `${node} waits for members of ${cluster}`);
+      log.info({ event: 'remote.ready', port, pid: process.pid }, `${node} is waiting for a member of ${cluster} to connect`);
       await notifySupervisor('--ready', `--status=remote node ${node} of cluster ${cluster}`);
       return server;
     },

@@ -1,6 +1,7 @@
 /**
- * `replica BOOT`: the executor in a replica of a bundle, as `packages/daemon/container/init` starts it. It is that of a remote node
- * without a file and a key: its host connects by a Unix socket. `BOOT` tells this container from earlier ones of its name.
+ * `replica BOOT`: the executor inside a bundle replica, started by `packages/daemon/container/init`. It is a remote
+ * node's executor without a configuration file or key, and its host connects through a Unix socket. `BOOT`
+ * distinguishes this container from earlier ones with the same name.
  */
 import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -12,7 +13,9 @@ import { runExecutor } from './host/remote/run-executor.ts';
 import { linkSocket, nodeInside, nodeVariable, runtimeInside, sharedInside } from './host/replica/layout.ts';
 import { createLogger } from '@systole/linux/system/log';
 
-/** What the image and the bundle's options have set, before some of it was taken away for Node's sake. */
+/**
+ * The environment from the image and the bundle's options, before `init` removed the variables that would affect Node.
+ */
 function containerEnvironment(): Readonly<Record<string, string>> {
   const settings = readFileSync(`/proc/${process.ppid}/environ`, 'utf8').matchAll(/([^=\0]+)=([^\0]*)/gu);
   return Object.fromEntries([...settings].map(([, name = '', value = '']) => [name, value]));
@@ -39,7 +42,7 @@ await runExecutor({
   listen: async (executor) => {
     const server = createServer((link) => executor.accept(link));
     await listenOnPath(server, join(sharedInside, linkSocket));
-    log.info({ event: 'remote.ready', pid: process.pid }, `${node} waits for its host`);
+    log.info({ event: 'remote.ready', pid: process.pid }, `${node} is waiting for its host to connect`);
     return server;
   },
 });

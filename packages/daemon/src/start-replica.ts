@@ -1,6 +1,6 @@
 /**
- * `start-replica RUNTIMES SOCKETS NODE AGENT start`: starts the container of a bundle's replica with an executor in it. The
- * daemon runs this in the place of the container's agent, with that one's environment; exit codes are an agent's.
+ * `start-replica RUNTIMES SOCKETS NODE AGENT start`: starts a bundle replica's container with an executor in it. The
+ * daemon runs this instead of the container agent, with the agent's environment. It uses OCF exit codes.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
@@ -20,7 +20,7 @@ const {
 } = process.env;
 
 const failed = 1;
-/** Of a container engine: the image does not have the command. */
+/** The container engine's exit code if the image lacks the command. */
 const noSuchCommand = 127;
 
 const tellReason = (text: string): void => void process.stderr.write(`ocf-exit-reason:${text}\n`);
@@ -37,20 +37,22 @@ function start(): number {
   return status ?? failed;
 }
 
-/** The agent says no more than that the container has ended, and the stop that follows removes its log. */
+/**
+ * Reports why the container exited. The agent gives no details, and the stop that follows removes the container's log.
+ */
 function explain(): void {
   const log = spawnSync(engine, ['logs', '--tail=1', container], { encoding: 'utf8' });
-  if (log.status !== 0) return; // no container was made, and the agent has said why
+  if (log.status !== 0) return; // no container was created, and the agent has reported why
   const trial = ['run', '--rm', '--pull=never', '--network=none', '--entrypoint=/bin/sh', image, '-c', '/bin/true'];
   const last = `${log.stdout} ${log.stderr}`.trim();
   if (spawnSync(engine, trial).status === noSuchCommand)
     tellReason(`the image ${image} cannot run the executor: it needs /bin/sh and /bin/true`);
-  else if (last !== '') tellReason(`the container has ended: ${last}`);
+  else if (last !== '') tellReason(`the container has exited: ${last}`);
 }
 
 try {
   process.exitCode = start();
 } catch (error) {
-  tellReason(`${node} cannot be given its executor: ${errorText(error)}`);
+  tellReason(`cannot install the executor for ${node}: ${errorText(error)}`);
   process.exitCode = failed;
 }

@@ -1,4 +1,4 @@
-/** `systoled --check`: what a start checks before it opens any socket or device. It writes nothing. */
+/** `systoled --check`: runs the checks that startup performs before it opens any socket or device. Writes nothing. */
 import { existsSync } from 'node:fs';
 import { emptyCib } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
@@ -11,9 +11,8 @@ import { readCib } from './storage/cib-text.ts';
 import { RecordStore } from './storage/record-store.ts';
 
 /**
- * Returns warnings. A key that is missing or that the caller cannot read is only a warning, so that a file can be checked on
- * another machine, or before the key is copied.
- * @throws SystoleError with the reason for which a start would be refused.
+ * Returns warnings. A missing or unreadable key is only a warning, so that a file can be checked on another machine or
+ * before the key is copied. @throws SystoleError with the reason why the daemon would refuse to start.
  */
 export async function checkSettings(configuration: DaemonConfiguration, path: string): Promise<readonly string[]> {
   const warnings = [...configuration.warnings];

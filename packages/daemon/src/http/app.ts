@@ -1,7 +1,7 @@
 /**
- * The daemon's interface over HTTP: its limits, its errors, and who asks; the routes stand in `routes/`. It decides nothing: it
- * checks what comes in, asks the node, and says what came of it. Whatever concerns the CIB goes through the caller's
- * access (`request/caller-access.ts`), which knows what he may.
+ * The daemon's HTTP API: size limits, error handling and caller identification. The routes are in `routes/`. They make
+ * no decisions: they validate the request, pass it to the node and return the result. All access to the CIB goes
+ * through `request/caller-access.ts`, which enforces permissions.
  */
 import { Hono } from 'hono';
 import { bodyLimit } from 'hono/body-limit';
@@ -18,7 +18,7 @@ import { networkRoutes } from './routes/network.ts';
 import { resiliencePreviewRoutes, resilienceRoutes } from './routes/resilience.ts';
 import { takeoverRoutes } from './routes/takeover.ts';
 
-/** The largest request: a configuration of several thousand resources is a few megabytes. */
+/** Maximum request size. A configuration with several thousand resources has a few megabytes. */
 const bodyBytesMax = 32 * 1024 * 1024;
 
 export function createApp(backend: Backend): App {
@@ -26,12 +26,12 @@ export function createApp(backend: Backend): App {
   app.use(
     bodyLimit({
       maxSize: bodyBytesMax,
-      onError: (context) => refuse(context, invalid(`a request has at most ${bodyBytesMax} bytes`)),
+      onError: (context) => refuse(context, invalid(`the request exceeds the limit of ${bodyBytesMax} bytes`)),
     }),
   );
   app.onError(refuseError);
   app.notFound((context) =>
-    refuse(context, { ok: false, code: 'notFound', message: `there is no ${context.req.path}` }),
+    refuse(context, { ok: false, code: 'notFound', message: `unknown path ${context.req.path}` }),
   );
   app.use(async (context, next) => {
     const claimed = printable(context.req.header('x-systole-user') ?? '').slice(0, 64);

@@ -1,7 +1,7 @@
 /**
- * What Prometheus reads over the network: the metrics of this daemon, and those of the cluster. What is true of the whole
- * cluster only the DC tells, and only with quorum: else each series would be there once for each node, and an old truth
- * beside the new one. All carry the name of the cluster.
+ * The metrics on the monitoring port: this daemon's own, plus cluster-wide ones. Only a DC with quorum exports the
+ * cluster-wide metrics. Otherwise each series would appear once per node, with stale values next to current ones. All
+ * metrics have a `cluster` label.
  */
 import { isFailureIgnored } from '@systole/diagnostics/troubles/running';
 import { silenceOf } from '@systole/diagnostics/history/availability';
@@ -11,23 +11,23 @@ import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { ConfiguredPrimitive } from '@systole/status/configured-resources';
 
 interface Sources {
-  /** Of this daemon. */
+  /** This daemon's own metrics. */
   readonly own: Registry;
   readonly cluster: () => string;
   readonly status: () => Promise<StatusReport>;
   readonly resilience: () => Promise<Resilience>;
-  /** Primitives of the configuration: the status leaves out clones that run nowhere. */
+  /** The configured primitives, because the status omits clones without running instances. */
   readonly configured: () => readonly ConfiguredPrimitive[];
-  /** This node is the DC, with quorum. */
+  /** Whether this node is the DC and has quorum. */
   readonly isLeading: () => boolean;
-  /** Calls back with each event. */
+  /** Subscribes to events. */
   readonly listen: (listener: (row: EventRow) => void) => void;
 }
 
-/** Prometheus must not be flooded by a cluster in which everything is wrong. */
+/** Maximum number of findings exported, to bound the number of series. */
 const troublesMax = 200;
 
-/** Seconds from half a second, as after a power cut, to an agent that is slow to stop. */
+/** Histogram buckets in seconds, from a quick failover after a power loss to an agent that is slow to stop. */
 const recoveryBuckets = [0.5, 1, 2, 5, 10, 20, 30, 60, 120, 300];
 
 export function createClusterMetrics(sources: Sources, registry = new Registry()): () => Promise<string> {
@@ -35,11 +35,11 @@ export function createClusterMetrics(sources: Sources, registry = new Registry()
   countEvents(registry, sources);
   const gauge = (name: string, help: string, labelNames: readonly string[]): Gauge =>
     new Gauge({ name: `systole_${name}`, help, labelNames: [...labelNames], registers: [registry] });
-  const troubles = gauge('trouble', 'what is wrong, as systole status tells it', ['code', 'level', 'resource', 'node']);
-  const online = gauge('node_online', '1 if the node takes part in the cluster', ['node']);
-  const running = gauge('resource_running', 'instances that run, on all nodes', ['resource']);
-  const wanted = gauge('resource_wanted', '0 if the resource is stopped on purpose', ['resource']);
-  const failures = gauge('resource_failures', 'failures that are remembered', ['resource', 'node']);
+  const troubles = gauge('trouble', '1 for each finding that systole status reports', ['code', 'level', 'resource', 'node']);
+  const online = gauge('node_online', '1 if the node is online', ['node']);
+  const running = gauge('resource_running', 'number of running instances on all nodes', ['resource']);
+  const wanted = gauge('resource_wanted', '0 if the resource is deliberately stopped', ['resource']);
+  const failures = gauge('resource_failures', 'fail count of the resource on the node', ['resource', 'node']);
   const survives = gauge('survives_loss', '1 if all services would survive the loss of the component', [
     'kind',
     'name',
@@ -73,20 +73,20 @@ export function createClusterMetrics(sources: Sources, registry = new Registry()
   };
 }
 
-/** What happened is counted by the node that leads at that moment, so that the sum over all nodes is right. */
+/** Each event is counted by the DC at the time, so that the sum over all nodes is correct. */
 function countEvents(registry: Registry, { listen, isLeading }: Sources): void {
   const registers = [registry];
   const fencing = new Counter({
     name: 'systole_fencing_total',
-    help: 'nodes that were fenced, and attempts that failed, while this node led',
+    help: 'successful and failed fencing operations while this node was the DC',
     labelNames: ['outcome'],
     registers,
   });
-  // A series that begins with its first event has no increase.
+  // Initialize the series, because Prometheus sees no increase in one that starts with its first event.
   for (const outcome of ['ok', 'failed']) fencing.inc({ outcome }, 0);
   const recovery = new Histogram({
     name: 'systole_recovery_seconds',
-    help: 'from the last sign of a lost node until the cluster had nothing left to do, while this node led',
+    help: 'time from the last heartbeat of a lost node until the cluster was idle again, while this node was the DC',
     buckets: recoveryBuckets,
     registers,
   });

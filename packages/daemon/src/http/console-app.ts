@@ -1,6 +1,6 @@
 /**
- * What the network may ask through `systole-console`, on a socket of its own. An interface by itself, not a filter over the
- * shell's: what has no route here is out of reach, whatever a taken-over process may try.
+ * The API that `systole-console` reaches on its own socket. It is a separate application, not a filter over the main
+ * API, so even a compromised console process can reach only these routes.
  */
 import { Hono } from 'hono';
 import type { Backend } from './request/backend.ts';
@@ -13,10 +13,10 @@ export function createConsoleApp(backend: Backend, facts: ConsoleFacts): App {
   const app: App = new Hono<Environment>();
   app.onError(refuseError);
   app.notFound((context) =>
-    refuse(context, { ok: false, code: 'notFound', message: `there is no ${context.req.path}` }),
+    refuse(context, { ok: false, code: 'notFound', message: `unknown path ${context.req.path}` }),
   );
   monitoringRoutes(app, backend);
-  // First: all others under /v1/console/ stand behind a pass.
+  // Must come first: it installs the session check for all other routes under /v1/console/.
   signInRoutes(app, backend, facts);
   pageRoutes(app, backend, draftRights(backend, facts));
   return app;

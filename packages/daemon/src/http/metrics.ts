@@ -1,4 +1,4 @@
-/** The metrics of this daemon: names, units and what they mean. Values are read when they are asked for. */
+/** Defines this daemon's metrics. Values are read at each scrape. */
 import { collectDefaultMetrics, Counter, Gauge, Registry } from 'prom-client';
 import type { ClusterNode } from '@systole/node';
 import type { DiskHealth } from '@systole/crm';
@@ -14,7 +14,10 @@ interface Sources {
 
 type SetDuration = (labels: Readonly<Record<string, string>>, ms: number) => void;
 
-/** How often the event loop's delay is sampled. The library's own 10 ms wake an idle daemon a hundred times a second. */
+/**
+ * Sampling interval for the event loop delay. The library's default of 10 ms would wake an idle daemon 100 times a
+ * second.
+ */
 const loopWatchMs = 1000;
 
 /** Configuration of a metric whose values are kept elsewhere and read at each scrape. */
@@ -53,12 +56,12 @@ export function ownMetrics({ node, now, disk, unresolvedNames, counters }: Sourc
     );
   };
 
-  simple('quorate', '1 if this node may act', () => Number(node.controller.state.quorum === 'held'));
+  simple('quorate', '1 if this node has quorum', () => Number(node.controller.state.quorum === 'held'));
   simple('is_dc', '1 if this node is the designated controller', () => Number(node.controller.state.dc === node.self));
-  simple('settled', '1 if nothing is left to do', () => Number(node.controller.state.isSettled));
-  simple('members', 'members of the present view', () => node.controller.state.members.length);
-  simple('view', 'number of the present view', () => node.controller.state.viewNumber ?? 0);
-  simple('cib_epoch', 'changes of the configuration so far', () => node.cib.version.epoch);
+  simple('settled', '1 if the cluster is idle', () => Number(node.controller.state.isSettled));
+  simple('members', 'number of members in the current view', () => node.controller.state.members.length);
+  simple('view', 'number of the current view', () => node.controller.state.viewNumber ?? 0);
+  simple('cib_epoch', 'epoch of the configuration, which increases with each change', () => node.cib.version.epoch);
   const transitions = (): number => node.controller.transitions.records.at(-1)?.number ?? 0;
   counter('dc_transitions_total', 'transitions executed by this node as DC', [], (one) => one.inc(transitions()));
   simple('transitions_total', 'deprecated: use systole_dc_transitions_total', transitions);
@@ -69,41 +72,41 @@ export function ownMetrics({ node, now, disk, unresolvedNames, counters }: Sourc
   gauge('messaging_total', 'deprecated: use systole_messaging_events_total', ['counter'], (one) => {
     for (const [name, value] of messagingCounts()) one.set({ counter: name }, value);
   });
-  duration('peer_silence', 'since a peer was last heard', ['peer'], (set) => {
+  duration('peer_silence', 'time since a peer was last heard from', ['peer'], (set) => {
     for (const peer of node.messagingStatus(now()).peers) {
       if (peer.silenceMs !== undefined) set({ peer: nameOf(peer.node) }, peer.silenceMs);
     }
   });
-  duration('link_rtt', 'smoothed round trip to a peer on a link', ['peer', 'link'], (set) => {
+  duration('link_rtt', 'smoothed round-trip time to a peer on a link', ['peer', 'link'], (set) => {
     for (const peer of node.messagingStatus(now()).peers) {
       for (const { link, rttMs } of peer.links) {
         if (rttMs !== undefined) set({ peer: nameOf(peer.node), link: String(link) }, rttMs);
       }
     }
   });
-  gauge('link_loss_ratio', 'share of a peer’s heartbeats lost on a link', ['peer', 'link'], (one) => {
+  gauge('link_loss_ratio', 'fraction of a peer’s heartbeats lost on a link', ['peer', 'link'], (one) => {
     for (const peer of node.messagingStatus(now()).peers) {
       for (const { link, loss } of peer.links) one.set({ peer: nameOf(peer.node), link: String(link) }, loss);
     }
   });
   const messaging = () => node.messagingStatus(now());
-  gauge('messaging_queue_entries', 'messages of this node that wait for their place in the order', [], (one) =>
+  gauge('messaging_queue_entries', 'messages from this node that are waiting to be ordered', [], (one) =>
     one.set(messaging().order.pendingEntries),
   );
-  gauge('messaging_queue_bytes', 'bytes of messages that wait for their place in the order', [], (one) =>
+  gauge('messaging_queue_bytes', 'size of the messages from this node that are waiting to be ordered', [], (one) =>
     one.set(messaging().order.pendingBytes),
   );
-  gauge('messaging_unstable_entries', 'ordered messages that not all members have yet', [], (one) => {
+  gauge('messaging_unstable_entries', 'ordered messages that some member has not received yet', [], (one) => {
     const { highest, stable } = messaging().order;
     one.set(highest - stable);
   });
-  gauge('messaging_log_entries', 'messages kept for members that may lack them', [], (one) =>
+  gauge('messaging_log_entries', 'messages retained for retransmission', [], (one) =>
     one.set(messaging().order.logEntries),
   );
-  duration('messaging_stall', 'longest that messaging stood still in the last minute', [], (set) =>
+  duration('messaging_stall', 'longest stall of the messaging thread in the last minute', [], (set) =>
     set({}, messaging().stallMs),
   );
-  duration('peer_silence_limit', 'silence at which a peer is suspected at present', ['peer'], (set) => {
+  duration('peer_silence_limit', 'current heartbeat timeout for a peer', ['peer'], (set) => {
     for (const peer of messaging().peers) set({ peer: nameOf(peer.node) }, peer.limitMs);
   });
   duration('peer_clock_skew', 'a peer’s wall clock minus this node’s', ['peer'], (set) => {
@@ -111,12 +114,12 @@ export function ownMetrics({ node, now, disk, unresolvedNames, counters }: Sourc
       if (peer.clockSkewMs !== undefined) set({ peer: nameOf(peer.node) }, peer.clockSkewMs);
     }
   });
-  gauge('link_up', '1 if a peer is heard on a link', ['peer', 'link'], (one) => {
+  gauge('link_up', '1 if a peer is reachable on a link', ['peer', 'link'], (one) => {
     for (const peer of messaging().peers) {
       for (const { link, up } of peer.links) one.set({ peer: nameOf(peer.node), link: String(link) }, Number(up));
     }
   });
-  gauge('own_link_up', '1 if this node’s end of a link works', ['link'], (one) => {
+  gauge('own_link_up', '1 if this node’s end of a link is up', ['link'], (one) => {
     for (const { link, up } of messaging().links) one.set({ link: String(link) }, Number(up));
   });
   gauge('state_disk_problem', '1 if the disk under the state directory is in this state', ['state'], (one) => {

@@ -1,6 +1,6 @@
 /**
- * Serves the interface on a Unix socket. Only users who may open the socket can ask anything; what each of them may do is decided in
- * `request/caller-access.ts`.
+ * Serves the API on a Unix socket. The socket's permissions control who can connect, and `request/caller-access.ts`
+ * what each caller may do.
  */
 import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, unlinkSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -12,15 +12,15 @@ import { clusterUserIds } from '@systole/linux/system/cluster-user';
 
 export interface SocketOptions {
   readonly path: string;
-  /** Name of the group whose members may use it. */
+  /** The group whose members may use the socket. */
   readonly group?: string;
 }
 
-/** @throws SystoleError where another daemon has the socket, or the group is unknown. */
+/** @throws SystoleError if another daemon is using the socket, or the group does not exist. */
 export async function serve(app: App, { path, group }: SocketOptions): Promise<ServerType> {
   mkdirSync(dirname(path), { recursive: true });
   if (existsSync(path)) {
-    if (await answers(path)) throw new SystoleError('refused', `another systoled serves ${path} already`);
+    if (await answers(path)) throw new SystoleError('refused', `another systoled is already serving ${path}`);
     unlinkSync(path); // left behind by a daemon that was killed
   }
   const server = createAdaptorServer({
@@ -37,14 +37,14 @@ export async function serve(app: App, { path, group }: SocketOptions): Promise<S
   return server;
 }
 
-/** Alert agents run as the cluster's user, and ask for the name of the cluster. */
+/** Alert agents run as the cluster user and need the socket to query the cluster's name. */
 function giveToClusterUser(path: string): void {
   const user = clusterUserIds();
   if (user === undefined) return;
   try {
     chownSync(path, user.uid, 0);
   } catch (error) {
-    // A container may not know the user, or not let root give files away: such agents then do without the name.
+    // In a container the user may be unmapped, or root may lack CAP_CHOWN. Alert agents then run without the name.
     const { code = '' } = error as NodeJS.ErrnoException;
     if (!['EPERM', 'EINVAL'].includes(code)) throw error;
   }
@@ -64,6 +64,6 @@ function groupId(name: string): number {
     .split('\n')
     .map((one) => one.split(':'))
     .find(([group]) => group === name);
-  if (entry === undefined) throw new SystoleError('notFound', `there is no group ${name} (api.group)`);
+  if (entry === undefined) throw new SystoleError('notFound', `group ${name} does not exist (api.group)`);
   return Number(entry[2]);
 }

@@ -29,7 +29,7 @@ export async function openStorage(configuration: DaemonConfiguration, path: stri
     (error) =>
       log.warn(
         { event: 'record.failed', err: error },
-        'could not note beside the configuration that this node is a member',
+        'could not write the membership note next to the configuration file',
       ),
   );
   const known = await readStoredState({ folder: configuration.state, store, note, complain });

@@ -90,7 +90,7 @@ export async function startNode(
   const { node: self } = configuration;
   const { keys, rotation, store, note, known, knownConsoles, hostNames, memory, previousRun } = storage;
   const { resources, survivors, hasBooted, history } = storage;
-  // What messaging and the disks say before the daemon is there waits for it.
+  // The daemon is created last, so earlier callbacks reach it through this holder.
   const later: { daemon?: Daemon } = {};
   const selfFencing = await SelfFencing.prepare({
     node: self,
@@ -103,7 +103,7 @@ export async function startNode(
     leave: (reason) => later.daemon?.give({ type: 'shutDown', reason }),
     fail: (reason) => later.daemon?.fail(reason),
   });
-  // Only now: a node that is kept from starting has not run since its boot.
+  // Record the boot only now: a node that was prevented from starting has not run anything since it booted.
   rememberBoot(configuration.run);
   memory?.rememberBoot();
   await beginCib({ folder: configuration.state, store }, known);
@@ -132,7 +132,7 @@ export async function startNode(
       device: (vote, reason) => log[vote === 'grant' ? 'info' : 'warn']({ event: 'quorum.device', vote }, reason),
       arbiters: (areBehind) => later.daemon?.give({ type: 'arbiters', areBehind }),
       died: (error) => {
-        log.fatal({ event: 'messaging.died', err: error }, "messaging's thread has died; this node stops");
+        log.fatal({ event: 'messaging.died', err: error }, 'the messaging thread has died; stopping this node');
         later.daemon?.fail(String(error));
       },
     },
@@ -141,7 +141,7 @@ export async function startNode(
   hostNames.follow((addresses) => messaging.useAddresses(addresses));
   const { calls: events, problem: whyByLooking } = await kernelEvents();
   if (whyByLooking !== undefined) {
-    const text = `a service that dies is noticed up to half a second later: ${whyByLooking}`;
+    const text = `kernel events are unavailable, so a failed service is noticed up to half a second later: ${whyByLooking}`;
     log.info({ event: 'daemon.watching' }, text);
   }
   const networkFile = new NetworkFile(path, configuration, (changed) => messaging.useLinks(changed));
@@ -185,7 +185,7 @@ export async function startNode(
   });
   const { calls: launch = launchByFork, problem: whyByFork } = await nativeLaunch();
   if (whyByFork !== undefined) {
-    log.info({ event: 'daemon.launching' }, `agents are started by copies of the daemon: ${whyByFork}`);
+    log.info({ event: 'daemon.launching' }, `posix_spawn is unavailable, so agents are started with fork: ${whyByFork}`);
   }
   const dialer = new RemoteDialer(
     configuration.wireName,
@@ -204,7 +204,7 @@ export async function startNode(
         node,
         events: history.events,
         inputs: inputFolder(configuration.state),
-        profile: { version: version, path, places },
+        profile: { version, path, places },
         now: systemClock.now,
         metrics: () => metrics.metrics(),
         takeover,
@@ -256,7 +256,7 @@ export async function startNode(
     now: () => daemon.now(),
     counters: () => ({ ...daemon.counters, ...messaging.counters }),
   });
-  await keepRank(); // the daemon's own threads run by now
+  await keepRank(); // all of the daemon's own threads are running by now
   const isQuorum = quorumOn(node, setup.value, systemClock.now);
   return {
     version,

@@ -109,8 +109,8 @@ describe('the node’s file, changed while the daemon runs', () => {
 
   test.for([
     [{ type: 'removeLink', link: 0 }, /the only link/],
-    [{ ...add, options: { colour: 'red' } }, /no option colour/],
-    [{ ...add, link: 5, isNew: false }, /no link 5/],
+    [{ ...add, options: { colour: 'red' } }, /unknown link option colour/],
+    [{ ...add, link: 5, isNew: false }, /link 5 does not exist/],
     [{ ...add, link: 0 }, /link 0 already/],
     [{ ...add, options: { port: 99_999 } }, /port/],
     [{ type: 'setValue', name: 'key', value: '/tmp/other' }, /cannot be changed/],

@@ -1,6 +1,6 @@
 /**
- * What should be the same on all nodes, as this machine has it: versions, the agents of what is configured, and the
- * node's file without what is a node's own. `systole cluster diff` lays the answers of all members side by side.
+ * Collects the properties that should be identical on all nodes: versions, the agents of configured resources, and the
+ * shared settings in the configuration file. `systole cluster diff` compares the profiles of all members.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, readlinkSync } from 'node:fs';
@@ -12,12 +12,12 @@ import { type AgentName, type AgentPlaces, formatAgentName, locateAgent, unitNam
 import { parse } from 'yaml';
 import { readConfiguration } from '../../configuration/configuration.ts';
 
-/** Names, addresses and paths differ by nature. */
+/** Settings that are expected to differ between nodes. */
 const ownFields = new Set(['node', 'state', 'run', 'key', 'socket', 'address', 'interface', 'peers']);
 
 export interface NodeProfileParts {
   readonly version: string;
-  /** The node's file, as it is now: a change by hand shows here before it counts. */
+  /** The configuration file. It is re-read, so a manual edit shows up before it takes effect. */
   readonly path: string;
   readonly places: AgentPlaces;
 }
@@ -55,7 +55,7 @@ function settings(path: string): Readonly<Record<string, string>> {
   }
 }
 
-/** `timing.suspect 350`, in the file's words; lists of plain values stay together. */
+/** Flattens settings to pairs such as `timing.suspect 350`. A list of scalars stays one value. */
 function flat(value: unknown, path: string): readonly (readonly [string, string])[] {
   if (typeof value !== 'object' || value === null) return [[path, String(value)]];
   if (Array.isArray(value) && value.every((each) => typeof each !== 'object'))
@@ -65,7 +65,7 @@ function flat(value: unknown, path: string): readonly (readonly [string, string]
   );
 }
 
-/** Eight digits of each agent's program: two nodes with other releases of it behave differently after a failover. */
+/** A short digest of each agent. Nodes with different versions of an agent behave differently after a failover. */
 function agents(configuration: Configuration, places: AgentPlaces): Readonly<Record<string, string>> {
   const templates = configuration.resources.filter((resource) => resource.kind === 'template');
   const names = new Map(
@@ -85,7 +85,7 @@ function agents(configuration: Configuration, places: AgentPlaces): Readonly<Rec
 
 const firstExisting = (paths: readonly string[]): string | undefined => paths.find((path) => existsSync(path));
 
-/** Of a systemd agent, its unit: the program is the same for all of them. */
+/** For a systemd resource, returns its unit file, since all of them share one driver. */
 const programOf = (agent: AgentName, places: AgentPlaces): string | undefined =>
   agent.class === 'systemd'
     ? firstExisting(places.systemdUnits.map((folder) => `${folder}/${unitName(agent.type)}`))

@@ -1,8 +1,8 @@
 /**
- * This machine's part in taking over a cluster of Pacemaker, or in giving it back: keeps what the old cluster was, starts and
- * stops its units, and says which manager starts at boot. `systole takeover` decides what is to be done, and when.
+ * This machine's part of a takeover from Pacemaker, or of a rollback. Saves the old cluster's state, starts and stops
+ * its units, and selects the manager that starts at boot. `systole takeover` decides which steps to run and when.
  *
- * Units are told to start or stop and not waited for: whoever asks looks again. What is done already is not done twice.
+ * Units are started and stopped without waiting; the caller polls. All steps are idempotent.
  */
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
@@ -24,15 +24,15 @@ import { WatchedEntry } from './watched-entry.ts';
 
 const runFile = promisify(execFile);
 
-/** Who asks waits eight seconds for all of it. */
+/** Timeout for each command. The caller waits 8 s for the whole reply. */
 const programMs = 6000;
-/** No CIB is larger. */
+/** Larger than any CIB. */
 const outputBytes = 256 * 1024 * 1024;
 
-/** Units that a machine of the old cluster may start at boot. `sbd` is started by Corosync. */
+/** The old cluster's units that may be enabled at boot. `sbd` is started by Corosync. */
 const atBoot = [...oldUnits, 'sbd', 'dlm'];
 
-/** Where systemd reads what is added to units: for good, and until the next boot. */
+/** systemd's directories for persistent and for runtime drop-ins. */
 export interface UnitFolders {
   readonly lasting: string;
   readonly untilBoot: string;
@@ -40,22 +40,27 @@ export interface UnitFolders {
 
 const systemFolders: UnitFolders = { lasting: '/etc/systemd/system', untilBoot: '/run/systemd/system' };
 
-/** Beside a unit: ours, and that of Pacemaker. `ra/drivers/systemd-unit` writes the first for a unit that the cluster runs. */
+/**
+ * The drop-in names of Systole and Pacemaker. `ra/drivers/systemd-unit` writes the first for each unit that the cluster
+ * runs.
+ */
 const [ours, theirs] = ['50-systole.conf', '50-pacemaker.conf'];
 
 /**
- * Added to Pacemaker's unit from before its stop until one manager has the machine. systemd carries it out, so that it holds
- * whatever becomes of this daemon and of the shell that leads the switch.
+ * The drop-in that is on Pacemaker's unit from just before its stop until one manager owns the machine. systemd
+ * enforces it, so it works even if this daemon or the shell that runs the switch dies.
  *
- * A machine that reboots must not start Pacemaker: that would find the others gone, and fence them.
+ * It prevents Pacemaker from starting after a reboot, because Pacemaker would find the other nodes missing and fence
+ * them.
  *
- * sbd ends as soon as Pacemaker has stopped in order; Corosync has to run on for the quorum of slower nodes. Where sbd and
- * Pacemaker differ in SBD_SYNC_RESOURCE_STARTUP, as Debian's do by default, sbd takes the stop for a crash and resets the machine
- * one countdown later. Its unit refuses `systemctl stop`; on SIGTERM it disarms the watchdog.
+ * It also stops sbd as soon as Pacemaker has stopped gracefully, while Corosync keeps running for the quorum of slower
+ * nodes. If sbd and Pacemaker disagree on SBD_SYNC_RESOURCE_STARTUP, as Debian's do by default, sbd would treat the
+ * stop as a crash and reset the machine one watchdog timeout later. Its unit refuses `systemctl stop`, but on SIGTERM
+ * it disarms the watchdog.
  */
 const switchDropIn = (
   configuration: string,
-): string => `# systole takeover switch has begun. Say it again, or: systole takeover back
+): string => `# systole takeover switch is in progress. Run it again to finish, or run: systole takeover back
 [Unit]
 ConditionPathExists=!${configuration}
 [Service]
@@ -88,7 +93,10 @@ export class Takeover {
   readonly #folders: UnitFolders;
   readonly #directory: WatchedEntry;
 
-  /** `state`: the daemon's folder. `configuration`: the node's file, whose presence keeps Pacemaker from starting. */
+  /**
+   * `state` is the daemon's state directory. `configuration` is the configuration file, whose existence prevents
+   * Pacemaker from starting.
+   */
   constructor(
     state: string,
     configuration: string,
@@ -104,7 +112,7 @@ export class Takeover {
     this.#folders = folders;
   }
 
-  /** Keeps Pacemaker from starting. */
+  /** The drop-in that prevents Pacemaker from starting. */
   get #guard(): string {
     return join(this.#folders.lasting, 'pacemaker.service.d', ours);
   }
@@ -140,17 +148,20 @@ export class Takeover {
     }
   }
 
-  /** The daemon may run beside Pacemaker: the new cluster is formed while the old one serves. */
+  /**
+   * Whether the daemon may run alongside Pacemaker, because the new cluster is forming while the old one still manages
+   * the services.
+   */
   get isBeside(): boolean {
     // Every configuration change asks this. Outside a takeover, the answer must not depend on a disk that may hang.
     return this.#directory.exists() && existsSync(join(this.#folder, 'beside'));
   }
 
-  /** Does what is asked, in that order, until something fails; and tells how this machine is then. */
+  /** Runs the steps in order until one fails, and returns the machine's resulting state. */
   async carryOut(acts: readonly TakeoverAct[]): Promise<TakeoverFacts> {
     let problem: string | undefined;
     const isOpen = existsSync(this.#folder);
-    if (acts.length > 0 && !isOpen) problem = 'no takeover has begun on this machine: systole takeover begin';
+    if (acts.length > 0 && !isOpen) problem = 'no takeover is in progress on this machine: run systole takeover begin';
     for (const act of acts) {
       if (problem !== undefined) break;
       try {
@@ -168,7 +179,7 @@ export class Takeover {
         return await this.#save(act);
       case 'unit':
         if (act.unit === 'pacemaker' && act.to === 'running') await this.#removeSwitchDropIn();
-        // Without waiting: to stop may take minutes.
+        // Do not wait, because a stop can take minutes.
         await runFile('systemctl', ['--no-block', act.to === 'running' ? 'start' : 'stop', `${act.unit}.service`], {
           timeout: programMs,
         });
@@ -207,7 +218,7 @@ export class Takeover {
       await this.#removeSwitchDropIn();
       throw error;
     }
-    // Last: what is named here is whole.
+    // Written last, so that its existence implies that everything else was saved.
     await writeFile(join(this.#folder, 'saved.json'), JSON.stringify(saved), { mode: 0o600, flush: true });
   }
 
@@ -225,9 +236,9 @@ export class Takeover {
   async #bootSystole(): Promise<void> {
     const enabled = await enabledOf(atBoot);
     if (enabled.length > 0) await systemctl('disable', ...enabled);
-    // Its unit counts it as a failure that no process was left for it to end.
+    // sbd's unit counts as failed if it had no process left to stop.
     if ((await answerOf('is-active', 'sbd.service')) === 'failed') await systemctl('reset-failed', 'sbd.service');
-    // A start by habit does nothing. `Conflicts=` would stop our daemon.
+    // Turn an accidental start of Pacemaker into a no-op. `Conflicts=` would stop this daemon instead.
     const text = `# Systole runs this machine's services. systole takeover back gives them back.\n[Unit]\nConditionPathExists=!${this.#configuration}\n`;
     await addDropIn(this.#guard, text);
     await this.#removeSwitchDropIn();
@@ -247,7 +258,9 @@ export class Takeover {
     if (enabled.length > 0) await systemctl('enable', ...enabled);
   }
 
-  /** When the machine goes down, systemd stops what the cluster runs by the manager that has it, not beside it. */
+  /**
+   * Converts the units' drop-ins to Pacemaker's, so that at shutdown systemd lets the manager that owns them stop them.
+   */
   async #handBackUnits(): Promise<void> {
     const { untilBoot } = this.#folders;
     const folders = existsSync(untilBoot) ? (await readdir(untilBoot)).filter((name) => name.endsWith('.d')) : [];
@@ -291,14 +304,14 @@ async function systemctl(...words: readonly string[]): Promise<void> {
   await runFile('systemctl', words, { timeout: programMs });
 }
 
-/** What a question of systemctl is answered with, whatever its exit status: that says yes or no. Empty without systemd. */
+/** The output of a systemctl query, ignoring its exit status, which only repeats the answer. Empty without systemd. */
 async function answerOf(...words: readonly string[]): Promise<string> {
   try {
     return (await runFile('systemctl', words, { timeout: programMs })).stdout.trim();
   } catch (error) {
     const { stdout, code } = error as { readonly stdout?: string; readonly code?: unknown };
     if (code === 'ENOENT') return ''; // no systemd, so no units
-    if (typeof code !== 'number') throw error; // it did not answer at all
+    if (typeof code !== 'number') throw error; // systemctl timed out or could not be run
     return (stdout ?? '').trim();
   }
 }

@@ -1,4 +1,4 @@
-/** What the routes need of the daemon, as an interface: so they are tested without sockets or a cluster. */
+/** The daemon as the routes see it. It is an interface, so that routes can be tested without sockets or a cluster. */
 import type { IncomingMessage } from 'node:http';
 import type {
   ConsoleAccess,
@@ -17,58 +17,61 @@ import type { EventSource } from '@systole/status/beginnings';
 import type { SharedStatus } from '@systole/status/shared-status';
 import type { StatusSources } from '@systole/status/status-sources';
 
-/** Who asks, as the kernel says (`docs/design/decisions/0006-who-is-asking.md`). */
+/** The caller's identity according to the kernel (`docs/design/decisions/0006-who-is-asking.md`). */
 export interface Caller {
   readonly user: string;
   readonly groups: readonly string[];
-  /** Root, the daemon's own user, the cluster's user: no permission binds them. */
+  /** True for root, the daemon's user and the cluster user, to whom ACLs do not apply. */
   readonly isPrivileged: boolean;
-  /** Why the caller is not known; he then has no rights while permissions are enforced. */
+  /** Why the caller could not be identified. Such a caller has no permissions while ACLs are enabled. */
   readonly problem?: string;
 }
 
 export interface Backend extends StatusSources {
-  /** Decides anew for *Why?* and for plans, aside. */
+  /** Runs explanations, plans and history queries in a separate process. */
   readonly answers: Pick<Answers, 'ask' | 'askStory'>;
-  /** One for all who ask. */
+  /** The status cache that all clients share. */
   readonly status: SharedStatus;
   readonly request: (request: NodeRequest) => Promise<Answer>;
   readonly events: EventSource;
-  /** Called after every turn of the daemon. Returns how to stop that. */
+  /** Calls `listener` after every turn of the daemon. Returns a function that unsubscribes. */
   readonly afterTurn: (listener: () => void) => () => void;
   readonly shutDown: () => void;
-  /** Who sends a request; `claimed` is the name that he gives himself. */
+  /** Identifies the sender of a request. `claimed` is the name that the client supplies. */
   readonly identify: (incoming: IncomingMessage | undefined, claimed: string) => Promise<Caller>;
-  /** Tells the log and the events. */
+  /** Writes an entry to the log and the event history. */
   readonly record: (
     level: 'warn' | 'info',
     event: string,
     text: string,
     fields: Readonly<Record<string, unknown>>,
   ) => void;
-  /** What belongs into the key file of a remote node. */
+  /** The contents of a remote node's key file. */
   readonly remoteKey: (node: string) => RemoteKey;
   readonly metrics: () => Promise<string>;
-  /** Who may ask over the network. */
+  /** Authenticates console users. */
   readonly signIn: SignIn;
   readonly passes: {
-    /** Fulfilled when it is on this node's disk. `after`: that of the pass that is meant. */
+    /**
+     * Revokes sessions, and resolves once that is on this node's disk. `after` is taken from the session token being
+     * revoked.
+     */
     readonly revoke: (what: Omit<Revocation, 'at'>, after?: number) => Promise<void>;
-    /** Answers with the nodes that know of all revocations. */
+    /** Sends the revocations to the other members, and returns the nodes that have all of them. */
     readonly spread: () => Promise<readonly string[]>;
   };
-  /** The same with those of the cluster, as the network reads them. */
+  /** This daemon's metrics plus the cluster-wide ones, as served on the monitoring port. */
   readonly clusterMetrics: () => Promise<string>;
-  /** Opens and closes this node to the network. @throws SystoleError saying why it cannot. */
+  /** Enables and disables the console and the monitoring port. @throws SystoleError with the reason for a failure. */
   readonly network: {
     readonly enableMetrics: (request: MetricsRequest) => Promise<MetricsAccess>;
     readonly disableMetrics: () => Promise<void>;
     readonly enableConsole: (request: ConsoleRequest) => Promise<ConsoleAccess>;
     readonly disableConsole: () => Promise<void>;
     readonly consoleAccess: () => Promise<ConsoleAccess>;
-    /** Of all nodes, this one first. */
+    /** The consoles of all nodes, starting with this one. */
     readonly consoles: () => readonly NodeConsole[];
   };
-  /** Writes down what messaging did lately; answers with the file. */
+  /** Writes the flight recorder to a file and returns its path. */
   readonly recordMessaging: () => Promise<string>;
 }

@@ -1,6 +1,7 @@
 /**
- * Who is at the other end of the Unix socket: the user id that the kernel tells (SO_PEERCRED), turned into names by the system's own
- * `id`, which knows every source of users that the machine has. Why so: `docs/design/decisions/0006-who-is-asking.md`.
+ * Identifies the peer of a Unix socket. The kernel provides the user id (SO_PEERCRED), and the `id` command resolves it
+ * to names, which covers every user database configured on the machine. See
+ * `docs/design/decisions/0006-who-is-asking.md`.
  */
 import { execFile } from 'node:child_process';
 import type { Socket } from 'node:net';
@@ -9,19 +10,19 @@ import { clusterUser } from '@systole/linux/system/cluster-user';
 import { peerUid, type ReadUid } from '@systole/linux/native/socket-peer';
 import type { Caller } from './backend.ts';
 
-/** Users and groups change seldom; a new member of a group waits no longer than this for it to count. */
+/** How long names and groups are cached, and so the longest delay before a new group membership takes effect. */
 const namesKeptMs = 30_000;
-/** A console session outlives a change of groups, unlike a command in a shell. */
+/** A much shorter cache for console sessions, which unlike shell commands can outlive a change of groups. */
 const groupsKeptMs = 1000;
 const idTimeoutMs = 5000;
 
 const run = promisify(execFile);
 
 export interface IdentityOptions {
-  /** Only root, the cluster's own user and that of the daemon can open the socket. */
+  /** Whether only root, the cluster user and the daemon's user can open the socket. */
   readonly isPrivate: boolean;
   readonly ownUid: number;
-  /** Absent: the kernel is asked. */
+  /** Default: ask the kernel. */
   readonly readUid?: ReadUid | undefined;
   readonly namesOf?: (uid: number) => Promise<Names>;
   readonly groupsOf?: (user: string) => Promise<Groups | undefined>;
@@ -51,19 +52,22 @@ export class Identity {
     return new Identity(options, 'readUid' in options ? options.readUid : (await peerUid()).calls);
   }
 
-  /** False: callers cannot be told apart, so permissions cannot be enforced for a socket that several may open. */
+  /**
+   * False if callers cannot be identified although several users can open the socket, so that ACLs cannot be applied to
+   * them.
+   */
   get isSure(): boolean {
     return this.#readUid !== undefined || this.#options.isPrivate;
   }
 
-  /** `claimed` is what the caller says of himself; it counts only from those who may do everything anyway. */
+  /** Identifies a caller. The name that the client supplies is trusted only if the caller has full access anyway. */
   async callerOf(socket: Socket | undefined, given: string): Promise<Caller> {
     const uid = socket && this.#uidOf(socket);
     const claimed = given === '' ? await this.#ownName(uid) : given;
     if (uid === undefined) {
       if (this.#options.isPrivate) return { user: claimed, groups: [], isPrivileged: true };
       const problem =
-        'who asks cannot be told, so permissions cannot be granted: the daemon needs the package koffi, or no api.group';
+        'the caller cannot be identified, so no permissions can be granted: install the package koffi for the daemon, or remove api.group';
       return { user: `${claimed}?`, groups: [], isPrivileged: false, problem };
     }
     if (uid === 0 || uid === this.#options.ownUid) return { user: claimed, groups: [], isPrivileged: true };
@@ -72,15 +76,15 @@ export class Identity {
   }
 
   /**
-   * Of a user who is known by his name; undefined: this machine does not know him. A page asks with each change of the cluster,
-   * and must not have a program started each time. `isFresh`: for a request that changes something.
+   * Looks up a user's groups. Returns undefined if the user does not exist. Results are cached, because an open page
+   * triggers a lookup on every cluster change. `isFresh` bypasses the cache for requests that change something.
    */
   async groupsOf(user: string, isFresh = false): Promise<Groups | undefined> {
     const now = this.#options.now();
     const known = this.#groups.get(user);
     if (known !== undefined && known.until > now && !isFresh) return known.groups;
     const groups = await (this.#options.groupsOf ?? askGroups)(user);
-    // Who is not known is asked for again at once: he may be created any moment.
+    // Do not cache an unknown user, who may be created at any moment.
     if (groups === undefined) this.#groups.delete(user);
     else this.#groups.set(user, { groups, until: now + groupsKeptMs });
     return groups;
@@ -109,7 +113,7 @@ export class Identity {
   }
 }
 
-/** Undefined: this machine does not know him. */
+/** Returns undefined if the user does not exist. */
 async function askGroups(user: string): Promise<Groups | undefined> {
   try {
     const { stdout } = await run('id', ['-Gnz', '--', user], { timeout: idTimeoutMs });
@@ -120,7 +124,7 @@ async function askGroups(user: string): Promise<Groups | undefined> {
   }
 }
 
-/** A user without a name has none of any group either, and so no rights. */
+/** Resolves a user id. An id without a name has no groups, and so no permissions. */
 async function askSystem(uid: number): Promise<Names> {
   try {
     const ask = async (...flags: readonly string[]): Promise<string> =>

@@ -1,6 +1,6 @@
 /**
- * Drafts of pages: planned first, then done as they were shown, or not at all. Who may do them his roles decide, and below them
- * what this node lets anybody do from a page.
+ * Plans and applies the console's drafts. A draft is applied exactly as it was shown, or not at all. The user's roles
+ * and this node's `console.may` setting both limit what is allowed.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import type { DraftPlan } from '@systole/diagnostics/questions/plan-draft';
@@ -16,16 +16,19 @@ import { withoutNames } from './without-names.ts';
 
 type Refusal = Extract<Answer, { ok: false }>;
 
-/** What the history keeps of a command. */
+/** Maximum length of a command in the history. */
 const commandMax = 4000;
 const deviceTimeoutMs = 60_000;
-/** Two taps are one action: so many are remembered. */
+/** Number of completed actions remembered, so that a double click runs an action only once. */
 const doneMax = 1000;
 
-/** What somebody's pass lets him do; the place where passes come in. */
+/** What the caller's session allows. */
 export interface DraftRights {
   readonly may: ConsoleCeiling;
-  /** Absent: he may act. Else he has to sign in again: his pass only looks, or its proof is too old. Plans are his to see. */
+  /**
+   * Set if the user must sign in again before acting, because the session is read-only or the authentication is too
+   * old. Planning is still allowed.
+   */
   readonly refusal?: Refusal;
 }
 
@@ -34,7 +37,10 @@ type Planned = { readonly ok: true; readonly planned: DraftPlan; readonly plan: 
 export class DraftActions {
   readonly #backend: Backend;
   readonly #done = new Map<string, Promise<Answer>>();
-  /** Plans of another node, or of this one before its daemon began again, are not known here: whether they were done neither. */
+  /**
+   * Identifies this run of the daemon. For a plan from another node or an earlier run, it is unknown whether it was
+   * applied.
+   */
   readonly #run = randomUUID().slice(0, 8);
   #number = 0;
 
@@ -47,7 +53,7 @@ export class DraftActions {
     return planned.ok ? { ok: true, value: planned.plan } : planned;
   }
 
-  /** What is done is what was shown. `shown` counts once. */
+  /** Applies a draft if its plan still matches the one shown. Each `shown` value is applied at most once. */
   do(request: DoRequest, access: CallerAccess, rights: DraftRights): Promise<Answer> {
     const { shown } = request;
     const key = `${access.caller.user} ${shown}`;
@@ -57,7 +63,7 @@ export class DraftActions {
     this.#done.set(key, answered);
     const [oldest] = this.#done.keys();
     if (this.#done.size > doneMax && oldest !== undefined) this.#done.delete(oldest);
-    // What came to nothing may be tried again.
+    // A failed action may be retried.
     const forget = (): boolean => this.#done.delete(key);
     answered.then((answer) => answer.ok || forget(), forget);
     return answered;
@@ -69,7 +75,7 @@ export class DraftActions {
       return rights.refusal;
     }
     if ('whatIf' in draft)
-      return { ok: false, code: 'invalid', message: 'this is only a question: nothing can be done' };
+      return { ok: false, code: 'invalid', message: 'this is only a simulation and cannot be applied' };
     const [digest, run, , since, commandDigest] = shown.split('.');
     const made =
       again === true && !('act' in draft) ? await this.#wasMade(commandDigest, Number(since), access) : undefined;
@@ -80,8 +86,8 @@ export class DraftActions {
     if (run !== this.#run || digest !== digestOf(planned.planned.sameness)) {
       const message =
         run === this.#run
-          ? 'it would do something else now than what was shown; look again'
-          : `${this.#backend.node.self} has not shown this since its daemon began; look again`;
+          ? 'the plan has changed since it was shown; review it again'
+          : `${this.#backend.node.self} has not shown this plan since its daemon started; review it again`;
       return { ok: false, code: 'conflict', message, details: { plan } };
     }
     if (plan.refusal !== undefined) {
@@ -100,8 +106,9 @@ export class DraftActions {
   }
 
   /**
-   * Whether a change was made whose answer never came. It may still be on its way, so an empty one goes first: it is answered when
-   * all that was sent before it is in the history, or never will be. Undefined: it was not made.
+   * Finds out whether a change whose response was lost has been applied. It may still be in flight, so an empty change
+   * is sent first as a barrier: once that is answered, every earlier change is either in the history or lost for good.
+   * Returns undefined if the change was not applied.
    */
   async #wasMade(command: string | undefined, since: number, access: CallerAccess): Promise<Answer | undefined> {
     const { cib, controller } = this.#backend.node;
@@ -126,7 +133,7 @@ export class DraftActions {
       const done: Done = { version: this.#version, ...(reason === undefined ? {} : { reason }) };
       return answer.ok ? { ok: true, value: done } : answer;
     }
-    // A device takes its time; how it ends is an event. What is refused at once is told at once.
+    // Fencing takes time, and its result arrives as an event. Wait only long enough to return an immediate refusal.
     const begun = new Promise<Answer>((resolve) => setTimeout(() => resolve({ ok: true, value: {} }), 500));
     return await Promise.race([
       answered.then((answer) => (answer.ok ? { ok: true as const, value: {} } : answer)),
@@ -158,14 +165,14 @@ export class DraftActions {
     const byRoles = this.#refusedByRoles(draft, planned, access);
     const why =
       beyondCeiling(draft, planned, may) ??
-      (report.quorate ? undefined : 'without quorum nothing can be changed from here') ??
+      (report.quorate ? undefined : 'nothing can be changed from this node without quorum') ??
       byRoles ??
       planned.refusal;
     const { steps, findings } = planned.plan;
     this.#number += 1;
     const plan: Plan = {
       ...planned.plan,
-      // What he may not do could bring what is hidden from him into view.
+      // Hide the details of a forbidden draft, which could reveal objects that the caller may not read.
       ...(byRoles === undefined || access.readsAll
         ? withoutNames({ steps, findings }, access.hiddenNames())
         : { difference: '', steps: [], findings: [] }),
@@ -192,7 +199,7 @@ export class DraftActions {
       const applied = change === undefined ? undefined : applyChange(this.#backend.node.cib, change);
       return applied?.ok === true ? { type: 'change', after: applied.value } : undefined;
     }
-    if (draft.act !== 'cleanUp') return { type: 'all', right: 'write', what: 'do this' };
+    if (draft.act !== 'cleanUp') return { type: 'all', right: 'write', what: 'perform this action' };
     const { resource, node } = draft;
     return { type: 'cleanUp', resource, ...(node === undefined ? {} : { node }) };
   }
@@ -200,7 +207,7 @@ export class DraftActions {
 
 const madeAs = (version: string): Done => ({ version, before: Number(version.split('.')[1]) - 1 });
 
-/** As the history of changes keeps it. */
+/** Formats a command as it is stored in the change history. */
 const historyText = (command: string): string =>
   command
     .replaceAll(/^systole /gm, '')
@@ -211,9 +218,9 @@ const digestOf = (text: string): string => createHash('sha256').update(text).dig
 
 function beyondCeiling(draft: Draft, { beyondOperating }: DraftPlan, may: ConsoleCeiling): string | undefined {
   if ('whatIf' in draft || may === 'configure') return undefined;
-  if (may === 'look') return 'this node only lets pages look (console.may in its file)';
+  if (may === 'look') return 'the console is read-only on this node (console.may in its configuration file)';
   if (beyondOperating === undefined) return undefined;
-  return `${beyondOperating} would be configured anew, and this node lets pages only operate what is configured (console.may in its file)`;
+  return `${beyondOperating} would be reconfigured, but the console on this node may only operate existing resources (console.may in its configuration file)`;
 }
 
 type Act = Extract<Draft, { readonly act: string }>;

@@ -1,6 +1,8 @@
-/** Server-sent events. A reader that does not read is let go of: it comes back, and says where it was. */
+/**
+ * Server-sent events. A client that stops reading is disconnected, and can reconnect and resume from its last event.
+ */
 
-/** So much may wait for a reader, beside what it was told first: that may be large, and a telephone takes its time. */
+/** Maximum backlog per client, excluding the first event, which may be large and slow to reach a phone. */
 const waitingBytesMax = 256 * 1024;
 
 interface SentEvent {
@@ -17,8 +19,8 @@ const bytesOf = ({ event, data, id }: SentEvent): Uint8Array =>
   encoder.encode(`event: ${event}\n${id === undefined ? '' : `id: ${id}\n`}data: ${JSON.stringify(data)}\n\n`);
 
 /**
- * `begin` is given how to send, and returns what ends it; that is called once, however the stream ends. `mayRead` is asked before
- * each event.
+ * `begin` receives the send function and returns a cleanup function, which is called exactly once, however the stream
+ * ends. `mayRead` is checked before each event.
  */
 export function eventStream(begin: (send: Send) => () => void, mayRead = (): boolean => true): Response {
   let stop: (() => void) | undefined;

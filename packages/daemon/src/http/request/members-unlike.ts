@@ -1,9 +1,9 @@
-/** In what a node differs from the other members: kernel, release, agents. */
+/** Lists how a node differs from the other members in kernel, release, agents and settings. */
 import type { Gathered, NodeFacts } from '@systole/api';
 import type { Backend } from './backend.ts';
 import { unpackAnswers } from '../../host/answers/unpack-answers.ts';
 
-/** Nothing where the members cannot be asked. */
+/** Returns an empty list if the members cannot be queried. */
 export async function membersUnlike(backend: Backend, name: string): Promise<NodeFacts['unlike']> {
   const answer = await unpackAnswers(await backend.request({ type: 'gather', question: { what: 'likeness' } }));
   if (!answer.ok) return [];

@@ -1,9 +1,9 @@
-/** What the policy engine is to decide from, now. */
+/** The current input for the policy engine: the CIB, the time and the time zone. */
 import type { Present } from '@systole/diagnostics/decision/plan';
 import { type Cib, withQuorum } from '@systole/cib';
 import type { Backend } from './backend.ts';
 
-/** The same object as long as nothing changes, so that it is not handed over again. */
+/** Keeps the CIB's identity stable while nothing changes, so that it is not sent to `answers-process` again. */
 const seen = new WeakMap<Cib, Map<boolean, Cib>>();
 
 export function presentOf({ node, wall, timeZone }: Backend): { readonly cib: Cib; readonly present: Present } {

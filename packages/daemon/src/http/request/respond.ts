@@ -1,4 +1,7 @@
-/** What all routes share: who asks, how a body is read and checked, and how an answer of the node becomes a response. */
+/**
+ * Helpers shared by all routes: the caller's context, parsing and validating bodies, and turning the node's answers
+ * into responses.
+ */
 import type { IncomingMessage } from 'node:http';
 import { checkRequest, type ErrorBody, type RequestKind, statusOfCode } from '@systole/api';
 import type { Answer } from '@systole/crm';
@@ -8,11 +11,11 @@ import type { Pass } from '../passes/pass.ts';
 import type { CallerAccess } from './caller-access.ts';
 
 export type Environment = {
-  /** As the server hands it over; nothing where there is no socket. */
+  /** Supplied by the HTTP server. Absent for requests that do not come through a socket. */
   Bindings: { readonly incoming?: IncomingMessage };
   Variables: {
     readonly access: CallerAccess;
-    /** Of who asks over the network. */
+    /** The session token of a console user. */
     readonly pass?: Pass;
     /** False once that user's groups have changed: an open stream then ends, and the page reconnects. */
     readonly hasSamePermissions?: () => boolean;
@@ -23,7 +26,7 @@ export type App = Hono<Environment>;
 export type AppContext = Context<Environment>;
 type Refusal = Extract<Answer, { ok: false }>;
 
-/** Only for callers who may read everything: what is told there is of all parts at once. */
+/** Restricts a route to callers with full read access, for data that cannot be filtered. */
 export const readers =
   (what: string, answer: (context: AppContext) => Response | Promise<Response>) =>
   (context: AppContext): Response | Promise<Response> => {
@@ -31,14 +34,14 @@ export const readers =
     return refused === undefined ? answer(context) : refuse(context, refused);
   };
 
-/** Answers a request whose body is of that kind. */
+/** Validates a request body of the given kind, and responds with the result of `act`. */
 export const withBody = <T>(
   context: AppContext,
   kind: RequestKind,
   act: (request: T, access: CallerAccess) => Promise<Answer>,
 ): Promise<Response> => withJson<T>(context, kind, (request) => answerWith(context, act(request, context.var.access)));
 
-/** The same where the answer is more than a value. */
+/** Like `withBody`, for handlers that build their own response. */
 export async function withJson<T>(
   context: AppContext,
   kind: RequestKind,
@@ -48,7 +51,7 @@ export async function withJson<T>(
   try {
     body = await context.req.json();
   } catch (error) {
-    return refuse(context, invalid(`the request is no JSON: ${(error as Error).message}`));
+    return refuse(context, invalid(`the request is not valid JSON: ${(error as Error).message}`));
   }
   const checked = checkRequest<T>(kind, body);
   if (!checked.ok) return refuse(context, invalid(checked.error));
@@ -65,7 +68,7 @@ export function refuse(context: AppContext, { code, message, details }: Refusal)
   return context.json(body, statusOfCode[code]);
 }
 
-/** What a route throws: a refusal with its code, or a mistake of ours. */
+/** Converts an exception to an error response. Anything but a SystoleError is an internal error. */
 export const refuseError = (error: Error, context: AppContext): Response =>
   refuse(
     context,

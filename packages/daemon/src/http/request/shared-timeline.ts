@@ -1,4 +1,4 @@
-/** What all members remember, asked for once for all who read it, with what this node itself has heard since. */
+/** The history of all members, fetched once for all clients and extended with this node's newer events. */
 import type { QuestionOutcome } from '@systole/diagnostics/questions/answer-question';
 import type { StoryAnswerTo, StoryQuestion } from '@systole/diagnostics/questions/answer-story';
 import type { EventRow } from '@systole/api';
@@ -6,15 +6,15 @@ import { SystoleError } from '@systole/kernel';
 import type { PackedStory } from '../../host/answers/messages.ts';
 import type { Backend } from './backend.ts';
 
-/** The members are asked again after so long. */
+/** How long the members' replies are cached. */
 const keptMs = 10_000;
 
 interface Asked {
   readonly at: number;
-  /** The last event of this node before the members were asked. */
+  /** The number of this node's last event before the members were queried. */
   readonly number: number;
   readonly told: Promise<PackedStory>;
-  /** Who asks the same as another is given the same, as long as nothing else happens. */
+  /** Cached results, shared by identical queries until a new event occurs. */
   readonly answers: Map<string, Promise<QuestionOutcome>>;
 }
 
@@ -26,7 +26,7 @@ export class SharedTimeline {
     this.#backend = backend;
   }
 
-  /** @throws SystoleError where the members cannot be asked, or it is too much. */
+  /** @throws SystoleError if the members cannot be queried or the query is too expensive. */
   async answer<Question extends StoryQuestion>(question: Question, shell: string): Promise<StoryAnswerTo<Question>> {
     const asked = this.#gather();
     const told = await asked.told;
@@ -58,7 +58,7 @@ export class SharedTimeline {
       const number = this.#backend.events.from(0).at(-1)?.number ?? 0;
       const asked: Asked = { at: now, number, told: this.#ask(), answers: new Map() };
       this.#asked = asked;
-      // Who comes next asks again.
+      // Do not cache a failure.
       asked.told.catch(() => {
         if (this.#asked === asked) this.#asked = undefined;
       });

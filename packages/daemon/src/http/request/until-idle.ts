@@ -1,7 +1,7 @@
-/** Waiting until the cluster has nothing left to do. */
+/** Waits until the cluster is idle. */
 import type { Backend } from './backend.ts';
 
-/** Waits for the answer to be true of the node that was asked; every turn is a chance. */
+/** Checks after every turn of the daemon. Resolves to false on a timeout or abort. */
 export async function untilIdle(
   { node, afterTurn }: Backend,
   timeoutMs: number,

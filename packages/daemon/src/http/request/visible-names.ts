@@ -1,4 +1,7 @@
-/** Which nodes and resources a caller may read, remembered as long as the configuration stays: with many resources it takes long. */
+/**
+ * The nodes and resources that a caller may read. Cached per configuration, because computing them is slow with many
+ * resources.
+ */
 import { type Cib, type Configuration, readableCib } from '@systole/cib';
 import { resourceIds } from '@systole/status/configured-resources';
 import type { Caller } from './backend.ts';
@@ -20,7 +23,7 @@ export function visibleNames(cib: Cib, caller: Caller): Names {
   return names;
 }
 
-/** What ran on the nodes says nothing of what is configured, and is most of a CIB. */
+/** Removes the operation histories, which are most of a CIB and irrelevant to the configuration. */
 export const withoutHistories = ({ status, ...rest }: Cib): Cib => ({
   ...rest,
   status: { ...status, nodes: status.nodes.map((node) => ({ ...node, history: [] })) },

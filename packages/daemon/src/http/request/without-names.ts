@@ -1,8 +1,8 @@
-/** Names that somebody may not read, taken out of what he is told. */
+/** Redacts the names of resources that a caller may not read. */
 
 const isWord = /[\w.-]/;
 
-/** In every text of the value. */
+/** Replaces the names in every string within the value. */
 export function withoutNames<T>(value: T, names: ReadonlySet<string>): T {
   if (names.size === 0) return value;
   const longest = [...names].toSorted((a, b) => b.length - a.length).map((name) => RegExp.escape(name));

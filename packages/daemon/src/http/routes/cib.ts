@@ -1,4 +1,4 @@
-/** The CIB: read, changed, and its earlier configurations. */
+/** Routes that read and change the CIB and read earlier configurations. */
 import {
   type AttributesRequest,
   type ChangeRequest,

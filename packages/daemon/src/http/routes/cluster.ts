@@ -1,4 +1,4 @@
-/** The cluster and this member of it: status, messaging, quorum, network, keys, and the end of the daemon. */
+/** Routes for the cluster and this member: status, messaging, quorum, network, keys and shutdown. */
 import {
   type ConfirmRequest,
   type NetworkRequest,
@@ -37,7 +37,7 @@ export function clusterRoutes(app: App, backend: Backend): void {
   );
   app.post(routes.recordMessaging, async (context) => {
     const { access } = context.var;
-    const refused = access.refusal({ type: 'all', right: 'read', what: 'record what messaging does' });
+    const refused = access.refusal({ type: 'all', right: 'read', what: 'write a messaging recording' });
     return refused === undefined ? context.json({ path: await backend.recordMessaging() }) : refuse(context, refused);
   });
   app.get(routes.network, (context) => context.json(node.network));
@@ -58,7 +58,7 @@ export function clusterRoutes(app: App, backend: Backend): void {
     const { access } = context.var;
     const refused = access.refusal({ type: 'all', right: 'write', what: `read the key of ${remote}` });
     if (refused !== undefined) return refuse(context, refused);
-    if (!nodeNamePattern.test(remote)) return refuse(context, invalid(`"${remote}" is no name of a node`));
+    if (!nodeNamePattern.test(remote)) return refuse(context, invalid(`"${remote}" is not a valid node name`));
     return context.json(backend.remoteKey(remote));
   });
 
@@ -87,7 +87,7 @@ export function clusterRoutes(app: App, backend: Backend): void {
   });
 }
 
-/** Messaging knows nodes by their ids. */
+/** Maps messaging's node ids to names. */
 const names = ({ node, now }: Backend): Readonly<Record<string, string>> => {
   const { view, node: self, peers } = node.messagingStatus(now());
   const ids = [self, ...peers.map((peer) => peer.node), ...view.members.map((member) => member.node)];

@@ -1,16 +1,16 @@
-/** What pages want to be done: planned, shown, done. */
+/** The console's routes for planning and applying drafts. */
 import { consoleRoutes, type DoRequest, type Draft } from '@systole/api';
 import type { Backend } from '../request/backend.ts';
 import { DraftActions, type DraftRights } from '../request/draft-actions.ts';
 import { presentOf } from '../request/present.ts';
 import { type App, type AppContext, refuse, withBody } from '../request/respond.ts';
 
-/** `rightsOf`: what the pass of who asks lets him do. */
+/** `rightsOf` returns what the caller's session allows. */
 export function draftRoutes(app: App, backend: Backend, rightsOf: (context: AppContext) => DraftRights): void {
   const drafts = new DraftActions(backend);
   app.get(consoleRoutes.agents, async (context) => {
     if (rightsOf(context).may !== 'configure') {
-      const message = `${backend.node.self} does not let pages configure: systole console enable --may configure`;
+      const message = `configuration changes are disabled in the console on ${backend.node.self}: run systole console enable --may configure`;
       return refuse(context, { ok: false, code: 'refused', message });
     }
     const { cib, present } = presentOf(backend);

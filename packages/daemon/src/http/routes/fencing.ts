@@ -1,4 +1,4 @@
-/** Fencing: orders, what the devices say, and what was fenced before. */
+/** Fencing routes: requests, device queries and the history. */
 import { defined } from '@systole/kernel';
 import { type ConfirmRequest, type DeviceRequest, type FenceRequest, routes } from '@systole/api';
 import { fencingRows } from '@systole/status/fencing-rows';
@@ -28,7 +28,7 @@ export function fencingRoutes(app: App, { node }: Backend): void {
   );
   app.get(
     routes.fencingHistory,
-    readers('read the history of fencing', (context) => context.json({ history: fencingRows(node) })),
+    readers('read the fencing history', (context) => context.json({ history: fencingRows(node) })),
   );
   app.post(`${routes.fencingHistory}/clean`, (context) => {
     const target = context.req.query('target');

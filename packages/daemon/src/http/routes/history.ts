@@ -1,4 +1,4 @@
-/** What happened: transitions and events of this node, and what all members remember. */
+/** History routes: this node's transitions and events, and queries to all members. */
 import { type EventRow, routes } from '@systole/api';
 import { readClusterQuery } from '@systole/node';
 import type { Backend } from '../request/backend.ts';
@@ -34,7 +34,7 @@ export function historyRoutes(app: App, { node, events }: Backend): void {
     if (question === undefined)
       return refuse(
         context,
-        invalid('what is events, files, inputs, likeness, remote, or input with the id of a transition'),
+        invalid('the parameter what must be events, files, inputs, likeness, remote, or input with the id of a transition'),
       );
     return await answerWith(context, context.var.access.request({ type: 'gather', question }).then(unpackAnswers));
   });

@@ -1,4 +1,4 @@
-/** What monitoring and load balancers ask. Tokens are the business of `systole-console`, which hands these on. */
+/** Routes for monitoring and load balancers. `systole-console` checks the tokens before it forwards these requests. */
 import { simpleStatus } from '@systole/diagnostics/troubles/simple-status';
 import { monitoringRoutes as paths } from '@systole/api';
 import { resourceIds } from '@systole/status/configured-resources';

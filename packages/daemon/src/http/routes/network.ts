@@ -1,4 +1,7 @@
-/** Opens this node to the network, and closes it: for the shell. What the network may ask then: `console-app.ts`. */
+/**
+ * The shell's routes for enabling and disabling the console and the monitoring port. `console-app.ts` defines what
+ * those expose.
+ */
 import {
   type ConsoleLink,
   type ConsoleRequest,
@@ -16,7 +19,7 @@ import { type App, withBody } from '../request/respond.ts';
 export function networkRoutes(app: App, backend: Backend): void {
   const { network, node, passes, record, signIn } = backend;
 
-  /** Only who may do everything: what is opened here shows the whole cluster. */
+  /** Requires full write access, because these ports expose the whole cluster. */
   async function act(access: CallerAccess, what: string, done: () => Promise<unknown>): Promise<Answer> {
     const refused = access.refusal({ type: 'all', right: 'write', what });
     if (refused !== undefined) return refused;
@@ -27,12 +30,12 @@ export function networkRoutes(app: App, backend: Backend): void {
 
   app.post(routes.enableMetrics, (context) =>
     withBody<MetricsRequest>(context, 'enableMetrics', (request, access) =>
-      act(access, `open ${node.self} to monitoring`, () => network.enableMetrics(request)),
+      act(access, `enable the monitoring port on ${node.self}`, () => network.enableMetrics(request)),
     ),
   );
   app.post(routes.disableMetrics, (context) =>
     withBody<object>(context, 'empty', (_request, access) =>
-      act(access, `close ${node.self} to monitoring`, async () => {
+      act(access, `disable the monitoring port on ${node.self}`, async () => {
         await network.disableMetrics();
         return {};
       }),
@@ -40,12 +43,12 @@ export function networkRoutes(app: App, backend: Backend): void {
   );
   app.post(routes.enableConsole, (context) =>
     withBody<ConsoleRequest>(context, 'enableConsole', (request, access) =>
-      act(access, `open ${node.self} to browsers`, () => network.enableConsole(request)),
+      act(access, `enable the console on ${node.self}`, () => network.enableConsole(request)),
     ),
   );
   app.post(routes.disableConsole, (context) =>
     withBody<object>(context, 'empty', (_request, access) =>
-      act(access, `close ${node.self} to browsers`, async () => {
+      act(access, `disable the console on ${node.self}`, async () => {
         await network.disableConsole();
         return {};
       }),
@@ -65,7 +68,7 @@ export function networkRoutes(app: App, backend: Backend): void {
       return { ok: true, value: { ...whose, unreached } satisfies PassesEnded };
     }),
   );
-  // Everybody who may use the shell: the pass has his own rights, and no more.
+  // Open to every shell user, because the session gets that user's own permissions and no more.
   app.post(routes.consoleLink, (context) =>
     withBody<LinkRequest>(context, 'consoleLink', async ({ look = false, forMs }, { caller }) => {
       const access = await network.consoleAccess();
@@ -73,7 +76,7 @@ export function networkRoutes(app: App, backend: Backend): void {
       const opened = signIn.link({ user, isPrivileged, mayDo: !look, ...(forMs === undefined ? {} : { forMs }) });
       if (!opened.ok) return { ok: false, code: 'refused', message: opened.error };
       const { code, until } = opened.value;
-      record('info', 'access.linked', `${user} made a link to the console`, { user });
+      record('info', 'access.linked', `${user} created a sign-in link for the console`, { user });
       return { ok: true, value: { ...access, url: `${access.url}/#in=${code}`, until } satisfies ConsoleLink };
     }),
   );

@@ -1,4 +1,4 @@
-/** What pages show first, and what changes of it. */
+/** The console's status stream. */
 import { consoleRoutes } from '@systole/api';
 import type { Backend } from '../request/backend.ts';
 import { eventStream } from '../request/event-stream.ts';
@@ -6,17 +6,17 @@ import type { App } from '../request/respond.ts';
 import { refuse } from '../request/respond.ts';
 import { StatusStream } from '../request/status-stream.ts';
 
-/** More pages than people have: what comes then is a program that does not let go. */
+/** Maximum number of open streams. More than this indicates a program that leaks connections. */
 const readersMax = 64;
 
 export function nowRoutes(app: App, backend: Backend): void {
   const stream = new StatusStream(backend);
   app.get(consoleRoutes.now, async (context) => {
     const { access, pass, hasSamePermissions } = context.var;
-    // Many come at once after a failover.
+    // Many clients connect at the same time after a failover.
     await backend.status.ready();
     if (stream.readers >= readersMax) {
-      const message = `${readersMax} pages are open on ${backend.node.self} already: close some, or open another node`;
+      const message = `${readersMax} console pages are already open on ${backend.node.self}: close some, or use another node`;
       return refuse(context, { ok: false, code: 'tooMany', message, details: { retryMs: 10_000 } });
     }
     return eventStream(

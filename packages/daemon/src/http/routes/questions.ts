@@ -1,4 +1,4 @@
-/** Why something is so, and what is configured: questions of pages that need the whole CIB. */
+/** The console's routes that need the whole CIB: explanations, the configuration and node details. */
 import { baseOf } from '@systole/diagnostics/troubles/names';
 import { type ConfigurationText, consoleRoutes, type LinkFacts, type NodeFacts } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
@@ -15,11 +15,11 @@ export function questionRoutes(app: App, backend: Backend): void {
   app.get(consoleRoutes.why, async (context) => {
     const { access } = context.var;
     const { about = '', node: only } = context.req.query();
-    if (about === '') throw new SystoleError('invalid', 'why what? ?about= names a resource or a node');
+    if (about === '') throw new SystoleError('invalid', 'the parameter about is required: a resource or a node');
     const report = await access.currentStatus();
     const isVisible = (wanted: string): boolean =>
       report.nodes.some(({ name }) => name === wanted) || visibleNames(node.cib, access.caller).resources.has(wanted);
-    // Whoever may not read it is told the same as where there is none.
+    // A hidden resource gets the same response as one that does not exist.
     if (!access.readsAll && !isVisible(baseOf(about)))
       throw new SystoleError('notFound', `there is no resource and no node "${about}"`);
     const question = { type: 'why', about, ...(only === undefined ? {} : { node: only }) } as const;
@@ -46,7 +46,7 @@ export function questionRoutes(app: App, backend: Backend): void {
 
   app.get(
     consoleRoutes.node,
-    readers('read how nodes see each other', async (context) => {
+    readers('read node details', async (context) => {
       const name = context.req.query('name') ?? node.self;
       if (!(await status.current()).nodes.some((row) => row.name === name))
         throw new SystoleError('notFound', `there is no node "${name}"`);
@@ -56,7 +56,7 @@ export function questionRoutes(app: App, backend: Backend): void {
   );
 }
 
-/** From the node that answers: to one other node, or of itself to all. */
+/** This node's links to the named node, or to all peers if the name is its own. */
 const linksOf = ({ node, now }: Backend, name: string): readonly LinkFacts[] =>
   node.messagingStatus(now()).peers.flatMap(({ node: id, links }) => {
     const peer = node.nodeName(id) ?? `#${id}`;

@@ -1,4 +1,4 @@
-/** Taking over a cluster of Pacemaker: acts on all machines, for root alone. */
+/** The route that runs takeover steps on all machines. Requires root. */
 import { routes, type TakeoverRequest } from '@systole/api';
 import type { Backend } from '../request/backend.ts';
 import { clusterUser } from '@systole/linux/system/cluster-user';
@@ -9,7 +9,7 @@ export function takeoverRoutes(app: App, _backend: Backend): void {
   app.post(routes.takeover, (context) =>
     withBody<TakeoverRequest>(context, 'takeover', async ({ orders }, access) => {
       const { user, isPrivileged } = access.caller;
-      // Programs of the old cluster run as its user, whom permissions do not bind either.
+      // Exclude the cluster user: it bypasses ACLs, and the old cluster's programs run as that user.
       if (!isPrivileged || user === clusterUser)
         return { ok: false, code: 'permission', message: `only root may take over a cluster, not ${user}` };
       return unpackAnswers(await access.request({ type: 'gather', question: { what: 'takeover', orders } }));
