@@ -43,7 +43,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
   const passwords = new Passwords({ group: socketGroup, groupsOf: (user) => identity.groupsOf(user) });
   if (!identity.isSure) {
     const text =
-      'koffi is not installed: members of api.group cannot be told apart, and with enable-acl=true have no rights';
+      'koffi is not installed: members of api.group cannot be identified, and with enable-acl=true they have no permissions';
     log.warn({ event: 'access.blind' }, text);
   }
   const record = (subsystem: string, ...[level, event, text, fields]: Parameters<Backend['record']>): void => {
@@ -84,7 +84,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     request: (request) => daemon.request(request),
     events: daemon.events,
     afterTurn: (listener) => daemon.afterTurn(listener),
-    shutDown: () => shutDown('asked through the interface'),
+    shutDown: () => shutDown('requested through the API'),
     identify: (incoming, claimed) => identity.callerOf(incoming?.socket, claimed),
     record: (...told) => record('access', ...told),
     ...(configuration.watchdog === undefined && configuration.disks === undefined
@@ -151,12 +151,12 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     path: configuration.socket,
     ...(socketGroup === undefined ? {} : { group: socketGroup }),
   });
-  log.info({ event: 'daemon.scheduling' }, `messaging's thread: ${messaging.scheduling}`);
+  log.info({ event: 'daemon.scheduling' }, `messaging thread scheduling: ${messaging.scheduling}`);
 
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     process.on(signal, () => shutDown(signal));
   }
-  // Before anything can run here: a watchdog that cannot be armed keeps the node from starting.
+  // Arm the watchdog before any resource can start. If that fails, the node must not start.
   await selfFencing.begin(node, () => messaging.isQuorumHeldNow());
   const done = daemon.run();
   const health = new HealthReporter({

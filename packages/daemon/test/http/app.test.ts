@@ -95,7 +95,7 @@ describe('the interface', () => {
 
     const files = (await client.gather('files')).parts[0]?.files ?? {};
     expect(Object.keys(files)).toEqual(expect.arrayContaining(['events.jsonl', 'messaging.json', 'metrics.txt']));
-    await expect(client.gather('bogus' as 'files')).rejects.toThrow('what is events, files, inputs');
+    await expect(client.gather('bogus' as 'files')).rejects.toThrow('what must be events, files, inputs');
   });
 
   test('tells which inputs of decisions are kept, and one of them whole, or why it cannot', async () => {
@@ -117,7 +117,7 @@ describe('the interface', () => {
       expect((await client.gather('inputs', 5001)).parts[0]?.inputs).toEqual([]);
       expect((await client.gatherInput('tr_12345678')).parts).toEqual([{ node: 'n1', input: stored }]);
       expect((await client.gatherInput('tr_other')).parts).toEqual([{ node: 'n1' }]);
-      await expect(client.gatherInput('../key')).rejects.toThrow('what is events');
+      await expect(client.gatherInput('../key')).rejects.toThrow('what must be events');
 
       const [name = ''] = readdirSync(one.inputs);
       writeFileSync(join(one.inputs, name), 'torn');

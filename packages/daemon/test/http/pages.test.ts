@@ -133,7 +133,7 @@ describe('a draft', () => {
       expect(await page.does({ lines: [line] }), line).toMatchObject({ status: 200 });
     expect(await page.does({ lines: ['configure set web.passwd other'] })).toMatchObject({
       status: 422,
-      body: { error: { message: expect.stringContaining('web would be configured anew') } },
+      body: { error: { message: expect.stringContaining('web would be reconfigured') } },
     });
     page.rights = { may: 'look' };
     expect(await page.does({ lines: ['resource stop web'] })).toMatchObject({ status: 422 });

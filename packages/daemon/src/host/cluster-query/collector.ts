@@ -1,6 +1,6 @@
 /**
- * What this machine answers to a cluster query (`node/src/routing/cluster-query.ts`): its events, files for a
- * report, inputs of the policy engine, its profile. Packed, and cut to what a message between nodes may carry.
+ * Builds this machine's reply to a cluster query (`node/src/routing/cluster-query.ts`): its events, files for a support
+ * report, policy engine inputs, or its profile. Replies are compressed, and truncated to fit into a message.
  */
 import { execFile } from 'node:child_process';
 import { hostname, release } from 'node:os';
@@ -18,15 +18,15 @@ import { listInputs, readInputText } from '../policy/policy-inputs.ts';
 const compress = promisify(zstdCompress);
 const runFile = promisify(execFile);
 
-/** More lines than anybody reads; packed they are some hundred kilobytes. */
+/** Maximum number of events in a reply; a few hundred kilobytes when compressed. */
 const eventsToldMax = 20_000;
-/** Lines of the system's log. */
+/** Number of system log lines in a report. */
 const logLines = 20_000;
-/** A program that says nothing by then is left out: the member that asked waits. */
+/** Timeout for each diagnostic command, because the member that asked is waiting. */
 const programTimeoutMs = 4000;
 const programOutputBytes = 16 * 1024 * 1024;
 
-/** Inputs told of; each is a line of a table. */
+/** Maximum number of stored inputs listed. */
 const inputsToldMax = 20_000;
 
 type Collected = Omit<GatheredPart, 'node'>;
@@ -36,7 +36,7 @@ interface CollectorParts {
   readonly events: EventLog;
   readonly now: () => Instant;
   readonly metrics: () => Promise<string>;
-  /** Where inputs of the policy engine are kept. */
+  /** The directory of stored policy engine inputs. */
   readonly inputs: string;
   readonly profile: NodeProfileParts;
   readonly takeover: Takeover;
@@ -47,7 +47,7 @@ interface CollectorParts {
 const ordersFor = (self: string, orders: readonly TakeoverOrder[]): readonly TakeoverAct[] =>
   orders.filter(({ node }) => node === self).map(({ act }) => act);
 
-/** Base64 of packed JSON. */
+/** Returns the reply as compressed JSON in base64. */
 export async function collect(question: ClusterQuery, parts: CollectorParts): Promise<string> {
   switch (question.what) {
     case 'events':
@@ -79,7 +79,7 @@ export async function collect(question: ClusterQuery, parts: CollectorParts): Pr
   }
 }
 
-/** All that fit; the newest are worth most. */
+/** Packs as many of the newest rows as fit. */
 async function packNewest<Row>(all: readonly Row[], collected: (rows: readonly Row[]) => Collected): Promise<string> {
   for (let rows = all; ; rows = rows.slice(Math.ceil(rows.length / 2))) {
     const body = await pack(collected(rows));
@@ -87,7 +87,7 @@ async function packNewest<Row>(all: readonly Row[], collected: (rows: readonly R
   }
 }
 
-/** Says why it cannot be told, if it is here. */
+/** Packs a stored input, or the reason why it cannot be sent. */
 async function packInput(folder: string, transition: string): Promise<string> {
   try {
     const text = await readInputText(folder, transition);
