@@ -42,7 +42,10 @@ async function main(): Promise<number> {
     log,
     listen: async (executor) => {
       const server = await listenForMembers(executor, settings, keys, log);
-      log.info({ event: 'remote.ready', port, pid: process.pid }, `${node} is waiting for a member of ${cluster} to connect`);
+      log.info(
+        { event: 'remote.ready', port, pid: process.pid },
+        `${node} is waiting for a member of ${cluster} to connect`,
+      );
       await notifySupervisor('--ready', `--status=remote node ${node} of cluster ${cluster}`);
       return server;
     },

@@ -35,7 +35,12 @@ export function createClusterMetrics(sources: Sources, registry = new Registry()
   countEvents(registry, sources);
   const gauge = (name: string, help: string, labelNames: readonly string[]): Gauge =>
     new Gauge({ name: `systole_${name}`, help, labelNames: [...labelNames], registers: [registry] });
-  const troubles = gauge('trouble', '1 for each finding that systole status reports', ['code', 'level', 'resource', 'node']);
+  const troubles = gauge('trouble', '1 for each finding that systole status reports', [
+    'code',
+    'level',
+    'resource',
+    'node',
+  ]);
   const online = gauge('node_online', '1 if the node is online', ['node']);
   const running = gauge('resource_running', 'number of running instances on all nodes', ['resource']);
   const wanted = gauge('resource_wanted', '0 if the resource is deliberately stopped', ['resource']);

@@ -185,7 +185,10 @@ export async function startNode(
   });
   const { calls: launch = launchByFork, problem: whyByFork } = await nativeLaunch();
   if (whyByFork !== undefined) {
-    log.info({ event: 'daemon.launching' }, `posix_spawn is unavailable, so agents are started with fork: ${whyByFork}`);
+    log.info(
+      { event: 'daemon.launching' },
+      `posix_spawn is unavailable, so agents are started with fork: ${whyByFork}`,
+    );
   }
   const dialer = new RemoteDialer(
     configuration.wireName,

@@ -1,7 +1,7 @@
 /**
- * What one caller may ask of this node. With `enable-acl=true` everything that he sees and wants goes through the
- * permissions of the configuration (`@systole/cib`, acl); without it, who may open the socket may do everything. Root
- * and the cluster's own user are never bound. What is done and what is refused is logged with the caller's name.
+ * Enforces one caller's permissions on this node. With `enable-acl=true`, everything that the caller reads or requests
+ * is checked against the ACLs in the configuration (`@systole/cib`). Otherwise anyone who can open the socket has full
+ * access. Root and the cluster user are never restricted. Actions and refusals are logged with the caller's name.
  */
 import { secretsIn, withoutSecrets } from '@systole/language/redaction';
 import { baseOf } from '@systole/diagnostics/troubles/names';
@@ -33,12 +33,12 @@ export class CallerAccess {
     this.caller = caller;
   }
 
-  /** Permissions count for this caller. */
+  /** Whether ACLs apply to this caller. */
   get isBound(): boolean {
     return !this.caller.isPrivileged && isAclEnabled(this.#backend.node.cib.configuration);
   }
 
-  /** He may read everything. */
+  /** Whether the caller may read the whole CIB. */
   get readsAll(): boolean {
     if (!this.isBound) return true;
     const { cib } = this.#backend.node;
@@ -47,19 +47,19 @@ export class CallerAccess {
     return this.#judged.readsAll;
   }
 
-  /** The CIB as he may see it. */
+  /** The CIB, filtered by the caller's permissions. */
   cib(): Cib {
     const { cib } = this.#backend.node;
     return this.isBound ? readableCib(cib, this.caller) : cib;
   }
 
-  /** The present configuration as he may see it. */
+  /** The current configuration, filtered by the caller's permissions. */
   configuration(): Cib['configuration'] {
     const { cib } = this.#backend.node;
     return this.readsAll ? cib.configuration : readableCib(withoutHistories(cib), this.caller).configuration;
   }
 
-  /** Resources that he may not read. */
+  /** The resources that the caller may not read. */
   hiddenNames(): ReadonlySet<string> {
     if (this.readsAll) return new Set();
     const { resources, nodes } = visibleNames(this.#backend.node.cib, this.caller);
@@ -67,20 +67,20 @@ export class CallerAccess {
     return new Set(all).difference(resources).difference(nodes);
   }
 
-  /** An earlier configuration, by the permissions of today. */
+  /** An earlier configuration, filtered by the current ACLs. */
   earlier(configuration: Cib['configuration']): Cib['configuration'] {
     const { cib } = this.#backend.node;
     if (!this.isBound) return configuration;
     return readableCib({ ...cib, configuration }, this.caller, cib.configuration.acls).configuration;
   }
 
-  /** Why he may not, for a plan: nothing is refused yet, so nothing is recorded. */
+  /** Why the request would be denied. Used for plans, so nothing is logged. */
   whyNot(accessRequest: AccessRequest): string | undefined {
     const refused = this.isBound ? checkAccess(this.#backend.node.cib, this.caller, accessRequest) : undefined;
     return refused === undefined ? undefined : (this.caller.problem ?? refusalText(this.caller, refused));
   }
 
-  /** The refusal, unless he may. */
+  /** Returns and logs the refusal, or returns undefined if the request is allowed. */
   refusal(accessRequest: AccessRequest): Extract<Answer, { ok: false }> | undefined {
     if (!this.isBound) return undefined;
     const refused = checkAccess(this.#backend.node.cib, this.caller, accessRequest);
@@ -91,18 +91,18 @@ export class CallerAccess {
     return { ok: false, code: 'permission', message, details: { user, ...refused } };
   }
 
-  /** For what tells of all parts at once: events, transitions, the history of changes. */
+  /** Requires full read access, for data that cannot be filtered: events, transitions and the change history. */
   refusalToReadAll(what: string): Extract<Answer, { ok: false }> | undefined {
     return this.refusal({ type: 'all', right: 'read', what });
   }
 
-  /** The same as `status()`, for whoever can wait a moment where much changes in a large cluster. */
+  /** Like `status()`, but may wait briefly while a large cluster is changing quickly. */
   async currentStatus(): Promise<StatusReport> {
     await this.#backend.status.ready();
     return this.status();
   }
 
-  /** The status, with the nodes and resources that he may read. */
+  /** The status, restricted to the nodes and resources that the caller may read. */
   status(): StatusReport {
     const { cib } = this.#backend.node;
     if (this.readsAll) return this.#backend.status.report();
@@ -136,21 +136,24 @@ export class CallerAccess {
     );
   }
 
-  /** Why a change does not fit the CIB. Who is bound by permissions learns where, but not what is there. */
+  /**
+   * Explains why a change conflicts with the CIB. A restricted caller learns the path of the conflict, but not its
+   * content.
+   */
   conflict(change: Change): Extract<Answer, { ok: false }> | undefined {
     const applied = applyChange(this.#backend.node.cib, change);
     if (applied.ok) return undefined;
     const path = applied.error[0]?.path ?? '?';
     if (this.isBound && applyChange(this.cib(), change).ok) {
-      const message = `${this.caller.user} may not change ${path}, of which the roles do not show all`;
+      const message = `${this.caller.user} may not change ${path}, because the roles hide part of it`;
       this.#backend.record('warn', 'access.refused', message, { user: this.caller.user });
       return { ok: false, code: 'permission', message };
     }
-    const message = `the configuration has changed since: ${path} is not what the change expects`;
+    const message = `the configuration has changed in the meantime: ${path} is not what the change expects`;
     return { ok: false, code: 'conflict', message, ...(this.isBound ? {} : { details: { conflicts: applied.error } }) };
   }
 
-  /** Forwards a request to the node under the caller's name, whatever name it came with. */
+  /** Forwards a request to the node under the caller's name, replacing any name in the request. */
   async request(asked: NodeRequest): Promise<Answer> {
     const { user } = this.caller;
     const answer = await this.#request(attributed(asked, user));
@@ -177,13 +180,17 @@ export class CallerAccess {
     }
     const lost = request.type === 'change' ? changesRefused(this.#backend) : undefined;
     if (lost !== undefined)
-      return { ok: false, code: 'refused', message: `nothing was changed: ${lost}; make room there` };
+      return {
+        ok: false,
+        code: 'refused',
+        message: `nothing was changed: ${lost}; free some space or repair the disk`,
+      };
     const answer = await this.#backend.request(request);
     if (answer.ok || answer.code !== 'conflict' || !this.isBound) return answer;
     return { ok: false, code: answer.code, message: answer.message };
   }
 
-  /** Undefined if a change does not fit the CIB: then the node says so. */
+  /** Returns undefined if a change conflicts with the CIB, which the node then reports. */
   #accessNeeded(request: NodeRequest): AccessRequest | undefined {
     switch (request.type) {
       case 'change': {
@@ -212,7 +219,7 @@ export class CallerAccess {
   }
 }
 
-/** What is being done now names resources. */
+/** Removes the running and waiting actions, which name resources. */
 const withoutRunning = ({
   running: _running,
   waiting: _waiting,
@@ -221,7 +228,7 @@ const withoutRunning = ({
 
 const readAll: AccessRequest = { type: 'all', right: 'read', what: 'read all' };
 
-/** Requests that leave no user in the history of changes nor in that of fencing. */
+/** Requests that are logged here, because neither the change history nor the fencing history records their user. */
 const loggedRequests: ReadonlySet<NodeRequest['type']> = new Set([
   'cleanUp',
   'markFailed',
@@ -236,7 +243,7 @@ const loggedRequests: ReadonlySet<NodeRequest['type']> = new Set([
   'fence',
 ]);
 
-/** Agents set attributes all the time. These few fence or empty a node. */
+/** Agents set attributes constantly, so only these, which fence or evacuate a node, are logged. */
 const nodeCommands: ReadonlySet<string> = new Set(['terminate', 'standby', 'maintenance', 'shutdown']);
 
 const isLogged = (request: NodeRequest): boolean =>
@@ -248,7 +255,7 @@ function attributed(request: NodeRequest, user: string): NodeRequest {
   if (request.type !== 'change') return 'user' in request ? { ...request, user } : request;
   const { command, change } = request;
   if (command === undefined) return { ...request, user };
-  // Only new values, which the shell has masked already: it finds its change again by this text.
+  // Mask only new values, which the shell has already masked, because the shell finds its change again by this text.
   const secrets = secretsIn(change.edits.map((edit) => ('value' in edit ? edit.value : undefined)));
   return { ...request, user, command: withoutValues(command, secrets) };
 }
@@ -256,18 +263,18 @@ function attributed(request: NodeRequest, user: string): NodeRequest {
 const gatheredInWords: Readonly<Record<ClusterQuery['what'], string>> = {
   events: 'read the events of all nodes',
   files: 'read the files of all nodes',
-  inputs: 'read which inputs of decisions all nodes keep',
-  input: 'read what a transition was decided from',
-  console: 'end passes of the console',
+  inputs: 'list the stored policy engine inputs of all nodes',
+  input: 'read the input of a transition',
+  console: 'revoke console sessions',
   directors: 'read the state of load balancers',
   likeness: 'compare the nodes',
-  remote: 'look whether the members reach a remote node',
-  takeover: 'take over the cluster of Pacemaker',
+  remote: 'check whether the members can reach a remote node',
+  takeover: 'take over the cluster from Pacemaker',
 };
 
 function changeInWords(change: NetworkChange): string {
   if (change.type === 'rename') return `rename the cluster to ${change.name}`;
-  return change.type === 'removeNode' ? `take ${change.name} out of the cluster` : 'change the links of the cluster';
+  return change.type === 'removeNode' ? `remove ${change.name} from the cluster` : 'change the links of the cluster';
 }
 
 function wordsOf(request: NodeRequest): string {
@@ -285,19 +292,19 @@ function wordsOf(request: NodeRequest): string {
     case 'confirmDown':
       return `declare that ${request.target} is down`;
     case 'readmit':
-      return `let ${request.node} in at once`;
+      return `readmit ${request.node}`;
     case 'askDevice':
-      return `ask the fence device ${request.device}`;
+      return `query the fence device ${request.device}`;
     case 'findDevices':
-      return `look for devices that fence ${request.target}`;
+      return `list the devices that can fence ${request.target}`;
     case 'gather':
       return gatheredInWords[request.question.what];
     case 'testAlerts':
       return `send a test to the recipients of ${request.alert ?? 'all alerts'}`;
     case 'cleanFencingHistory':
-      return 'clean the history of fencing';
+      return 'clear the fencing history';
     case 'quorumProceed':
-      return 'end the wait for absent nodes';
+      return 'stop waiting for absent nodes';
     case 'quorumForce':
       return 'let this partition act without the absent nodes';
     case 'changeNetwork':

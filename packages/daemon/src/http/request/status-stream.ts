@@ -1,6 +1,6 @@
 /**
- * The status for pages that stay open: the whole at first, then what changes of it. It is made once for all who may read the
- * same, only while somebody reads, and not more often than the daemon has time for.
+ * Streams the status to open console pages: first in full, then as updates. It is computed once for all clients with
+ * the same permissions, only while there are clients, and no more often than the daemon can afford.
  */
 import type { ConsoleStatus, EventRow, StreamMessages } from '@systole/api';
 import type { Configuration } from '@systole/cib';
@@ -9,21 +9,21 @@ import type { Backend } from './backend.ts';
 import type { CallerAccess } from './caller-access.ts';
 import type { Send } from './event-stream.ts';
 
-/** Between two statuses; people do not see more. */
+/** Minimum interval between updates. */
 const pauseMs = 250;
-/** The statuses of all who read may cost a tenth of the time together, with the collection of their garbage afterwards. */
+/** Limits status computation, including the garbage collection that follows, to about a tenth of the time. */
 const pauseShare = 14;
 /** A page marks its data as stale after three of these intervals without a message. */
 export const heartbeatMs = 500;
 /** The status and the list of consoles are refreshed with every tenth heartbeat. */
 const heartbeatsPerRefresh = 10;
 
-/** Readers who see the same. */
+/** Clients with the same permissions. */
 interface Audience {
   readonly access: CallerAccess;
   readonly readers: Set<Send>;
   last?: ConsoleStatus;
-  /** Events are for who reads all; they are too many to ask the permissions for each. */
+  /** Whether these clients may receive events, which requires full read access. Cached, because events are frequent. */
   judged?: { readonly configuration: Configuration; readonly readsAll: boolean };
 }
 
@@ -46,20 +46,22 @@ export class StatusStream {
     this.#backend = backend;
   }
 
-  /** Streams that are open, for metrics and limits. */
+  /** The number of open streams. */
   get readers(): number {
     return [...this.#audiences.values()].reduce((sum, { readers }) => sum + readers.size, 0);
   }
 
-  /** Tells a reader from now on; returns how to end that. */
+  /** Subscribes a client. Returns a function that unsubscribes it. */
   join(access: CallerAccess, send: Send): () => void {
     if (this.#audiences.size === 0) this.#begin();
     const { user, groups, isPrivileged } = access.caller;
-    // Permissions may be switched on while somebody reads: who is bound by them then never shares with who is not.
+    // ACLs can be enabled while a stream is open, so users who would then be restricted never share a status with
+    // privileged ones.
     const key = isPrivileged ? '' : JSON.stringify([user, groups]);
     const audience = this.#audiences.get(key) ?? { access, readers: new Set<Send>() };
     this.#audiences.set(key, audience);
-    // The others first: what a new one is given is what they have. Meanwhile the last of them may go.
+    // Update the existing clients first, so that the new one starts from the same status. The placeholder keeps the
+    // group alive if they all disconnect meanwhile.
     const reserved: Send = () => undefined;
     audience.readers.add(reserved);
     try {
@@ -131,12 +133,12 @@ export class StatusStream {
       else if (Object.keys(rows).length > 0) tell(readers, 'rows', rows);
     }
     const cost = performance.now() - begin;
-    // Who joins costs less than all together, and does not cut their pause short.
+    // An update for a joining client is cheap, and must not shorten the pause after a full update.
     this.#restUntil = Math.max(this.#restUntil, this.#backend.now() + Math.max(pauseMs, pauseShare * cost));
   }
 }
 
-/** Pages are always told of troubles, if only that there are none. */
+/** The console's status always has a list of findings, even if it is empty. */
 function asConsoleStatus(access: CallerAccess): ConsoleStatus {
   const status = access.status();
   return { ...status, troubles: status.troubles ?? [] };

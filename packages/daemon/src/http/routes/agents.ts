@@ -1,4 +1,6 @@
-/** The programs of Pacemaker that agents call (`agent-commands/`), here and on the remote nodes that this member holds. */
+/**
+ * Serves the Pacemaker-compatible programs (`@systole/compat`), for this node and for the remote nodes that it holds.
+ */
 import { routes, type StatusReport } from '@systole/api';
 import { type Cib, type Configuration, nodesOutside, type Replica, withClusterFacts, withQuorum } from '@systole/cib';
 import type { Answer } from '@systole/crm';
@@ -19,13 +21,13 @@ import { untilIdle } from '../request/until-idle.ts';
 
 interface Asking {
   readonly access: Pick<CallerAccess, 'cib' | 'status' | 'isBound' | 'request'>;
-  /** The node whose agent asks. */
+  /** The node on which the caller runs. */
   readonly self: string;
   readonly host?: string;
   readonly refusesFiles: boolean;
-  /** The CIB that decisions are simulated on, where the caller is shown another. */
+  /** The CIB used for simulations, if the caller sees a filtered one. */
   readonly planningCib?: () => Cib;
-  /** Removes what the caller may not read from a CIB with an earlier definition in it. */
+  /** Filters a CIB that contains an earlier resource definition down to what the caller may read. */
   readonly visible?: (cib: Cib) => Cib;
   readonly signal: AbortSignal;
 }
@@ -56,7 +58,7 @@ async function answered(
   const isQuorate = node.controller.state.quorum === 'held';
   const options = { now: wall(), timeZone };
   const { instance } = call.value;
-  // The roles of a bound user apply to the current configuration only; agents run as root.
+  // A restricted user's roles apply only to the current configuration. Agents run as root.
   const old = access.isBound
     ? undefined
     : configurationAsStarted(node.cib.configuration, instance, {
@@ -103,7 +105,7 @@ function* earlierConfigurations(replica: Replica): Generator<Configuration> {
   }
 }
 
-/** The answer to an agent on a remote node; `body`: as its helper program sent it, a character a byte. */
+/** Answers a call from a remote node. `body` is the raw request, with one character per byte. */
 export async function answerRemote(backend: Backend, node: string, body: unknown): Promise<string> {
   const access = new CallerAccess(backend, { user: `root on ${node}`, groups: [], isPrivileged: true });
   const clusterState = (): ClusterState => readClusterState(withClusterFacts(access.cib()), backend.wall(), backend);
@@ -111,7 +113,7 @@ export async function answerRemote(backend: Backend, node: string, body: unknown
     const wanted = asked.type === 'cleanUp' ? { node, ...asked } : asked;
     const refused = refusalFromOutside(wanted, { node, cib: access.cib(), clusterState });
     if (refused === undefined) return access.request(wanted);
-    const message = `the remote node ${node} ${refused}: do it on a member`;
+    const message = `the remote node ${node} ${refused}: run the command on a member`;
     access.recordRefusal(message);
     return { ok: false, code: 'permission', message };
   };

@@ -34,7 +34,9 @@ export function historyRoutes(app: App, { node, events }: Backend): void {
     if (question === undefined)
       return refuse(
         context,
-        invalid('the parameter what must be events, files, inputs, likeness, remote, or input with the id of a transition'),
+        invalid(
+          'the parameter what must be events, files, inputs, likeness, remote, or input with the id of a transition',
+        ),
       );
     return await answerWith(context, context.var.access.request({ type: 'gather', question }).then(unpackAnswers));
   });

@@ -1,4 +1,7 @@
-/** All that pages ask and want done. Whoever adds them has put `access` into the context: nobody is told anything without it. */
+/**
+ * Registers all console routes. The caller must already have put `access` into the context, since every route depends
+ * on it.
+ */
 import { consoleRoutes } from '@systole/api';
 import type { Backend } from '../request/backend.ts';
 import type { DraftRights } from '../request/draft-actions.ts';

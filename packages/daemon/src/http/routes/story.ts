@@ -1,4 +1,4 @@
-/** What happened, for pages: one timeline, failovers, how long resources were up, who changed what. */
+/** The console's history routes: timeline, failovers, availability and configuration changes. */
 import { type Changes, consoleRoutes, type Difference } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import type { Backend } from '../request/backend.ts';
@@ -11,12 +11,13 @@ const rowsMax = 1000;
 
 const levels = { info: ['info', 'warn', 'error'], warn: ['warn', 'error'], error: ['error'] } as const;
 
-/** @throws SystoleError where it is no number. */
+/** @throws SystoleError if the parameter is not a non-negative number. */
 function numberIn(query: Readonly<Record<string, string>>, name: string): number | undefined {
   const text = query[name];
   if (text === undefined) return undefined;
   const value = text.trim() === '' ? Number.NaN : Number(text);
-  if (!Number.isFinite(value) || value < 0) throw new SystoleError('invalid', `${name} is a number, not "${text}"`);
+  if (!Number.isFinite(value) || value < 0)
+    throw new SystoleError('invalid', `${name} must be a number, not "${text}"`);
   return value;
 }
 
@@ -26,11 +27,11 @@ export function storyRoutes(app: App, backend: Backend): void {
 
   app.get(
     consoleRoutes.timeline,
-    readers('read what happened', async (context) => {
+    readers('read the history', async (context) => {
       const query = context.req.query();
       const { about = '', level = 'info' } = query;
       const wanted = Object.entries(levels).find(([name]) => name === level)?.[1];
-      if (wanted === undefined) throw new SystoleError('invalid', `level is info, warn or error, not "${level}"`);
+      if (wanted === undefined) throw new SystoleError('invalid', `level must be info, warn or error, not "${level}"`);
       const before = numberIn(query, 'before');
       const question = {
         type: 'timeline',
@@ -46,7 +47,7 @@ export function storyRoutes(app: App, backend: Backend): void {
 
   app.get(
     consoleRoutes.failovers,
-    readers('read what happened', async (context) => {
+    readers('read the history', async (context) => {
       const since = numberIn(context.req.query(), 'since') ?? 0;
       return context.json(await timeline.answer({ type: 'failovers', since }, 'systole history transitions'));
     }),
@@ -54,7 +55,7 @@ export function storyRoutes(app: App, backend: Backend): void {
 
   app.get(
     consoleRoutes.availability,
-    readers('read what happened', async (context) => {
+    readers('read the history', async (context) => {
       const since = numberIn(context.req.query(), 'since');
       const until = numberIn(context.req.query(), 'until');
       const question = {
@@ -77,7 +78,7 @@ export function storyRoutes(app: App, backend: Backend): void {
     consoleRoutes.difference,
     readers('read the history of changes', async (context) => {
       const epoch = numberIn(context.req.query(), 'epoch');
-      if (epoch === undefined) throw new SystoleError('invalid', 'which change? ?epoch= names it');
+      if (epoch === undefined) throw new SystoleError('invalid', 'the parameter epoch is required');
       const [before, after] = [replica.configurationAt(epoch - 1), replica.configurationAt(epoch)];
       if (!before.ok) throw new SystoleError('notFound', before.error);
       if (!after.ok) throw new SystoleError('notFound', after.error);
