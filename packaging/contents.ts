@@ -11,6 +11,8 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symli
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import process from 'node:process';
+import { gzipSync } from 'node:zlib';
+import { manPages } from './man-pages.ts';
 
 const root = join(import.meta.dirname, '..');
 const dist = join(root, 'dist');
@@ -121,6 +123,7 @@ function documents(tree: string, write: Contents['write']): void {
   const directory = '/usr/share/doc/systole';
   for (const path of ['README.md', 'CHANGELOG.md', 'docs', 'examples']) copy(tree, path, `${directory}/${path}`);
   write(`${directory}/copyright`, licences());
+  for (const [path, roff] of manPages(version)) writeFileSync(at(tree, `/usr/share/man/${path}.gz`), gzipSync(roff));
 }
 
 /** The licence texts of Systole, Node.js and every bundled dependency. */

@@ -58,6 +58,7 @@ cp -a "$SYSTOLE_TREE"/. %{buildroot}/
 /usr/share/zsh/site-functions/_systole
 /usr/share/fish/vendor_completions.d/systole.fish
 %doc /usr/share/doc/systole
+%doc /usr/share/man/man*/systole*
 
 %post
 ${script('post')}

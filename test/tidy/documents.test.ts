@@ -12,7 +12,7 @@ const pages = [
   ...filesBelow('examples', ['.md']),
 ];
 
-const sources = ['packages', 'test', 'packaging'].flatMap((folder) => filesBelow(folder, ['.ts']));
+const sources = ['packages', 'test', 'packaging', 'tools'].flatMap((folder) => filesBelow(folder, ['.ts']));
 
 const withoutCode = (text: string): string => text.replaceAll(/```[\s\S]*?```/gu, '').replaceAll(/`[^`\n]*`/gu, '');
 
