@@ -1,0 +1,96 @@
+/** Machines as an administrator has them after installing the Debian package: systemd, no cluster yet, and a `softdog` to load. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Lab } from './cluster.ts';
+import { type Finished, run } from './command.ts';
+import type { Machine } from './namespaces.ts';
+import { machineFolder, SystemdMachine } from './systemd-machine.ts';
+import { armWatchdog, makeWatchdog, watchdogDevice } from './watchdog.ts';
+
+/** The timeout of the simulated watchdog. Unlike a real one, it cannot be set by the daemon. */
+const watchdogTimeoutS = 5;
+
+/** The machines share the host's kernel, so `modprobe softdog` creates the lab's watchdog instead of loading a module. */
+const modprobe = `#!/bin/sh
+[ "$1" = softdog ] || exit 1
+[ -e /dev/watchdog ] || { ${makeWatchdog(watchdogTimeoutS)} ln -s ${watchdogDevice} /dev/watchdog; }
+`;
+
+/** Links the unpacked package ($1) into a machine, which is much faster than installing it on each. */
+const install = `
+# The machines have no runlevel links, without which systemctl cannot disable a unit that also has an init script.
+rm -f /etc/init.d/nginx
+rm -rf /etc/systole /var/lib/systole /usr/sbin/modprobe
+printf %s "$2" >/usr/sbin/modprobe
+chmod +x /usr/sbin/modprobe
+printf '127.0.0.1 localhost\\n%s\\n' "$3" >/etc/hosts
+ln -s "$1/usr/lib/systole" /usr/lib/systole
+cp -P "$1"/usr/bin/* /usr/bin/
+cp "$1"/lib/systemd/system/* /lib/systemd/system/
+systemctl daemon-reload
+`;
+
+const commandTimeoutMs = 120_000;
+
+export interface InstalledMachines extends AsyncDisposable {
+  readonly lab: Lab;
+  /** Runs a script as root on a node or on `client`, and stops at its first failure. Standard error is merged into the output. */
+  sh(node: string, script: string): Promise<Finished>;
+}
+
+export async function openInstalledMachines(
+  debianPackage: string,
+  nodes: readonly string[],
+): Promise<InstalledMachines> {
+  const directory = await machineFolder();
+  let isOpen = true;
+  const reset = async (node: string): Promise<void> => {
+    await lab.powerOff(node);
+    if (isOpen) await lab.switchOn(node);
+  };
+  const lab: Lab = await Lab.open({
+    nodes,
+    build: (node) => new SystemdMachine(node, directory.path, () => reset(node)),
+    wire: async (machine) => void watchForWatchdog(machine, () => void reset(machine.name)),
+  });
+  // The power switch would also start a daemon, which is systemd's job here.
+  lab.boot = (node) => lab.switchOn(node);
+  const close = async (): Promise<void> => {
+    isOpen = false;
+    await lab.close();
+    await directory[Symbol.asyncDispose]();
+  };
+  try {
+    const unpacked = join(directory.path, 'shared', 'package');
+    await run(['dpkg-deb', '--extract', debianPackage, unpacked]);
+    const hosts = nodes.map((node) => `${lab.address(node)} ${node}`).join('\n');
+    await Promise.all(
+      nodes.map(async (node) => {
+        await (lab.machine(node) as SystemdMachine).hasBooted();
+        await lab.machine(node).run('sh', '-ec', install, 'install', unpacked, modprobe, hosts);
+      }),
+    );
+  } catch (error) {
+    await close();
+    throw error;
+  }
+  return {
+    lab,
+    sh: (node, script) =>
+      (node === 'client' ? lab.client : lab.machine(node)).tryRun(['bash', '-ec', `exec 2>&1\n${script}`], {
+        environment: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', HOME: '/root', LANG: 'C.UTF-8' },
+        timeoutMs: commandTimeoutMs,
+      }),
+    [Symbol.asyncDispose]: close,
+  };
+}
+
+/** Arms the watchdog as soon as the machine has loaded `softdog` during this boot. */
+async function watchForWatchdog(machine: Machine, reset: () => void): Promise<void> {
+  const { pid } = machine;
+  while (machine.isOn && machine.pid === pid) {
+    if (existsSync(`/proc/${pid}/root${watchdogDevice}`)) return armWatchdog(machine, watchdogTimeoutS, reset);
+    await sleep(100);
+  }
+}
