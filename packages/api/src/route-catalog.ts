@@ -14,6 +14,8 @@ type Fenced = { target: string; reason: string; devices: readonly string[] };
 /** The JSON bodies of each route. Routes that exchange plain text have none. */
 export interface RouteBodies {
   getStatus: { response: api.StatusReport };
+  getResilience: { response: api.Resilience };
+  previewResilience: { request: api.ResiliencePreviewRequest; response: api.ResiliencePreview };
   waitUntilIdle: { response: { isIdle: boolean } };
   readmitNode: { request: api.ConfirmRequest; response: api.Versioned };
   shutDown: { response: Empty };
@@ -94,6 +96,10 @@ const mediaType = 'text/plain';
 
 export const routeCatalog: Readonly<Record<keyof RouteBodies, Route>> = {
   getStatus: get(routes.status, 'Get the status of the cluster: findings, quorum, nodes and resources'),
+  getResilience: get(routes.resilience, 'Get the failures that the cluster would and would not survive', {
+    parameters: { wait: '`false` does not wait for the analysis of a large cluster.' },
+  }),
+  previewResilience: post(routes.resiliencePreview, 'Preview the effect of a change or a stopped node on resilience'),
   waitUntilIdle: get(routes.wait, 'Wait until the cluster is idle', {
     parameters: { timeout: 'Maximum wait in milliseconds. The default is 30 seconds, and the limit is 24 hours.' },
   }),
