@@ -42,12 +42,42 @@ const pages: readonly ManPage[] = [
     summary: 'high-availability cluster daemon',
     body: () => `${description(part('daemons', 'systoled'))}\n## Exit status\n${part('exit-codes', 'systoled')}`,
   },
-  { name: 'systole-arbiter', section: 8, summary: 'tie-breaker for Systole clusters', body: () => description(part('daemons', 'systole-arbiter')) },
-  { name: 'systole-remote', section: 8, summary: 'run resources on a remote node of a Systole cluster', body: () => description(part('daemons', 'systole-remote')) },
-  { name: 'systole.yaml', section: 5, summary: 'configuration files of Systole', body: () => description(reference('configuration')) },
-  { name: 'systole-options', section: 7, summary: 'cluster properties and meta attributes', body: () => description(reference('options')) },
-  { name: 'systole-agents', section: 7, summary: 'resource and fence agents included with Systole', body: () => description(reference('agents')) },
-  { name: 'systole-events', section: 7, summary: 'log events and status findings of Systole', body: () => description(reference('events')) },
+  {
+    name: 'systole-arbiter',
+    section: 8,
+    summary: 'tie-breaker for Systole clusters',
+    body: () => description(part('daemons', 'systole-arbiter')),
+  },
+  {
+    name: 'systole-remote',
+    section: 8,
+    summary: 'run resources on a remote node of a Systole cluster',
+    body: () => description(part('daemons', 'systole-remote')),
+  },
+  {
+    name: 'systole.yaml',
+    section: 5,
+    summary: 'configuration files of Systole',
+    body: () => description(reference('configuration')),
+  },
+  {
+    name: 'systole-options',
+    section: 7,
+    summary: 'cluster properties and meta attributes',
+    body: () => description(reference('options')),
+  },
+  {
+    name: 'systole-agents',
+    section: 7,
+    summary: 'resource and fence agents included with Systole',
+    body: () => description(reference('agents')),
+  },
+  {
+    name: 'systole-events',
+    section: 7,
+    summary: 'log events and status findings of Systole',
+    body: () => description(reference('events')),
+  },
 ];
 
 /** The roff source of every man page, by its path under `/usr/share/man`. */
@@ -103,7 +133,9 @@ function tableAsList(table: string): string {
     );
   const endsInDescription = head.length === 2 || head.at(-1) === 'Description';
   const items = rows.map(([term = '', ...cells]) => {
-    const labeled = (endsInDescription ? cells.slice(0, -1) : cells).map((cell, index) => `${head[index + 1]}: ${cell}`);
+    const labeled = (endsInDescription ? cells.slice(0, -1) : cells).map(
+      (cell, index) => `${head[index + 1]}: ${cell}`,
+    );
     const details = labeled.length === 0 ? '' : ` (${labeled.join('; ')})`;
     return `- ${term}${details}${endsInDescription ? `\n  ${cells.at(-1)}` : ''}\n`;
   });

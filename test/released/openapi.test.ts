@@ -7,7 +7,8 @@ import { OneNode } from '../../packages/daemon/test/http/one-node.ts';
 import { read } from '../support/repository.ts';
 import { requests } from './sample-requests.ts';
 
-const description = (): Record<string, unknown> => JSON.parse(read('docs/reference/openapi.json')) as Record<string, unknown>;
+const description = (): Record<string, unknown> =>
+  JSON.parse(read('docs/reference/openapi.json')) as Record<string, unknown>;
 
 test('the description is valid OpenAPI 3.1', async () => {
   const validator = new Validator();
@@ -32,10 +33,15 @@ test('real requests and responses match their schemas', async () => {
   const problems: string[] = [];
   for (const [method, url, body] of requests(one)) {
     if (typeof body === 'string') continue;
-    const response = await one.app.request(url, { method, ...(body === undefined ? {} : { body: JSON.stringify(body) }) });
+    const response = await one.app.request(url, {
+      method,
+      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
+    });
     const operation = `/paths/${url.replace(/\?.*/u, '').replaceAll('/', '~1')}/${method.toLowerCase()}`;
     if (response.ok && body !== undefined) problems.push(...problemsOf(`${operation}/requestBody`, body));
-    problems.push(...problemsOf(response.ok ? `${operation}/responses/200` : '/components/responses/Error', await response.json()));
+    problems.push(
+      ...problemsOf(response.ok ? `${operation}/responses/200` : '/components/responses/Error', await response.json()),
+    );
     one.run(3000);
   }
   expect(problems).toEqual([]);

@@ -17,17 +17,25 @@ function exists(level: Level, [word, ...rest]: readonly string[]): boolean {
 test.for(['README.md', ...filesBelow('docs/getting-started', ['.md']), ...filesBelow('docs/how-to', ['.md'])])(
   '%s uses only commands that exist',
   (page) => {
-    const commands = [...read(page).matchAll(/(?:^ *|`)systole(?: --[\w-]+)*((?: [a-z][\w-]*)+)/gmu)].map(([, words = '']) => words.trim());
+    const commands = [...read(page).matchAll(/(?:^ *|`)systole(?: --[\w-]+)*((?: [a-z][\w-]*)+)/gmu)].map(
+      ([, words = '']) => words.trim(),
+    );
     expect(commands.filter((command) => !exists(root, command.split(' ')))).toEqual([]);
   },
 );
 
 test.skipIf(!existsSync('/usr/bin/man'))('man formats every page without warnings or leftover Markdown', () => {
   const pages = manPages('1.2.3');
-  expect([...pages.keys()]).toEqual(expect.arrayContaining(['man8/systole.8', 'man8/systoled.8', 'man5/systole.yaml.5']));
+  expect([...pages.keys()]).toEqual(
+    expect.arrayContaining(['man8/systole.8', 'man8/systoled.8', 'man5/systole.yaml.5']),
+  );
   for (const [path, input] of pages) {
     const env = { PATH: '/usr/bin:/bin', LC_ALL: 'C.UTF-8', MANWIDTH: '100' };
-    const { stdout, stderr } = spawnSync('/usr/bin/man', ['--warnings', '--local-file', '-'], { input, env, encoding: 'utf8' });
+    const { stdout, stderr } = spawnSync('/usr/bin/man', ['--warnings', '--local-file', '-'], {
+      input,
+      env,
+      encoding: 'utf8',
+    });
     expect(stderr, path).toBe('');
     expect(stdout, path).toMatch(/^NAME\n +systole[\s\S]+^DESCRIPTION$[\s\S]+^SEE ALSO$/mu);
     expect(stdout, path).not.toMatch(/\]\(|<!--|```|\| --- /u);
