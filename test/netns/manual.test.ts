@@ -31,7 +31,13 @@ function stepsOf(page: string): readonly Step[] {
 }
 
 const outputPattern = (expected: string): RegExp =>
-  new RegExp(`^${expected.split('…').map(RegExp.escape).join('[\\s\\S]*?')}$`, 'mu');
+  new RegExp(
+    `^${expected
+      .split('…')
+      .map((text) => RegExp.escape(text))
+      .join('[\\s\\S]*?')}$`,
+    'mu',
+  );
 
 /** The manual's nodes are in 10.0.0.0/24, and their IPMI controllers in 10.0.1.0/24. */
 const withLabAddresses = (script: string): string =>
