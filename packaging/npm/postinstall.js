@@ -1,5 +1,5 @@
-// Where npm has installed the built programs, brings what they run on: Node, unless this one is new enough, and koffi. They are
-// no dependencies of the package, for npm loses those when it installs a git URL globally (see prepare.js).
+// After npm has installed the built programs, installs koffi, and Node.js if the running version is too old. They are not declared
+// as dependencies, because npm loses those when it installs a git URL globally (see prepare.js).
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 const root = join(dirname(fileURLToPath(import.meta.url)), '..', '..');
 const read = (path) => JSON.parse(readFileSync(join(root, path), 'utf8'));
 
-// In a checkout `npm install` has brought them.
+// In a checkout, `npm install` has already installed them.
 if (!existsSync(join(root, 'packages'))) {
   const { node } = read('package.json').devDependencies;
   const { koffi } = read('dist/packages/linux/package.json').optionalDependencies;
@@ -20,7 +20,7 @@ if (!existsSync(join(root, 'packages'))) {
     stdio: ['ignore', 'ignore', 'inherit'],
     env: { ...process.env, npm_config_global: 'false' },
   });
-  // The shell comes compiled for the Node that built it, and may run on another (see launch).
-  const brought = join(root, 'dist/node_modules/node/bin/node');
-  execFileSync(existsSync(brought) ? brought : process.execPath, [join(root, 'dist/packages/shell/compile.cjs')]);
+  // The shell's code cache is specific to the Node.js that built it, so compile it for the one that `launch` will use.
+  const bundled = join(root, 'dist/node_modules/node/bin/node');
+  execFileSync(existsSync(bundled) ? bundled : process.execPath, [join(root, 'dist/packages/shell/compile.cjs')]);
 }

@@ -1,11 +1,11 @@
-/** The names of Pacemaker's programs are ours on a laboratory's machines, as the package systole-pacemaker-names has it. */
+/** Replaces Pacemaker's commands with Systole's on lab machines, as the package systole-pacemaker-names does. */
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { root } from '../support/repository.ts';
 import { programs } from './pacemaker.ts';
 
-/** `prepare`: for the machines' boot. */
+/** `prepare` is shell text to run when a machine boots. */
 export function pacemakerNames(): Disposable & { readonly prepare: string } {
   const names = mkdtempSync(join(tmpdir(), 'systole-names-'));
   const offer = (name: string, path: string): void =>

@@ -1,4 +1,4 @@
-/** `pcs`, as distributions have it, works on our clusters through the helper programs: playbooks and hands from Red Hat call it. */
+/** The distribution's `pcs` manages a Systole cluster through the helper programs. */
 import { existsSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { Finished } from '../lab/command.ts';
@@ -6,9 +6,9 @@ import { pacemakerNames } from '../lab/pacemaker-names.ts';
 import { notHere, openCluster } from './cluster.ts';
 
 const pcs = '/usr/sbin/pcs';
-/** With it pcs checks what `crm_mon` answers. */
+/** pcs validates `crm_mon`'s output against this schema. */
 const schema = '/usr/share/pacemaker/api/api-result.rng';
-/** Where it looks for Pacemaker's daemons. */
+/** The directory in which pcs looks for Pacemaker's daemons. */
 const daemons = '/usr/lib/pacemaker';
 const lacking = [pcs, schema, daemons, '/etc/corosync'].find((path) => !existsSync(path));
 const reason = notHere ?? (lacking === undefined ? undefined : `no ${lacking}: apt install pcs pacemaker`);
@@ -54,13 +54,13 @@ test.skipIf(reason !== undefined)(
       nodes: [{ name: 'n1' }, { name: 'n2' }],
     });
 
-    // These ask the policy engine about copies of the CIB before they change it.
+    // These simulate the change on a copy of the CIB first.
     expect(await done('resource move pair n2')).toMatch(/'pair' is running on node 'n2'/u);
     expect(await lab.systole('n1', 'configure', 'show')).not.toContain('cli-prefer');
     const unsafe = await call('resource disable pair --safe');
     expect(unsafe).toMatchObject({ code: 1, stderr: expect.stringContaining('web') as string });
 
-    // What playbooks do first: options and fence devices, which pcs sets only when it is told that they exist.
+    // Playbooks start with options and fence devices, which pcs accepts only if the metadata lists them.
     await done('property set maintenance-mode=true');
     expect(await done('property config')).toMatch(/maintenance-mode: true/u);
     await done('property set maintenance-mode=');
@@ -69,7 +69,7 @@ test.skipIf(reason !== undefined)(
     expect(await done('stonith config')).toMatch(/pcmk_host_list=n1,n2/u);
     await done('stonith history');
 
-    // What Puppet does where it has crmsh.
+    // The commands that Puppet runs with its crmsh provider.
     const shell = (script: string): Promise<string> =>
       lab.machine('n1').run('sh', '-ec', `export XDG_STATE_HOME=/run PATH=/usr/sbin:$PATH; ${script}`);
     await shell('crm_shadow --batch --create next; CIB_shadow=next crm configure primitive extra Dummy');

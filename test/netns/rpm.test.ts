@@ -1,4 +1,4 @@
-/** Our RPM, installed into a root that has nothing but a C library and a shell, as Fedora and SUSE bring them. */
+/** Installs the RPM into a root that has only a C library and a shell. */
 import {
   chmodSync,
   copyFileSync,
@@ -25,7 +25,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(root, { recursive: true, force: true }));
 
-/** What `program` is linked against, at the same places. */
+/** Copies the shared libraries of `program` into the root. */
 async function copyLibraries(program: string): Promise<void> {
   const linked = await run(['ldd', program]);
   for (const [path] of linked.matchAll(/\/\S+(?= \(0x)/g)) {
@@ -41,7 +41,7 @@ test.skipIf(reason !== undefined)('the RPM installs into an empty root, and its 
   chmodSync(join(root, 'bin', 'busybox'), 0o755);
   await run(['chroot', root, '/bin/busybox', '--install', '-s', '/bin']);
   await copyLibraries(process.execPath);
-  // Dependencies are checked against the distribution's own packages, which are not here.
+  // Dependencies cannot be checked, because the distribution's packages are not installed in the root.
   await run(['rpm', '--root', root, '--install', '--nodeps', rpm]);
   const within = (...argv: readonly string[]): Promise<string> => run(['chroot', root, ...argv]);
 

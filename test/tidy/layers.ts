@@ -46,7 +46,7 @@ export const folders: Readonly<Record<string, readonly string[]>> = {
     'shell',
     'render',
   ],
-  compat: ['.', 'attributes simulate', 'resource', 'cib', 'monitor', 'call'],
+  compat: ['.', 'attributes simulate corosync', 'resource', 'cib', 'monitor', 'call'],
   crm: ['.', 'dc', 'replication', 'member', 'status', 'contract'],
   daemon: [
     '.',

@@ -1,4 +1,4 @@
-/** `dlm_tool ls` and `dlm_tool status`: lockspaces as agents of cluster file systems ask for them. */
+/** `dlm_tool ls` and `dlm_tool status`, in the layout that the agents of cluster file systems parse. */
 import { type CommandContext, type CommandOutput, exitCodes, failure, success } from './call/command-context.ts';
 import { type Call, defineProgram } from './call/program.ts';
 import { numericId } from './call/numeric-id.ts';
@@ -11,7 +11,7 @@ function runDlmTool(call: Call<keyof typeof dlmToolOptions>, context: CommandCon
   const { lockspaces = [], nodes } = context.status();
   const ids = (names: readonly string[]): string => names.map((name) => numericId(context, name)).join(' ');
   if (verb === 'ls') {
-    // Of this machine only: the stop of `lvmlockd` fails as long as its lockspace is listed.
+    // Only local lockspaces are listed, because the stop of `lvmlockd` fails while its lockspace appears here.
     const own = lockspaces.filter(({ name, members }) => members.includes(context.self) && name === (asked ?? name));
     if (own.length === 0) return success();
     const rows = own.flatMap(({ name, members, waitsFor }) => [
@@ -31,10 +31,7 @@ function runDlmTool(call: Call<keyof typeof dlmToolOptions>, context: CommandCon
       ...members.map(({ name }) => `node ${numericId(context, name)} M`),
     );
   }
-  return failure(
-    exitCodes.usage,
-    `dlm_tool: only ls and status here, not ${verb ?? 'nothing'}; systole status says the rest`,
-  );
+  return failure(exitCodes.usage, 'only the commands ls and status are supported; "systole status" shows the rest');
 }
 
 export const dlmTool = defineProgram({ options: dlmToolOptions, isPacemaker: false, run: runDlmTool });

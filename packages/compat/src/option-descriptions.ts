@@ -1,6 +1,6 @@
 /**
- * `pacemaker-schedulerd metadata` and its like: which cluster options there are, and which parameters all fence devices have, in
- * the form in which agents describe themselves. `pcs` asks before it sets any of them.
+ * `pacemaker-schedulerd metadata` and its relatives: cluster options and common fence device parameters, in the format
+ * of agent metadata. `pcs` reads it before it sets an option.
  */
 import {
   clusterOptions,
@@ -17,7 +17,7 @@ interface Described extends OptionDefinition {
   readonly name: string;
 }
 
-/** Under each name that an option has or had, because scripts use the older ones. */
+/** Lists each option under its former names too, because scripts still use them. */
 const describe = (table: OptionTable): readonly Described[] =>
   Object.entries(table).flatMap(([current, option]) =>
     [current, ...(option.formerNames ?? [])].map((name) => ({ ...option, name })),
@@ -25,18 +25,18 @@ const describe = (table: OptionTable): readonly Described[] =>
 
 const isAboutAccess = ({ name }: Described): boolean => name === 'enable-acl' || name === 'cluster-ipc-limit';
 
-/** By the daemon that has them there. */
+/** The options, by the Pacemaker daemon that owns them. */
 const described: Readonly<Record<string, { readonly title: string; readonly parameters: readonly Described[] }>> = {
   'pacemaker-schedulerd': {
     title: 'cluster options',
     parameters: describe(clusterOptions).filter((option) => !isAboutAccess(option)),
   },
   'pacemaker-based': {
-    title: 'cluster options about access',
+    title: 'cluster options for access control',
     parameters: describe(clusterOptions).filter(isAboutAccess),
   },
   'pacemaker-controld': { title: 'cluster options of the controller: see pacemaker-schedulerd', parameters: [] },
-  'pacemaker-fenced': { title: 'parameters that every fence device has', parameters: describe(fenceParameters) },
+  'pacemaker-fenced': { title: 'parameters common to all fence devices', parameters: describe(fenceParameters) },
 };
 
 const textElement = (name: string, text: string): XmlOutput => ({ name, attributes: { lang: 'en' }, content: text });
@@ -64,7 +64,7 @@ function content({ type, default: value }: Described): XmlOutput {
 function describeOptions({ program, args }: Call<never>): CommandOutput {
   const about = described[program];
   if (about === undefined || args.operands().join() !== 'metadata') {
-    return failure(exitCodes.usage, `only "metadata" is answered here; the cluster's daemon is systoled`);
+    return failure(exitCodes.usage, 'only the command "metadata" is supported; the cluster\'s daemon is systoled');
   }
   const parameters = about.parameters.map((option) => ({
     name: 'parameter',

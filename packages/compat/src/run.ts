@@ -7,6 +7,7 @@ import { attrdUpdater } from './attributes/attrd-updater.ts';
 import { crmAttribute, crmMaster, crmStandby } from './attributes/crm-attribute.ts';
 import { crmFailcount } from './attributes/crm-failcount.ts';
 import { type AgentCall, type CommandContext, type CommandOutput, exitCodes, failure } from './call/command-context.ts';
+import { withNumericView } from './call/numeric-view.ts';
 import { editCibFile } from './call/offline-cib.ts';
 import type { Program } from './call/program.ts';
 import { runProgram } from './call/run-program.ts';
@@ -17,7 +18,9 @@ import { crmTicket } from './tickets.ts';
 import { crmError } from './crm-error.ts';
 import { crmNode } from './crm-node.ts';
 import { crmadmin } from './crmadmin.ts';
-import { cfgtool, cmapctl, quorumtool } from './corosync.ts';
+import { cfgtool } from './corosync/cfgtool.ts';
+import { cmapctl } from './corosync/cmapctl.ts';
+import { quorumtool } from './corosync/quorumtool.ts';
 import { iso8601 } from './iso8601.ts';
 import { dlmTool } from './locks.ts';
 import { crmMon } from './monitor/crm-mon.ts';
@@ -29,7 +32,7 @@ import { crmVerify } from './verify.ts';
 
 export const programs: ReadonlyMap<string, Program> = new Map([
   ['attrd_updater', attrdUpdater],
-  ['cibadmin', cibadmin],
+  ['cibadmin', withNumericView(cibadmin)],
   ['crm_attribute', crmAttribute],
   ['crm_diff', crmDiff],
   ['crm_failcount', crmFailcount],
@@ -39,6 +42,7 @@ export const programs: ReadonlyMap<string, Program> = new Map([
   ['crm_ticket', crmTicket],
 
   ['corosync-cfgtool', cfgtool],
+  ['corosync-cmapctl', cmapctl],
   ['corosync-quorumtool', quorumtool],
   ['crm_error', crmError],
   ['crm_mon', crmMon],
@@ -56,14 +60,6 @@ export const programs: ReadonlyMap<string, Program> = new Map([
   ['stonith_admin', stonithAdmin],
 ]);
 
-type SelfParsing = readonly [
-  run: (call: AgentCall, context: CommandContext) => CommandOutput | Promise<CommandOutput>,
-  options?: Program['options'],
-];
-
-/** Programs that still parse their own command line. */
-const selfParsing: ReadonlyMap<string, SelfParsing> = new Map<string, SelfParsing>([['corosync-cmapctl', [cmapctl]]]);
-
 export async function runAgentCommand(call: AgentCall, context: CommandContext): Promise<CommandOutput> {
   // A helper script puts these before the user's arguments.
   const [first, ...rest] = call.argv;
@@ -76,13 +72,8 @@ export async function runAgentCommand(call: AgentCall, context: CommandContext):
     return runAgentCommand({ ...call, argv, files: new Map([...(call.files ?? []), [path, text]]) }, context);
   }
   const program = programs.get(call.program);
-  if (program !== undefined) return runProgram(program, call, context);
-  const [run, options = {}] = selfParsing.get(call.program) ?? [];
-  if (run === undefined) return failure(exitCodes.unsupported, `there is no ${call.program} here`);
-  const isAboutProgram = rest.length === 0 && /^(?:--help|--help-all|-\?|--version|-\$)$/.test(first ?? '');
-  return isAboutProgram && !call.program.startsWith('corosync')
-    ? runProgram({ options, run }, call, context)
-    : run(call, context);
+  if (program === undefined) return failure(exitCodes.unsupported, `the command ${call.program} is not supported`);
+  return runProgram(program, call, context);
 }
 
 /** Decodes a helper script's request: the program, the calling resource and the arguments, as netstrings. */

@@ -14,6 +14,7 @@ import { calendarDate, dateWithOffset } from './call/dates.ts';
 import { numericId } from './call/numeric-id.ts';
 import { type Call, defineProgram } from './call/program.ts';
 import { element, textElement } from './call/result-xml.ts';
+import { agentMetadata, validateAgent } from './fence-agents.ts';
 import { eventElement, eventText } from './monitor/fence-events.ts';
 
 const options = {
@@ -28,6 +29,13 @@ const options = {
   targets: ['value', '-s', '--list-targets'],
   // Without a device, -Q means --quiet, as it did in earlier releases.
   query: ['maybe', '-Q', '--query'],
+  installed: ['flag', '-I', '--list-installed'],
+  metadata: ['flag', '-M', '--metadata'],
+  validate: ['flag', '-K', '--validate'],
+  agent: ['value', '-a', '--agent'],
+  parameter: ['value', '-o', '--option'],
+  fromEnvironment: ['value', '-e', '--env-option'],
+  device: ['value', '-v', '--device'],
   cleanup: ['flag', '-c', '--cleanup'],
   broadcast: ['flag', '-b', '--broadcast'],
   asNodeId: ['flag', '-n', '--as-node-id'],
@@ -51,7 +59,9 @@ async function run({ args }: Call<keyof typeof options>, context: CommandContext
   if (given.length > 1) {
     return failure(exitCodes.usage, `${given.map(({ spelling }) => spelling).join(' and ')} cannot be combined`);
   }
-  const { name: command, value: subject = '' } = given[0] ?? { name: args.last(['registered']) };
+  const { name: command, value: subject = '' } = given[0] ?? {
+    name: args.last(['registered', 'installed', 'metadata', 'validate']),
+  };
   switch (command) {
     case 'reboot':
     case 'fence':
@@ -65,6 +75,10 @@ async function run({ args }: Call<keyof typeof options>, context: CommandContext
       return lastFenced(subject, args, context);
     case 'registered':
       return deviceList(configuredDevices(context));
+    case 'installed':
+    case 'metadata':
+    case 'validate':
+      return useAgents(command, args, context);
     case 'list': {
       const answer = await context.request({ type: 'findDevices', target: subject });
       if (!answer.ok) return outputOf(answer);
@@ -124,6 +138,25 @@ const deviceList = (ids: readonly string[], title = 'registered fence devices'):
     ids,
     ids.map((id) => textElement('item', id, { name: 'device' })),
   );
+
+function useAgents(
+  command: 'installed' | 'metadata' | 'validate',
+  args: Options,
+  context: CommandContext,
+): CommandOutput {
+  const [agent, device, assignments] = [args.value('agent'), args.value('device'), args.values('parameter')];
+  const { agents } = context;
+  if (agents === undefined)
+    return failure(exitCodes.unsupported, 'the daemon does not run agents; give this option on its own, in full');
+  if (command === 'installed')
+    return deviceList(agents.query('--list-agents', 'stonith').out, 'installed fence devices');
+  if (agent === undefined) return failure(exitCodes.usage, 'this command requires --agent');
+  if (command === 'metadata') return agentMetadata(agents, agent);
+  const timeout = durationArgument(args.value('timeout') ?? '120');
+  if (!timeout.ok) return failure(exitCodes.usage, `--timeout: ${timeout.error}`);
+  const output = validateAgent(agents, { agent, device, assignments, timeoutMs: timeout.value, node: context.self });
+  return args.has('quiet') ? { ...output, out: [] } : output;
+}
 
 async function askDevice(
   device: string,
@@ -200,6 +233,7 @@ export const stonithAdmin = defineProgram({
   },
   unsupported: {
     delay: 'set pcmk_delay_base on the fence device',
+    fromEnvironment: 'pass the parameter with --option',
     register: 'fence devices exist only as resources; use "systole configure primitive"',
     level: 'fencing levels exist only in the configuration; use "systole configure fencing_topology"',
   },

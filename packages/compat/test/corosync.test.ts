@@ -1,4 +1,4 @@
-/** Corosync's programs: their layout is what monitoring takes apart. */
+/** Corosync's tools. Monitoring parses their layout. */
 import { expect, test } from 'vitest';
 import type { CommandOutput } from '../src/call/command-context.ts';
 import { runAgentCommand } from '../src/run.ts';
@@ -10,7 +10,7 @@ const run = (line: string, context = new VirtualContext()): Promise<CommandOutpu
 };
 const out = async (line: string): Promise<string> => (await run(line)).out.join('\n');
 
-test('corosync-cfgtool shows links and who is reached over them', async () => {
+test('corosync-cfgtool shows each link and the nodes that it reaches', async () => {
   expect(await out('corosync-cfgtool -s')).toBe(
     [
       'Local node ID 1, transport knet',
@@ -29,7 +29,7 @@ test('corosync-cfgtool shows links and who is reached over them', async () => {
   expect(await run('corosync-cfgtool -a 9')).toMatchObject({ code: 1 });
 });
 
-test('corosync-quorumtool shows votes and members, and says by its exit status whether there is quorum', async () => {
+test('corosync-quorumtool shows votes and members, and reports quorum in its exit status', async () => {
   const shown = await run('corosync-quorumtool -s');
   expect(shown.code).toBe(0);
   const text = shown.out.join('\n');
@@ -46,7 +46,7 @@ test('corosync-quorumtool shows votes and members, and says by its exit status w
   expect(lost.out).toContain('Quorum:           2 Activity blocked');
 });
 
-test('they change nothing, and say where that is done', async () => {
+test('commands that would change something are refused, with an alternative', async () => {
   expect(await run('corosync-quorumtool -e 2')).toMatchObject({
     code: 1,
     errors: [expect.stringContaining('systole')],
@@ -54,7 +54,15 @@ test('they change nothing, and say where that is done', async () => {
   expect(await run('corosync-cfgtool -k 2')).toMatchObject({ code: 1, errors: [expect.stringContaining('systole')] });
 });
 
-test('corosync-cmapctl has names, numbers, addresses and members', async () => {
+test('corosync-cmapctl gets exact keys, and refuses to set one', async () => {
+  expect((await run('corosync-cmapctl -g quorum.provider')).out).toEqual([
+    'quorum.provider (str) = corosync_votequorum',
+  ]);
+  expect(await run('corosync-cmapctl -g nodelist')).toMatchObject({ code: 1, out: [] });
+  expect(await run('corosync-cmapctl -s totem.cluster_name str other')).toMatchObject({ code: 1, out: [] });
+});
+
+test('corosync-cmapctl lists names, ids, addresses and members', async () => {
   expect(await out('corosync-cmapctl nodelist.node.2')).toBe(
     [
       'nodelist.node.2.name (str) = beta',

@@ -1,9 +1,9 @@
-/** Every way in which the agents of Debian's resource-agents call the helper programs is understood. */
+/** The helper programs accept every command line that the agents in Debian's resource-agents use. */
 import { describe, expect, test } from 'vitest';
 import { runAgentCommand } from '../src/run.ts';
 import { VirtualContext } from './virtual-context.ts';
 
-/** As in the agents, with their variables filled in; `_` is a blank within a word. */
+/** The agents' command lines with their variables filled in. `_` stands for a space within an argument. */
 const calls: Readonly<Record<string, readonly string[]>> = {
   'galera and its like': [
     'crm_attribute -N alpha -l reboot --name db-bootstrap -v true',
@@ -103,10 +103,10 @@ const calls: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
-/** Exit codes that say that a question was not understood; an attribute that is not there has its own (105). */
+/** Exit codes for a rejected command line. A missing attribute has its own code (105). */
 const notUnderstood = [3, 64, 66];
 
-describe('calls of the agents of resource-agents are understood', () => {
+describe('command lines from resource-agents are accepted', () => {
   test.for(Object.entries(calls))('%s', async ([, lines]) => {
     const context = new VirtualContext();
     const wrong: unknown[] = [];

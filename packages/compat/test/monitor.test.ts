@@ -1,4 +1,4 @@
-/** `crm_mon`: what agents, monitoring and scripts look for in it. */
+/** The parts of `crm_mon`'s output that agents, monitoring and scripts rely on. */
 import type { Cib } from '@systole/cib';
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { CommandOutput } from '../src/call/command-context.ts';
@@ -33,7 +33,7 @@ describe('XML', () => {
     expect(await out('-1X')).toContain('<crm_mon version="2.1.5">');
   });
 
-  test('has what exporters read: counts, options, the last change, clones around their instances', async () => {
+  test('contains what exporters read: counts, options, the last change, and clones with their instances', async () => {
     context.lastChange = () => ({
       at: Date.UTC(2026, 0, 2, 3, 4, 5) / 1000,
       user: 'anna',
@@ -48,7 +48,7 @@ describe('XML', () => {
     expect(xml).toMatch(/<resource_history id="db" orphan="false" migration-threshold="1000000">/);
   });
 
-  test('tells fail counts, attributes and failures', async () => {
+  test('lists fail counts, attributes and failures', async () => {
     const pairs = [
       { name: 'fail-count-db#monitor_10000', value: '2' },
       { name: 'last-failure-db#monitor_10000', value: '1767225600' },
@@ -61,7 +61,7 @@ describe('XML', () => {
     expect(xml).not.toContain('<attribute name="fail-count');
   });
 
-  test('can be about one node, one resource, or some sections', async () => {
+  test('can be limited to one node, one resource, or some sections', async () => {
     const one = await out('--output-as=xml', '--node', 'alpha', '--resource', 'web');
     expect(one).toContain('<resource id="web"');
     expect(one).not.toMatch(/id="db"|<node name="beta" [^>]*online/);
@@ -70,13 +70,19 @@ describe('XML', () => {
     expect(nodes).not.toMatch(/<resources>|<node_history>|<cluster_options/);
     expect(await run('--output-as=xml', '--exclude', 'nodse')).toMatchObject({
       code: 64,
-      out: expect.arrayContaining([expect.stringContaining('there is no section nodse')]) as unknown,
+      out: expect.arrayContaining([expect.stringContaining('unknown section &quot;nodse')]) as unknown,
     });
   });
 });
 
+test('HTML has the title and stylesheet that were asked for, and escapes the status', async () => {
+  const page = await out('--output-as=html', '--html-title=A&B', '--html-stylesheet=ha.css', '-i30', '-R');
+  expect(page).toContain('content="30"><title>A&amp;B</title><link rel="stylesheet" href="ha.css">');
+  expect(page).toContain('  * Node alpha (1): online, feature set 3.19.0');
+});
+
 describe('text', () => {
-  test('has the words that people and scripts know from Pacemaker', async () => {
+  test("uses Pacemaker's wording", async () => {
     const shown = await out('-1');
     expect(shown).toContain('  * Current DC: beta (version 2.1.5-systole) - partition with quorum');
     expect(shown).toContain('  * Online: [ alpha beta ]');
@@ -95,7 +101,7 @@ describe('text', () => {
     expect(await out('-1', '-b', '-D')).toContain('Clone Set: dbs');
   });
 
-  test('says what is wrong with a node, and in one line for programs that watch over machines', async () => {
+  test('reports node problems, also in the one-line status', async () => {
     expect(await run('-s')).toMatchObject({
       code: 0,
       out: ['CLUSTER OK: 2 nodes online, 3 resource instances configured'],
@@ -111,7 +117,7 @@ describe('text', () => {
   });
 });
 
-test('the version is asked for by programs before they look, and unknown formats are refused', async () => {
+test('prints a version, and rejects unknown formats', async () => {
   expect(await out('--version')).toMatch(/^Pacemaker 2\.1\.5/);
   expect(await run('--output-as=json')).toMatchObject({ code: 1 });
 });

@@ -3,7 +3,6 @@ import type { FencingRow } from '@systole/api';
 import type { Configuration, DateExpression, Primitive } from '@systole/cib';
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { CommandOutput } from '../src/call/command-context.ts';
-import { withNumericNodeIds, withStoredNodeIds } from '../src/call/numeric-id.ts';
 import { runAgentCommand } from '../src/run.ts';
 import { VirtualContext } from './virtual-context.ts';
 
@@ -115,14 +114,21 @@ describe('with a remote node', () => {
   });
 });
 
-test('node ids that are names are shown as the numbers of crm_node, and are stored as names again', async () => {
+test('cibadmin shows the node ids of crm_node, and the stored ids do not change', async () => {
   const named = <T extends { readonly name?: string }>(node: T): T => ({ ...node, id: node.name });
   configure({ nodes: context.cib.configuration.nodes.map(named) });
-  const stored = { ...context.cib, status: { ...context.cib.status, nodes: context.cib.status.nodes.map(named) } };
+  context.cib = { ...context.cib, status: { ...context.cib.status, nodes: context.cib.status.nodes.map(named) } };
   const [id] = (await run('crm_node -i')).out;
-  const shown = withNumericNodeIds(stored);
-  expect([shown.configuration.nodes[0]?.id, shown.status.nodes[0]?.id]).toEqual([id, id]);
-  expect(withStoredNodeIds(shown, stored)).toEqual(stored);
+  expect((await run(`cibadmin -Q --xpath //node_state[@id='${id}']`)).out[0]).toContain('uname="alpha"');
+
+  const copy = (await run('cibadmin -Q')).out.join('\n').replace('uname="beta"', 'uname="beta" description="spare"');
+  expect(await run('cibadmin --replace -X', copy)).toMatchObject({ code: 0 });
+  expect(await run('cibadmin --modify -X', `<node id="${id}" description="main"/>`)).toMatchObject({ code: 0 });
+  expect(context.cib.configuration.nodes).toMatchObject([
+    { id: 'alpha', description: 'main' },
+    { id: 'beta', description: 'spare' },
+  ]);
+  expect(context.cib.status.nodes.map((node) => node.id)).toEqual(['alpha', 'beta']);
 });
 
 describe('the fencing history', () => {

@@ -1,4 +1,4 @@
-/** The names of Pacemaker's programs are taken only where they are free, and given back. */
+/** `offer-names` links Pacemaker's command names only where they are free, and removes only its own links. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, readlinkSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -23,7 +23,7 @@ afterEach(() => {
   rmSync(root, { recursive: true });
 });
 
-test('a program of Pacemaker keeps its name, and ours takes the place when that is gone', () => {
+test('keeps an installed Pacemaker command, and links ours once that is removed', () => {
   writeFileSync(path('crm_mon'), 'theirs');
   call('offer');
   expect(readFileSync(path('crm_mon'), 'utf8')).toBe('theirs');
@@ -33,7 +33,7 @@ test('a program of Pacemaker keeps its name, and ours takes the place when that 
   expect(readlinkSync(path('crm_mon'))).toBe(`${home}/crm_mon`);
 });
 
-test('a removal takes only our links', () => {
+test('removes only its own links', () => {
   writeFileSync(path('crm_mon'), 'theirs');
   call('offer');
   call('withdraw');
@@ -41,7 +41,7 @@ test('a removal takes only our links', () => {
   expect(existsSync(path('crm_node'))).toBe(false);
 });
 
-test('pcs finds the daemons that describe options where Pacemaker has them', () => {
+test('links the metadata daemons where pcs looks for them', () => {
   writeFileSync(join(root, home, 'pacemaker-fenced'), '');
   mkdirSync(join(root, 'etc'));
   writeFileSync(join(root, 'etc/debian_version'), '12');

@@ -3,7 +3,7 @@
  * report success while the lost node can still write, or would evict a healthy node.
  */
 import { allPrimitives, type Configuration, nodelistIndexOf } from '@systole/cib';
-import { fail, ok, type Result } from '@systole/kernel';
+import { fail, nodeIdOf, ok, type Result } from '@systole/kernel';
 import type { TakeoverFinding } from './finding.ts';
 
 export interface ScsiEvidence {
@@ -37,7 +37,9 @@ export function scsiNodelist(
   const { self, ownKey, corosyncIds } = evidence;
   const members = saved.nodes.filter(({ type = 'member' }) => type === 'member');
   // Pacemaker's node ids are numbers. A cluster that was adopted before has its indexes already.
-  const isPacemakers = members.every((node) => /^\d+$/.test(node.id) && nodelistIndexOf(node) === undefined);
+  const hasNumbers = members.every((node) => /^\d+$/.test(node.id) && nodelistIndexOf(node) === undefined);
+  // Our own cibadmin prints numbers too. They are derived from the names, and so are that cluster's keys.
+  const isPacemakers = hasNumbers && members.some(({ id, name }) => id !== String(nodeIdOf(name)));
   if (!isPacemakers || !derivesKeysFromNodelist(saved)) return ok([]);
 
   const ids = members.map(({ id }) => id);

@@ -1,8 +1,8 @@
-/** Instants as Pacemaker's programs write them, in the machine's time zone. */
+/** Formats times as Pacemaker's tools do. */
 import { epoch } from '@systole/kernel';
 import { formatDate } from '@systole/kernel/format-date';
 
-/** `Wed Oct  2 13:07:16 2013`: what C's `ctime` writes. */
+/** The format of C's `ctime`: `Wed Oct  2 13:07:16 2013`. */
 export const calendarDate = (seconds: number, timeZone: string): string =>
   formatDate('%c', epoch(seconds * 1000), timeZone);
 

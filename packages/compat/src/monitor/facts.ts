@@ -1,4 +1,4 @@
-/** What `crm_mon` tells of, whatever its format: the cluster state, and what only the daemon or the document knows. */
+/** The data that `crm_mon` prints in every format. */
 import type { FencingRow } from '@systole/api';
 import { type AgentName, pacemakerFeatureSet } from '@systole/cib';
 import {
@@ -21,7 +21,7 @@ export interface MonitorFacts {
   readonly state: ClusterState;
   readonly dc: Node | undefined;
   readonly isQuorate: boolean;
-  /** When the configuration was changed last, and by whom; empty where that is not known. */
+  /** The last change of the configuration. Unknown fields are empty. */
   readonly lastChange: {
     readonly time: string;
     readonly user: string;
@@ -71,25 +71,25 @@ export function monitorFacts(context: CommandContext, isFile = isOffline(context
   };
 }
 
-/** The name that people know: with an instance number only if instances can be told apart. */
+/** The id to print. It includes the instance number only for globally unique clones. */
 export const printedId = (instance: Instance): string => (instance.isUnique ? instance.id : instance.configId);
 
 /** `ocf:heartbeat:IPaddr2`, `lsb:nginx`. */
 export const agentOf = ({ agent }: { readonly agent: Partial<AgentName> }): string =>
   [agent.class, agent.provider, agent.type].filter((word) => (word ?? '') !== '').join(':');
 
-/** An instance that could be promoted and is merely started is `Unpromoted`. */
+/** The current role. A started instance of a promotable clone is `Unpromoted`. */
 export const presentRole = (instance: PrimitiveInstance): string =>
   instance.role === 'Started' && topOf(instance, false).isPromotable ? 'Unpromoted' : instance.role;
 
-/** What it is, or is just becoming. */
+/** The current role, or the pending one (such as `Starting`) while an operation runs. */
 export const roleOf = (instance: PrimitiveInstance): string => pendingRole(instance) ?? presentRole(instance);
 
-/** Said of the resource itself, or of what it is made of. */
+/** The `target-role` of the resource, or else of its first child. */
 export const targetRole = ({ meta, children }: Instance): string | undefined =>
   meta.get('target-role') ?? children[0]?.meta.get('target-role');
 
-/** As an operator has said; `Started` is what everything is by default. */
+/** Whether `target-role` keeps the resource stopped or unpromoted. */
 export const isDisabled = (instance: Instance): boolean => {
   const wanted = instance.meta.get('target-role')?.toLowerCase();
   return (
@@ -103,7 +103,7 @@ export interface ResourceCounts {
   readonly blocked: number;
 }
 
-/** What agents run, parts of bundles included; a removed resource counts as long as it runs. */
+/** Counts primitive instances, including the parts of bundles. A deleted resource counts while it is still active. */
 export function countResources({ roots }: ClusterState): ResourceCounts {
   const counts = { all: 0, disabled: 0, blocked: 0 };
   const count = (instance: Instance): void => {
@@ -119,7 +119,7 @@ export function countResources({ roots }: ClusterState): ResourceCounts {
   return counts;
 }
 
-/** What `--node` and `--resource` leave. */
+/** The nodes and resources that `--node` and `--resource` select. */
 export interface Scope {
   readonly isNode: (node: Node) => boolean;
   readonly isNodeName: (name: string) => boolean;
@@ -129,7 +129,7 @@ export interface Scope {
   readonly isWhole: (instance: Instance) => boolean;
 }
 
-/** A node or resource by its name, or all that have a tag. */
+/** Each filter is the name of a node or resource, or a tag. */
 export function scopeOf(
   { cib }: ClusterState,
   wanted: { readonly node?: string | undefined; readonly resource?: string | undefined },
@@ -155,7 +155,7 @@ export function scopeOf(
   };
 }
 
-/** What a document of Pacemaker's says of itself; else what we are. */
+/** A CIB from Pacemaker names its own stack and version. */
 export const stackOf = ({ state }: MonitorFacts): string =>
   state.options.raw.get('cluster-infrastructure') ?? 'systole';
 export const versionOf = ({ state, isFile }: MonitorFacts): string | undefined =>
@@ -171,23 +171,23 @@ export function featureSetOf({ isFile }: MonitorFacts, { attributes, isOnline, k
 export const isMixed = (facts: MonitorFacts): boolean =>
   new Set(facts.state.nodes.flatMap((node) => featureSetOf(facts, node) ?? [])).size > 1;
 
-/** Whether it, or something that it is made of, is active on one of the wanted nodes. */
+/** Whether the resource or one of its parts is active on a selected node. */
 export function runsOn(instance: Instance, scope: Scope): boolean {
   const children: readonly Instance[] = instance.children;
   return instance.activeNodes.some(scope.isNode) || children.some((child) => runsOn(child, scope));
 }
 
-/** What the cluster notes for itself is nobody's business. */
-const ownAttributes = /^(?:fail-count|last-failure|shutdown|terminate|standby|#)/;
+/** Internal attributes, which are not listed. */
+const internalAttributes = /^(?:fail-count|last-failure|shutdown|terminate|standby|#)/;
 
 interface ShownAttribute {
   readonly name: string;
   readonly value: string;
-  /** What it is when all hosts answer that an agent `ping` asks. */
+  /** For the attribute of a `ping` resource: its value when all hosts respond. */
   readonly expected: number | undefined;
 }
 
-/** Of nodes that are online, by name. */
+/** The attributes of online nodes, sorted by name. */
 export const shownAttributes = (
   state: ClusterState,
   scope: Scope,
@@ -197,7 +197,7 @@ export const shownAttributes = (
     .map((node) => ({
       node,
       attributes: [...node.attributes]
-        .filter(([name]) => !ownAttributes.test(name))
+        .filter(([name]) => !internalAttributes.test(name))
         .toSorted(([a], [b]) => (a < b ? -1 : 1))
         .map(([name, value]) => ({ name, value, expected: expectedOf(state, node, name) })),
     }))
@@ -219,11 +219,11 @@ interface ShownTicket {
   readonly id: string;
   readonly isGranted: boolean;
   readonly isStandby: boolean;
-  /** Seconds since 1970. */
+  /** Seconds since the Unix epoch. */
   readonly lastGranted?: number;
 }
 
-/** Those that were ever granted or revoked, then those that only a constraint asks for. */
+/** Tickets that have a state, followed by those that only appear in a constraint. */
 export const ticketsIn = (state: ClusterState): readonly ShownTicket[] => {
   const mentioned = readConstraints(state).tickets.map(({ ticket }) => ticket);
   return [...new Set([...state.tickets.keys(), ...mentioned])].map(
@@ -231,7 +231,7 @@ export const ticketsIn = (state: ClusterState): readonly ShownTicket[] => {
   );
 };
 
-/** Where constraints keep resources, or their promoted instances, away from nodes. */
+/** Location constraints with their negative scores. */
 export const bansIn = (
   state: ClusterState,
   { isResource }: Scope,

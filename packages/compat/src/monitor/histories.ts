@@ -1,20 +1,20 @@
-/** What ran where, and what of it failed, as `crm_mon` lists it in all formats. */
+/** The operation history and the failed actions, as `crm_mon` lists them in every format. */
 import type { OperationRecord } from '@systole/cib';
 import { type ClusterState, failCount, type Instance, type Node, type PrimitiveInstance, topOf } from '@systole/pe';
 import type { Scope } from './facts.ts';
 
-/** What is under way has no number yet. */
-const place = ({ callId }: OperationRecord): number => (callId === -1 ? Infinity : callId);
+/** A pending operation has no call id yet, and sorts last. */
+const callOrder = ({ callId }: OperationRecord): number => (callId === -1 ? Infinity : callId);
 
 export interface HistoryOfResource {
-  /** Absent: nobody knows it any more. */
+  /** Undefined if the resource is no longer configured. */
   readonly instance: PrimitiveInstance | undefined;
   readonly id: string;
-  /** Of all operations, those that have expired included. */
+  /** The fail count over all operations, including expired failures. */
   readonly failures: number;
-  /** Seconds since 1970; 0: none is known. */
+  /** Seconds since the Unix epoch; 0 if unknown. */
   readonly lastFailure: number;
-  /** In the order in which they ended, without notifications and probes that found nothing. */
+  /** In order of completion, without notifications and without probes that found the resource stopped. */
   readonly operations: readonly OperationRecord[];
 }
 
@@ -26,10 +26,10 @@ export interface HistoryOnNode {
 export const isProbe = ({ operation, intervalMs }: OperationRecord): boolean =>
   operation === 'monitor' && intervalMs === 0;
 
-const isTold = (record: OperationRecord): boolean =>
+const isListed = (record: OperationRecord): boolean =>
   record.operation !== 'notify' && !(isProbe(record) && record.exitCode === 7);
 
-/** By node that is online, as recorded; of some resources no operation may be left to tell of. */
+/** The history of each online node. A resource may be listed without operations. */
 export function histories(state: ClusterState, scope: Scope): readonly HistoryOnNode[] {
   const byHistoryId = new Map<string, PrimitiveInstance>();
   for (const instance of state.instances) {
@@ -46,7 +46,7 @@ export function histories(state: ClusterState, scope: Scope): readonly HistoryOn
       // The history of a clone or bundle is shown whole if any part of it is selected.
       const top = instance && topOf(instance, true);
       if (instance !== undefined && !scope.isResource(top?.kind === 'group' ? instance : (top ?? instance))) return [];
-      const operations = one.operations.filter(isTold).toSorted((a, b) => place(a) - place(b));
+      const operations = one.operations.filter(isListed).toSorted((a, b) => callOrder(a) - callOrder(b));
       const { count, lastFailure } =
         instance === undefined
           ? { count: 0, lastFailure: 0 }
@@ -61,12 +61,12 @@ const notInstalled = 5;
 const invalidParameter = 2;
 const statusNotInstalled = 7;
 
-/** A probe that fails since the software is absent finds what it should: nothing runs there. */
+/** A probe that fails because the software is not installed only shows that the resource is not running. */
 const isExpectedOfProbe = (record: OperationRecord): boolean =>
   isProbe(record) &&
   (record.exitCode === notInstalled || record.exitCode === invalidParameter || record.status === statusNotInstalled);
 
-/** Why nothing could be found of it there; without a node, anywhere. */
+/** Such a failed probe on the node, or on any node if `node` is undefined. */
 export const failedProbe = (
   state: ClusterState,
   instance: Instance,
@@ -86,7 +86,7 @@ export interface FailedRecord {
   readonly record: OperationRecord;
 }
 
-/** One for each operation and node, as they were found. */
+/** At most one record for each operation and node, in the order of the status section. */
 export function failedRecords(state: ClusterState, scope: Scope): readonly FailedRecord[] {
   const found = new Map<string, FailedRecord>();
   for (const { instance, node, entry } of state.failedOperations) {

@@ -1,5 +1,4 @@
-/** Results of agents in the words that readers of `crm_mon` compare with; our own for people are in `kernel`. */
-import { exitCodeWord } from '@systole/kernel';
+/** Pacemaker's wording for operation statuses and agent exit codes. Readers of `crm_mon` compare with it, so it must not change. */
 
 const statuses: Readonly<Record<number, string>> = {
   [-1]: 'pending',
@@ -19,9 +18,19 @@ const statuses: Readonly<Record<number, string>> = {
 
 export const statusLabel = (status: number): string => statuses[status] ?? 'UNKNOWN!';
 
-const otherExits: Readonly<Record<number, string>> = { 190: 'OCF_DEGRADED', 191: 'promoted (degraded)' };
+const exitCodes: Readonly<Record<number, string>> = {
+  0: 'ok',
+  1: 'error',
+  2: 'invalid parameter',
+  3: 'unimplemented feature',
+  4: 'insufficient privileges',
+  5: 'not installed',
+  6: 'not configured',
+  7: 'not running',
+  8: 'promoted',
+  9: 'promoted (failed)',
+  190: 'OCF_DEGRADED',
+  191: 'promoted (degraded)',
+};
 
-export function exitLabel(code: number): string {
-  const word = exitCodeWord(code);
-  return otherExits[code] ?? (word.startsWith('exit code') ? 'unknown' : word);
-}
+export const exitLabel = (code: number): string => exitCodes[code] ?? 'unknown';

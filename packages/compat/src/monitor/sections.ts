@@ -1,4 +1,7 @@
-/** Which parts of the status `crm_mon` shows: its defaults by format, the options that add one, `--include` and `--exclude`. */
+/**
+ * Selects the sections that `crm_mon` prints, from the format's defaults, the section options, `--include` and
+ * `--exclude`.
+ */
 import { fail, ok, type Result } from '@systole/kernel';
 import type { Arguments } from '../call/arguments.ts';
 
@@ -18,14 +21,14 @@ const named: ReadonlyMap<string, readonly Section[]> = new Map<string, readonly 
 
 export type Format = 'text' | 'xml';
 
-/** Options of text are many words that people seldom want; XML is for programs, which take what they need. */
-const everythingIn = (format: Format): readonly Section[] =>
+/** In text, `--include=all` leaves out the cluster options. */
+const allSectionsOf = (format: Format): readonly Section[] =>
   format === 'xml' ? everySection : everySection.filter((section) => section !== 'options');
 
-const usualIn = (format: Format): readonly Section[] =>
+const defaultSectionsOf = (format: Format): readonly Section[] =>
   format === 'xml' ? everySection : [...summary, 'nodes', 'resources', 'failures'];
 
-/** `-m`: how much of the history of fencing. */
+/** The sections for each level of `--fence-history`. */
 const fencingLevels: Readonly<Record<string, readonly Section[]>> = {
   '0': [],
   '1': ['fencing-failed', 'fencing-pending'],
@@ -35,15 +38,15 @@ const fencingLevels: Readonly<Record<string, readonly Section[]>> = {
 
 export interface Selection {
   readonly sections: ReadonlySet<Section>;
-  /** Of bans only those whose id begins so. */
+  /** Only bans whose id starts with this prefix are listed. */
   readonly banPrefix: string;
   /** List every fencing event, not only the latest of each kind. */
   readonly isFullHistory: boolean;
 }
 
-/** What the options ask for. Options for a section count first, `--include` and `--exclude` after them, in their order. */
+/** Section options are applied first, then `--include` and `--exclude` from left to right. */
 export function chooseSections(args: Arguments, format: Format): Result<Selection, string> {
-  const sections = new Set<Section>(usualIn(format));
+  const sections = new Set<Section>(defaultSectionsOf(format));
   let banPrefix = '';
   const change = (names: readonly Section[], isWanted: boolean): void => {
     for (const name of names) {
@@ -68,7 +71,7 @@ export function chooseSections(args: Arguments, format: Format): Result<Selectio
   const level = args.value('fencing');
   if (args.has('fencing')) {
     const chosen = level === undefined ? fencing : fencingLevels[level];
-    if (chosen === undefined) return fail(`the history of fencing has the levels 0 to 3, not ${level ?? ''}`);
+    if (chosen === undefined) return fail(`--fence-history must be 0, 1, 2 or 3, not "${level ?? ''}"`);
     change(fencing, false);
     change(chosen, true);
   }
@@ -78,14 +81,14 @@ export function chooseSections(args: Arguments, format: Format): Result<Selectio
       const isWanted = option === 'include';
       if (word === 'all' || word === 'none') {
         sections.clear();
-        if ((word === 'all') === isWanted) change(everythingIn(format), true);
+        if ((word === 'all') === isWanted) change(allSectionsOf(format), true);
       } else if (isWanted && /^defaults?$/.test(word)) {
-        change(usualIn(format), true);
+        change(defaultSectionsOf(format), true);
       } else if (isWanted && word.startsWith('bans:')) {
         banPrefix = word.slice('bans:'.length);
         change(['bans'], true);
       } else if (known === undefined) {
-        return fail(`--${option}: there is no section ${word}; there are all, none, ${[...named.keys()].join(', ')}`);
+        return fail(`--${option}: unknown section "${word}"; use all, none, ${[...named.keys()].join(', ')}`);
       } else {
         change(known, isWanted);
       }

@@ -1,4 +1,4 @@
-/** Resources as lines of `crm_mon`: clones in a line for each role, instances by themselves where there is something to say. */
+/** Resources in `crm_mon`'s text. Healthy clone instances are summarized in one line for each role. */
 import {
   type BundleInstance,
   type CloneInstance,
@@ -21,13 +21,13 @@ import {
   targetRole,
 } from './facts.ts';
 import { failedProbe } from './histories.ts';
-import { headline, type Item, item } from './list.ts';
+import { heading, type Item, item } from './list.ts';
 import { exitLabel } from './labels.ts';
 
 export interface ListOptions {
   readonly scope: Scope;
   readonly hasInactive: boolean;
-  /** Each instance of a clone by itself. */
+  /** List every clone instance and every part of a bundle separately. */
   readonly isDetailed: boolean;
   readonly isBrief: boolean;
 }
@@ -52,16 +52,18 @@ const primitive = (facts: MonitorFacts, instance: PrimitiveInstance, isDetailed:
     ? []
     : [item(resourceLine(facts, instance, printedId(instance), currentNode(instance) ?? instance.pending?.node))];
 
-/** `web	(ocf:heartbeat:nginx):	 FAILED n1 (blocked)`. Without a node in lists that stand beside one. */
+/**
+ * Formats `web (ocf:heartbeat:nginx): FAILED n1 (blocked)`. The node is omitted if the line is listed under its node.
+ */
 export function resourceLine(
   { state }: MonitorFacts,
   instance: PrimitiveInstance,
   name: string,
   current: Node | undefined,
-  isBesideNode = false,
+  isUnderNode = false,
 ): string {
   const isMultiple = instance.activeNodes.length > 1;
-  const node = isBesideNode || isMultiple ? undefined : (current ?? instance.lock?.node);
+  const node = isUnderNode || isMultiple ? undefined : (current ?? instance.lock?.node);
   const role = presentRole(instance);
   const probe = role === 'Stopped' ? failedProbe(state, instance, node) : undefined;
   const flags = flagsOf(instance, node);
@@ -72,7 +74,7 @@ export function resourceLine(
     ...(node === undefined ? [] : [node.name]),
     ...(probe === undefined ? [] : [`(${exitLabel(probe.exitCode)}) `]),
     ...(flags.length === 0 ? [] : [`(${flags.join(', ')})`]),
-    ...(isMultiple && !isBesideNode ? [`[ ${instance.activeNodes.map((one) => one.name).join(' ')} ]`] : []),
+    ...(isMultiple && !isUnderNode ? [`[ ${instance.activeNodes.map((one) => one.name).join(' ')} ]`] : []),
   ].join(' ');
 }
 
@@ -106,14 +108,14 @@ function group(facts: MonitorFacts, instance: GroupInstance, options: ListOption
   const items = isBrief
     ? briefItems(instance.children, { ...options, hasInactive: true })
     : members.flatMap((member) => resourceItems(facts, member, options));
-  return items.length === 0 ? [] : [headline(`Resource Group: ${instance.id}${inBrackets(marks)}`, items)];
+  return items.length === 0 ? [] : [heading(`Resource Group: ${instance.id}${inBrackets(marks)}`, items)];
 }
 
 const primitivesOf = (instance: PrimitiveInstance | GroupInstance): readonly PrimitiveInstance[] =>
   instance.kind === 'group' ? instance.children : [instance];
 
-/** Where an instance is that is as it should be: wholly active on one node that is there. */
-function plainHost(instance: PrimitiveInstance | GroupInstance): Node | undefined {
+/** The node of a healthy instance: one that is managed and fully active on a single node that is not unclean. */
+function healthyHost(instance: PrimitiveInstance | GroupInstance): Node | undefined {
   const members = primitivesOf(instance);
   const parts: readonly Instance[] = [instance, ...members];
   if (instance.kind === 'primitive' && instance.pending !== undefined) return undefined;
@@ -130,7 +132,7 @@ function clone(facts: MonitorFacts, instance: CloneInstance, options: ListOption
   const started: string[] = [];
   for (const child of instance.children) {
     if (!scope.isResource(child)) continue;
-    const host = plainHost(child);
+    const host = healthyHost(child);
     const isRunning = isActive(child, false);
     if (instance.isUnique || isDetailed) {
       const isElsewhere = child.activeNodes.length > 0 && !child.activeNodes.some(scope.isNode);
@@ -146,11 +148,11 @@ function clone(facts: MonitorFacts, instance: CloneInstance, options: ListOption
   }
   const named = (label: string, names: readonly string[]): readonly Item[] =>
     names.length === 0 ? [] : [item(`${label}: [ ${sorted(facts, names).join(' ')} ]`)];
-  const isHeldBack = isDisabled(instance) && targetRole(instance)?.toLowerCase() !== 'stopped';
+  const isDemotionForced = isDisabled(instance) && targetRole(instance)?.toLowerCase() !== 'stopped';
   const items = [
     ...single,
     ...named('Promoted', promoted),
-    ...named(instance.isPromotable ? `Unpromoted${isHeldBack ? ' (target-role)' : ''}` : 'Started', started),
+    ...named(instance.isPromotable ? `Unpromoted${isDemotionForced ? ' (target-role)' : ''}` : 'Started', started),
     ...(hasInactive && !instance.isUnique && !isDetailed && instance.max > promoted.length + started.length
       ? stoppedItems(facts, instance, scope, named)
       : []),
@@ -163,13 +165,13 @@ function clone(facts: MonitorFacts, instance: CloneInstance, options: ListOption
     ...(isDisabled(instance) ? ['disabled'] : []),
   ];
   const member = instance.children[0]?.configId ?? '';
-  return [headline(`Clone Set: ${instance.id} [${member}]${inBrackets(marks)}`, items)];
+  return [heading(`Clone Set: ${instance.id} [${member}]${inBrackets(marks)}`, items)];
 }
 
 const sorted = ({ state }: MonitorFacts, names: readonly string[]): readonly string[] =>
   names.toSorted((a, b) => (state.nodeByName.get(a)?.index ?? 0) - (state.nodeByName.get(b)?.index ?? 0));
 
-/** Nodes where an instance could be and none is, by the reason. */
+/** The allowed nodes that have no instance, grouped by the reason. */
 function stoppedItems(
   facts: MonitorFacts,
   instance: CloneInstance,
@@ -190,7 +192,7 @@ function stoppedItems(
   return [...reasons.keys()].toSorted().flatMap((reason) => named(reason, reasons.get(reason) ?? []));
 }
 
-/** A replica goes by its guest node's name, in the role of what is inside, on the container's node. */
+/** A replica is listed with its guest node's name, its primitive's role and its container's node. */
 function bundle(facts: MonitorFacts, instance: BundleInstance, { scope, isDetailed }: ListOptions): readonly Item[] {
   const configured = facts.state.cib.configuration.resources.find(({ id }) => id === instance.configId);
   const image = configured?.kind === 'bundle' ? (configured.container['image'] ?? '') : '';
@@ -203,21 +205,21 @@ function bundle(facts: MonitorFacts, instance: BundleInstance, { scope, isDetail
         part !== undefined && scope.isResource(part) ? primitive(facts, part, true) : [],
       );
       if (parts.length === 0) return [];
-      return [{ ...headline(instance.replicas.length > 1 ? `Replica[${number}]` : '', parts), isBare: true }];
+      return [{ ...heading(instance.replicas.length > 1 ? `Replica[${number}]` : '', parts), isBare: true }];
     }
     const name = `${printedId(remote ?? container)}${ipAddress === undefined ? '' : ` (${ipAddress})`}`;
     return item(resourceLine(facts, child ?? container, name, currentNode(container)));
   });
   const marks = `${instance.isUnique ? ' (unique)' : ''}${instance.isManaged ? '' : ' (unmanaged)'}`;
   const set = instance.replicas.length > 1 ? ' set' : '';
-  return items.length === 0 ? [] : [headline(`Container bundle${set}: ${instance.id} [${image}]${marks}`, items)];
+  return items.length === 0 ? [] : [heading(`Container bundle${set}: ${instance.id} [${image}]${marks}`, items)];
 }
 
-/** How many there are of each agent and where, in place of their names. */
+/** For `--brief`: the number of resources for each agent and node. */
 export function briefItems(
   instances: readonly Instance[],
   { scope, hasInactive }: Pick<ListOptions, 'scope' | 'hasInactive'>,
-  isBesideNode = false,
+  isUnderNode = false,
 ): readonly Item[] {
   const found = new Map<string, { all: number; readonly active: Map<string, number> }>();
   for (const instance of instances) {
@@ -235,7 +237,7 @@ export function briefItems(
     .flatMap(([agent, { all, active }]) => {
       const total = hasInactive ? `/${all}` : '';
       if (active.size === 0) return hasInactive ? [item(`0${total}\t(${agent}):\tActive`)] : [];
-      const places = isBesideNode ? [['', [...active.values()].reduce((a, b) => a + b, 0)] as const] : [...active];
+      const places = isUnderNode ? [['', [...active.values()].reduce((a, b) => a + b, 0)] as const] : [...active];
       return places.map(([node, count]) => item(`${count}${total}\t(${agent}):\tActive ${node}`));
     });
 }

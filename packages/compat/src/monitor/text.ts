@@ -1,4 +1,4 @@
-/** `crm_mon` as text. People and their scripts search it: the words, their order and nesting are those of Pacemaker 2.1. */
+/** `crm_mon`'s text format. Scripts search it, so the wording, order and nesting are those of Pacemaker 2.1. */
 import type { OperationRecord } from '@systole/cib';
 import { type ClusterState, type Instance, isActive, type Node } from '@systole/pe';
 import { type CommandOutput, exitCodes, success } from '../call/command-context.ts';
@@ -21,7 +21,7 @@ import {
 import { eventStatus, eventText, latestEvents } from './fence-events.ts';
 import { failedRecords, histories, type HistoryOfResource, isProbe } from './histories.ts';
 import { exitLabel, statusLabel } from './labels.ts';
-import { headline, type Item, item, section } from './list.ts';
+import { heading, type Item, item, section } from './list.ts';
 import type { Section, Selection } from './sections.ts';
 import { briefItems, resourceItems, resourceLine } from './text-resources.ts';
 
@@ -35,7 +35,7 @@ export interface TextRequest {
   readonly hasTiming: boolean;
   /** Print failed actions in the `name=value` form. */
   readonly hasFailureDetails: boolean;
-  /** Seconds since 1970. */
+  /** Seconds since the Unix epoch. */
   readonly now: number;
 }
 
@@ -92,7 +92,7 @@ function summaryItems(
       ? [
           item(`Last updated: ${calendarDate(now, timeZone)}`),
           item(
-            `Last change:  ${lastChange.time}${said('by', lastChange.user)}${said('via', lastChange.client)}${said('on', lastChange.origin)}`,
+            `Last change:  ${lastChange.time}${phrase('by', lastChange.user)}${phrase('via', lastChange.client)}${phrase('on', lastChange.origin)}`,
           ),
         ]
       : []),
@@ -112,7 +112,7 @@ function summaryItems(
   ];
 }
 
-const said = (word: string, value: string): string => (value === '' ? '' : ` ${word} ${value}`);
+const phrase = (word: string, value: string): string => (value === '' ? '' : ` ${word} ${value}`);
 
 const policies = {
   stop: 'Stop ALL resources',
@@ -173,10 +173,10 @@ function nodeItem(
     : running
         .filter((one) => isDetailed || one.meta.get('internal_rsc') !== 'true')
         .map((one) => item(resourceLine(facts, one, printedId(one), node, true)));
-  return headline(text, [headline('Resources', items)]);
+  return heading(text, [heading('Resources', items)]);
 }
 
-/** The most urgent thing about it. */
+/** The most urgent state of the node. */
 function nodeStatus(node: Node): string {
   const { isOnline, isPending, isUnclean, isStandby, isStandbyByFailure, isMaintenance } = node;
   if (isUnclean) return `UNCLEAN (${isOnline ? 'online' : isPending ? 'pending' : 'offline'})`;
@@ -213,7 +213,7 @@ function resourceSection(facts: MonitorFacts, request: TextRequest): readonly st
 
 const attributeItems = (facts: MonitorFacts, { scope, isDetailed }: TextRequest): readonly Item[] =>
   shownAttributes(facts.state, scope).map(({ node, attributes }) =>
-    headline(
+    heading(
       `Node: ${displayName(facts, node, isDetailed)}`,
       attributes.map(({ name, value, expected }) => {
         const answered = Number(value);
@@ -250,7 +250,7 @@ function historySection(
   const all = histories(facts.state, request.scope);
   const nodes = all.flatMap(({ node, resources }) => {
     const items = itemsOf(resources, request, facts.timeZone);
-    return items.length === 0 ? [] : [headline(`Node: ${displayName(facts, node, request.isDetailed)}`, items)];
+    return items.length === 0 ? [] : [heading(`Node: ${displayName(facts, node, request.isDetailed)}`, items)];
   });
   // The title is printed without entries too: scripts take an empty section to mean that nothing has failed.
   return all.length > 0 && nodes.length === 0 ? [`${title}:`] : section(title, nodes);
@@ -263,7 +263,7 @@ const operationItems: HistoryItems = (resources, { hasTiming }, timeZone) =>
   resources
     .filter(({ operations }) => operations.length > 0)
     .map((one) =>
-      headline(
+      heading(
         historyText(one, one.instance === undefined ? one.id : printedId(one.instance), timeZone),
         one.operations.map((record) => item(operationText(record, hasTiming, timeZone))),
       ),
@@ -284,7 +284,7 @@ function operationText(record: OperationRecord, hasTiming: boolean, timeZone: st
   return `${start}: ${fields.join(' ')} (${exitLabel(exitCode)})`;
 }
 
-/** `60s`, `1m35.134s`, `20ms`: a unit is used for more than one of it. */
+/** Formats `60s`, `1m35.134s` or `20ms`. A unit is used only if the duration exceeds one of it. */
 function shortDuration(milliseconds: number): string {
   const parts: string[] = [];
   let left = milliseconds;
@@ -357,11 +357,11 @@ const banItems = (facts: MonitorFacts, { scope, selection, isDetailed }: TextReq
     }),
   );
 
-/** One line for programs that watch over machines, and 1 where something is to be looked after. */
+/** `--simple-status`: one line for Nagios and similar monitoring. Exits with 1 if there is a problem. */
 export function simpleStatus({ state, dc, isQuorate }: MonitorFacts): CommandOutput {
   const offline = state.nodes.filter(({ isOnline }) => !isOnline).map(({ name }) => `offline node: ${name}`);
-  const wrong = [...(dc === undefined ? ['No DC'] : []), ...(isQuorate ? [] : ['No quorum']), ...offline];
-  if (wrong.length > 0) return { code: exitCodes.error, out: [`CLUSTER WARN: ${wrong.join(', ')}`], errors: [] };
+  const problems = [...(dc === undefined ? ['No DC'] : []), ...(isQuorate ? [] : ['No quorum']), ...offline];
+  if (problems.length > 0) return { code: exitCodes.error, out: [`CLUSTER WARN: ${problems.join(', ')}`], errors: [] };
   const standby = state.nodes.filter(({ isStandby }) => isStandby).length;
   const maintenance = state.nodes.filter(({ isStandby, isMaintenance }) => !isStandby && isMaintenance).length;
   const online = state.nodes.length - standby - maintenance;

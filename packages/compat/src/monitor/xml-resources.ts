@@ -1,4 +1,4 @@
-/** Resources as elements of `crm_mon`'s XML: groups, clones and bundles around what they are made of. */
+/** Resources in `crm_mon`'s XML. Groups, clones and bundles enclose their parts. */
 import type { XmlOutput } from '@systole/cib';
 import {
   type BundleInstance,
@@ -12,7 +12,7 @@ import { agentOf, idOf, isDisabled, type MonitorFacts, printedId, roleOf, type S
 
 export const yes = (flag: boolean): string => String(flag);
 
-/** Nothing where the scope leaves nothing of it. */
+/** Returns no element if the scope excludes the resource. */
 export function resourceElement(facts: MonitorFacts, instance: Instance, scope: Scope): readonly XmlOutput[] {
   if (!scope.isResource(instance)) return [];
   switch (instance.kind) {
@@ -63,7 +63,7 @@ const group = (facts: MonitorFacts, instance: GroupInstance, scope: Scope): XmlO
   children: instance.children.flatMap((member) => resourceElement(facts, member, scope)),
 });
 
-/** On none of the wanted nodes: what runs nowhere is shown whichever they are. */
+/** Whether the instance is active only on nodes that are not selected. Inactive instances are always shown. */
 const isElsewhere = (instance: Instance, { isNode }: Scope): boolean =>
   instance.activeNodes.length > 0 && !instance.activeNodes.some(isNode);
 

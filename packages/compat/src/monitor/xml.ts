@@ -1,6 +1,6 @@
 /**
- * `crm_mon --output-as=xml` and `-X`: the document that exporters and plug-ins read. Names, nesting and the order of
- * attributes are those of Pacemaker's schema `crm_mon-2.25`; agents search the text with patterns.
+ * `crm_mon --output-as=xml` and `-X`. Names and nesting follow Pacemaker's schema `crm_mon-2.25`. The order of
+ * attributes matches too, because agents search the text with regular expressions.
  */
 import { type OperationRecord, writeXml, type XmlOutput } from '@systole/cib';
 import { isActive } from '@systole/pe';
@@ -28,12 +28,12 @@ import { exitLabel, statusLabel } from './labels.ts';
 import type { Section, Selection } from './sections.ts';
 import { resourceElement, yes } from './xml-resources.ts';
 
-/** The root element of `crm_mon -X`, and that of all newer XML. */
+/** The root element: `crm_mon` for `-X`, otherwise `pacemaker-result`. */
 type XmlStyle = 'crm_mon' | 'pacemaker-result';
 
 export interface XmlRequest extends StatusRequest {
   readonly style: XmlStyle;
-  /** The command as it was called; the document repeats it. */
+  /** The command line, which the document repeats. */
   readonly command: string;
 }
 
@@ -41,7 +41,7 @@ export interface StatusRequest {
   readonly selection: Selection;
   readonly scope: Scope;
   readonly isByNode: boolean;
-  /** Seconds since 1970. */
+  /** Seconds since the Unix epoch. */
   readonly now: number;
 }
 
@@ -73,7 +73,7 @@ export function statusElements(facts: MonitorFacts, request: StatusRequest): rea
   ];
 }
 
-/** A list that is left out where it is empty. */
+/** A list element, omitted if it is empty. */
 const listed = (
   name: string,
   children: readonly XmlOutput[],

@@ -1,6 +1,6 @@
 /** Keeps `corosync.conf` in the runtime directory up to date. The package systole-pacemaker-names links /etc/corosync to it. */
 import { join } from 'node:path';
-import { type ClusterDescription, corosyncConf } from '@systole/compat/corosync-conf';
+import { type ClusterDescription, corosyncConf } from '@systole/compat/corosync/conf';
 import { replaceUnflushed } from '@systole/linux/system/replace-file';
 
 /** @returns a function to call after every turn of the daemon. It rewrites the file only when the description has changed. */

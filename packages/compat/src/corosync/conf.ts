@@ -1,6 +1,6 @@
 /** A `corosync.conf` that describes this cluster. `pcs` and Ansible modules read the cluster name, nodes and quorum options from it. */
 import type { ConfiguredNode } from '@systole/cib';
-import { numericIdOf } from './call/numeric-id.ts';
+import { numericIdOf } from '../call/numeric-id.ts';
 
 export interface ClusterDescription {
   readonly name: string;
