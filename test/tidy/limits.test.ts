@@ -18,7 +18,7 @@ import { inputBounds } from '../../packages/daemon/src/host/policy/policy-inputs
 import { frameBytesMax } from '../../packages/daemon/src/host/remote/remote-tls.ts';
 import { journalFileBytes } from '../../packages/daemon/src/host/storage/journal.ts';
 import { waitingMax } from '../../packages/alerts/src/recipient-queue.ts';
-import { untoldMax } from '../../packages/remote/src/remote-node.ts';
+import { unacknowledgedMax } from '../../packages/remote/src/remote-node.ts';
 import { levelIndexMax } from '../../packages/stonith/src/fencing/topology.ts';
 import { read } from '../support/repository.ts';
 
@@ -53,7 +53,7 @@ const limits: Readonly<Record<string, unknown>> = {
   'Total of remote nodes, guest nodes and replicas with a primitive': connectedNodesMax,
   'Probes on remote and guest nodes (nodes times resources)': probesMax,
   'Size of a message to or from a remote node': inUnit(frameBytesMax),
-  'Results buffered by a disconnected remote node': untoldMax,
+  'Results buffered by a disconnected remote node': unacknowledgedMax,
   'Sites and arbiters that vote on tickets': siteVotersMax,
   Tickets: ticketsMax,
   [`Attributes per ticket, of up to ${inUnit(ticketValueMax)} each`]: ticketAttributesMax,

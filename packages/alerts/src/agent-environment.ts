@@ -6,9 +6,9 @@ import { formatDate } from '@systole/kernel/format-date';
 import { type Epoch, executionStatusWord, exitCodeWord, nodeIdOf } from '@systole/kernel';
 import { maskValue } from '@systole/cib';
 import { type AgentPlaces, exitCode } from '@systole/ra';
-import { eventInWords } from './event-words.ts';
+import { describeEvent } from './describe-event.ts';
 import type { Recipient } from './recipients.ts';
-import type { TellableEvent } from './tellable-event.ts';
+import type { NotifiableEvent } from './notifiable-event.ts';
 
 /** Agents compare this version with the Pacemaker release that introduced alerts. */
 const pacemakerVersion = '3.0.2';
@@ -22,7 +22,7 @@ export const siteVariables = ({ inherited = {} }: Pick<AgentPlaces, 'inherited'>
   Object.fromEntries(Object.entries(inherited).filter(([name]) => !isReserved(name)));
 
 export interface AgentCall {
-  readonly event: TellableEvent;
+  readonly event: NotifiableEvent;
   readonly recipient: Recipient;
   /** Number of alert agent runs that this node has started. */
   readonly sequence: number;
@@ -40,7 +40,7 @@ export function agentEnvironment({
 }: AgentCall): Readonly<Record<string, string>> {
   const { at, id, kind, node } = event;
   const { parameters, timestampFormat, to } = recipient;
-  const told: Readonly<Record<string, string | number>> = {
+  const variables: Readonly<Record<string, string | number>> = {
     kind,
     version: pacemakerVersion,
     recipient: to,
@@ -54,7 +54,7 @@ export function agentEnvironment({
   return {
     ...siteVariables(helpers.places),
     ...Object.fromEntries(Object.entries(parameters).filter(([name]) => isVariable(name) && !isReserved(name))),
-    ...Object.fromEntries(Object.entries(told).map(([name, value]) => [`CRM_alert_${name}`, String(value)])),
+    ...Object.fromEntries(Object.entries(variables).map(([name, value]) => [`CRM_alert_${name}`, String(value)])),
     SYSTOLE_alert_id: id,
     SYSTOLE_NODE_NAME: helpers.self,
     ...(helpers.places.socket === undefined ? {} : { SYSTOLE_SOCKET: helpers.places.socket }),
@@ -64,7 +64,7 @@ export function agentEnvironment({
 
 const microseconds = (at: Epoch): string => `${String(at % 1000).padStart(3, '0')}000`;
 
-function factsOf(event: TellableEvent): Readonly<Record<string, string | number>> {
+function factsOf(event: NotifiableEvent): Readonly<Record<string, string | number>> {
   switch (event.kind) {
     case 'node':
       return { desc: event.state === 'member' ? 'member' : 'lost', nodeid: nodeIdOf(event.node) };
@@ -99,7 +99,7 @@ function factsOf(event: TellableEvent): Readonly<Record<string, string | number>
         rsc: event.resource,
         task: 'availability',
         interval: 0,
-        desc: eventInWords(event),
+        desc: describeEvent(event),
         status: 0,
         target_rc: exitCode.ok,
         rc: event.isOver ? exitCode.ok : exitCode.notRunning,

@@ -6,14 +6,14 @@
 import type { Instant, ProcessEnded, QueueUsage } from '@systole/kernel';
 import { agentProgram } from './recipient-program.ts';
 import type { AlertsContext } from './context.ts';
-import { eventInWords } from './event-words.ts';
-import { problemOf } from './program-end.ts';
+import { describeEvent } from './describe-event.ts';
+import { problemOf } from './delivery-problem.ts';
 import { isBuiltIn, keyOf, type Recipient, recipientsOf } from './recipients.ts';
 import { RecipientQueue, waitingMax } from './recipient-queue.ts';
-import { isNews, type TellableEvent } from './tellable-event.ts';
+import { isForAgents, type NotifiableEvent } from './notifiable-event.ts';
 
 interface Call {
-  readonly event: TellableEvent;
+  readonly event: NotifiableEvent;
   readonly recipient: Recipient;
 }
 
@@ -39,8 +39,8 @@ export class AgentRunner {
     return { queue: 'events for an alert agent', count, max: waitingMax };
   }
 
-  happened(event: TellableEvent): void {
-    if (!this.#isToBeTold(event)) return;
+  happened(event: NotifiableEvent): void {
+    if (!this.#shouldReport(event)) return;
     const { cib, timeZone } = this.#context.options;
     for (const recipient of recipientsOf(cib().configuration, event, { at: event.at, timeZone })) {
       if (isBuiltIn(recipient)) continue;
@@ -58,11 +58,11 @@ export class AgentRunner {
 
   /** Whether the node was last reported as lost or as having left. */
   isMissed(node: string): boolean {
-    const told = this.#nodes.get(node);
-    return told !== undefined && told !== 'member';
+    const reported = this.#nodes.get(node);
+    return reported !== undefined && reported !== 'member';
   }
 
-  #isToBeTold(event: TellableEvent): boolean {
+  #shouldReport(event: NotifiableEvent): boolean {
     const { self, isDc } = this.#context.options;
     switch (event.kind) {
       case 'node': {
@@ -74,7 +74,7 @@ export class AgentRunner {
       case 'fencing':
         return true;
       case 'resource':
-        return event.node === self && isNews(event);
+        return event.node === self && isForAgents(event);
       case 'outage':
       case 'attribute':
         return isDc();
@@ -112,7 +112,7 @@ export class AgentRunner {
     const problem = problemOf(ended, recipient.timeoutMs);
     this.#context.ended(recipient, ended.startedAt, problem);
     if (problem !== undefined)
-      this.#context.report('alert.failed', recipient, `failed to deliver "${eventInWords(event)}": ${problem}`);
+      this.#context.report('alert.failed', recipient, `failed to deliver "${describeEvent(event)}": ${problem}`);
     const dropped = this.#dropped.get(key);
     if (dropped === undefined || (this.#queues.get(key)?.waitingCount ?? 0) > waitingMax / 2) return;
     this.#dropped.delete(key);
@@ -120,11 +120,11 @@ export class AgentRunner {
   }
 
   /** Called at shutdown: starts the queued runs immediately, and drops those over the limit. */
-  tellLast(): void {
+  flush(): void {
     const waiting = [...this.#queues.values()].flatMap((queue) => queue.takeAll());
     for (const call of waiting.slice(0, lastMax)) this.#start(call);
     for (const { event, recipient } of waiting.slice(lastMax)) {
-      const text = `failed to deliver "${eventInWords(event)}": this node is shutting down`;
+      const text = `failed to deliver "${describeEvent(event)}": this node is shutting down`;
       this.#context.report('alert.failed', recipient, text);
     }
   }

@@ -16,8 +16,8 @@ import type { FencingEvent } from '@systole/stonith';
 import { AgentRunner } from './agent-runner.ts';
 import { type AlertResult, AlertsContext, type AlertsEffect, type AlertsOptions } from './context.ts';
 import { MessageSender } from './message-sender.ts';
-import { Trials } from './trials.ts';
-import { fencingEnded, type TellableEvent } from './tellable-event.ts';
+import { AlertTests } from './alert-tests.ts';
+import { fencingEnded, type NotifiableEvent } from './notifiable-event.ts';
 
 export type AlertsInput =
   /** The view is ending. Only these members see the events that arrive before `viewInstalled`. */
@@ -47,14 +47,14 @@ export class Alerts implements Subsystem<AlertsInput, AlertsEffect> {
   readonly #context: AlertsContext;
   readonly #agents: AgentRunner;
   readonly #messages: MessageSender;
-  readonly #trials: Trials;
+  readonly #tests: AlertTests;
   #fencings: readonly string[] = [];
 
   constructor(options: AlertsOptions) {
     this.#context = new AlertsContext(options);
     this.#agents = new AgentRunner(this.#context);
     this.#messages = new MessageSender(this.#context);
-    this.#trials = new Trials(this.#context);
+    this.#tests = new AlertTests(this.#context);
   }
 
   get results(): readonly AlertResult[] {
@@ -67,19 +67,19 @@ export class Alerts implements Subsystem<AlertsInput, AlertsEffect> {
 
   step(input: AlertsInput, now: Instant): readonly AlertsEffect[] {
     this.#context.now = now;
-    this.#take(input);
-    if (input.type !== 'stopping') this.#tell();
+    this.#handle(input);
+    if (input.type !== 'stopping') this.#startDue();
     return this.#context.takeEffects();
   }
 
-  #take(input: AlertsInput): void {
+  #handle(input: AlertsInput): void {
     switch (input.type) {
       case 'viewEnding':
         this.#messages.viewEnding(input.survivors);
         break;
       case 'viewInstalled':
         this.#messages.viewInstalled(input.members);
-        this.#tellReturned(input);
+        this.#reportReturned(input);
         break;
       case 'happened':
         this.#happened({ ...input.event, at: input.at });
@@ -95,16 +95,16 @@ export class Alerts implements Subsystem<AlertsInput, AlertsEffect> {
         this.#messages.alerted(input);
         break;
       case 'test':
-        this.#trials.begin(input.requestId, input.alert);
+        this.#tests.begin(input.requestId, input.alert);
         break;
       case 'stopping':
-        this.#agents.tellLast();
-        this.#messages.tellLast();
+        this.#agents.flush();
+        this.#messages.flush();
         break;
       case 'processEnded':
         this.#agents.ended(input);
         this.#messages.ended(input);
-        this.#trials.ended(input);
+        this.#tests.ended(input);
         break;
       case 'timerExpired':
         break; // a queued notification is due
@@ -113,7 +113,7 @@ export class Alerts implements Subsystem<AlertsInput, AlertsEffect> {
     }
   }
 
-  #happened(event: TellableEvent): void {
+  #happened(event: NotifiableEvent): void {
     this.#agents.happened(event);
     this.#messages.happened(event);
   }
@@ -122,14 +122,14 @@ export class Alerts implements Subsystem<AlertsInput, AlertsEffect> {
    * After a partition heals, notifies agents on the superseded side that the other nodes are back. Those nodes produce
    * no join event, because the cluster continues with their CIB.
    */
-  #tellReturned({ number, members, at }: Extract<AlertsInput, { type: 'viewInstalled' }>): void {
+  #reportReturned({ number, members, at }: Extract<AlertsInput, { type: 'viewInstalled' }>): void {
     for (const { name: node } of members) {
       if (!this.#agents.isMissed(node)) continue;
       this.#agents.happened({ kind: 'node', id: `${number}.0.${node}`, node, state: 'member', at });
     }
   }
 
-  #tell(): void {
+  #startDue(): void {
     const { now } = this.#context;
     const times = [this.#agents.startNext(), this.#messages.startNext()].filter((at) => at !== undefined);
     if (times.length === 0) return;

@@ -9,13 +9,13 @@
 import type { ViewMember } from '@systole/crm';
 import { elapsed, type Instant, later, type ProcessEnded, type QueueUsage } from '@systole/kernel';
 import type { AlertsContext } from './context.ts';
-import { eventInWords } from './event-words.ts';
+import { describeEvent } from './describe-event.ts';
 import { composeMessage } from './message-text.ts';
-import { problemOf } from './program-end.ts';
+import { problemOf } from './delivery-problem.ts';
 import { messageProgram } from './recipient-program.ts';
 import { isBuiltIn, keyOf, type Recipient, recipientsOf } from './recipients.ts';
-import { ToldEvents } from './told-events.ts';
-import { isForPeople, type TellableEvent } from './tellable-event.ts';
+import { DeliveredEvents } from './delivered-events.ts';
+import { isForBuiltInSenders, type NotifiableEvent } from './notifiable-event.ts';
 
 /** One run of a node's daemon. A restarted daemon is a different member, because it has lost its queue. */
 type Member = `${string}/${number}`;
@@ -23,7 +23,7 @@ type Member = `${string}/${number}`;
 const memberOf = ({ name, incarnation }: ViewMember): Member => `${name}/${incarnation}`;
 
 interface Pending {
-  readonly event: TellableEvent;
+  readonly event: NotifiableEvent;
   /** Members that saw the event, in order of rank. */
   readonly seenBy: readonly Member[];
   readonly since: Instant;
@@ -35,7 +35,7 @@ interface Outbox {
   /** Number of events dropped since the last message because the queue was full. */
   omittedCount: number;
   /** The delivery in progress and the events that it contains. */
-  sending?: { readonly process: string; readonly events: readonly TellableEvent[] };
+  sending?: { readonly process: string; readonly events: readonly NotifiableEvent[] };
   attempts: number;
   nextAt: Instant;
 }
@@ -43,11 +43,11 @@ interface Outbox {
 /** Maximum number of queued events per recipient. Older events are only counted. */
 const pendingMax = 500;
 /** How long delivery is retried. Events that expire are written to the log. */
-const keptMs = 3_600_000;
+const retentionMs = 3_600_000;
 /** Backoff between attempts. The last value applies to all further attempts. */
 const waitsMs = [5000, 30_000, 60_000, 300_000];
 /** The longest `Retry-After` that is honoured. It leaves time for another attempt before events expire. */
-const retryAfterMaxMs = keptMs / 2;
+const retryAfterMaxMs = retentionMs / 2;
 const settleMs = 2000;
 /**
  * Delay before broadcasting delivered events in a new view. By then the view has agreed on a CIB and accepts messages.
@@ -63,13 +63,13 @@ export class MessageSender {
   readonly #context: AlertsContext;
   readonly #outboxes = new Map<string, Outbox>();
   /** Current members, in order of rank. */
-  #here: readonly Member[];
+  #members: readonly Member[];
   /** Members that shared the previous view with this node, and so saw the same departures. */
   #companions: readonly Member[];
   readonly #self: Member;
   #count = 0;
   #leavingSince: Instant | undefined;
-  readonly #told = new ToldEvents();
+  readonly #delivered = new DeliveredEvents();
   /** When to broadcast the list of delivered events. */
   #reportAt: Instant | undefined;
 
@@ -77,8 +77,8 @@ export class MessageSender {
     this.#context = context;
     const { self: name, incarnation } = context.options;
     this.#self = memberOf({ name, incarnation });
-    this.#here = [this.#self];
-    this.#companions = this.#here;
+    this.#members = [this.#self];
+    this.#companions = this.#members;
   }
 
   get queueUsage(): QueueUsage {
@@ -87,14 +87,14 @@ export class MessageSender {
   }
 
   viewEnding(survivors: readonly string[]): void {
-    this.#here = this.#here.filter((member) => survivors.some((name) => member.startsWith(`${name}/`)));
+    this.#members = this.#members.filter((member) => survivors.some((name) => member.startsWith(`${name}/`)));
     this.#waitForDepartures();
   }
 
   viewInstalled(members: readonly ViewMember[]): void {
     const now = members.map(memberOf);
-    this.#companions = now.filter((member) => this.#here.includes(member) || member === this.#self);
-    this.#here = now;
+    this.#companions = now.filter((member) => this.#members.includes(member) || member === this.#self);
+    this.#members = now;
     // When partitions merge, one member of each reports what its side has delivered, so that the other side does not
     // repeat it.
     const isMeeting = this.#companions.length < now.length && this.#companions[0] === this.#self;
@@ -102,9 +102,9 @@ export class MessageSender {
   }
 
   /** Broadcasts the delivered events, so that returning members can remove them from their queues. */
-  #reportTold(): void {
+  #broadcastDelivered(): void {
     this.#reportAt = undefined;
-    for (const [recipient, events] of this.#told.all) this.#context.emit({ type: 'alerted', recipient, events });
+    for (const [recipient, events] of this.#delivered.all) this.#context.emit({ type: 'alerted', recipient, events });
   }
 
   /**
@@ -116,11 +116,11 @@ export class MessageSender {
     for (const outbox of this.#outboxes.values()) if (outbox.nextAt < soon) outbox.nextAt = soon;
   }
 
-  happened(event: TellableEvent): void {
-    if (!isForPeople(event)) return;
+  happened(event: NotifiableEvent): void {
+    if (!isForBuiltInSenders(event)) return;
     const { cib, timeZone, isShared } = this.#context.options;
     const isDeparture = event.kind === 'node' && event.state !== 'member';
-    const seenBy = isDeparture ? this.#companions : this.#here;
+    const seenBy = isDeparture ? this.#companions : this.#members;
     // Members on an earlier release do not confirm deliveries, so only the first member queues the event.
     if (!isShared() && seenBy[0] !== this.#self) return;
     for (const recipient of recipientsOf(cib().configuration, event, { at: event.at, timeZone })) {
@@ -138,7 +138,7 @@ export class MessageSender {
 
   /** A member has delivered these events to the recipient, or has given up on them. */
   alerted({ recipient, events }: { readonly recipient: string; readonly events: readonly string[] }): void {
-    this.#told.add(recipient, events);
+    this.#delivered.add(recipient, events);
     const outbox = this.#outboxes.get(recipient);
     if (outbox !== undefined) remove(outbox, events);
   }
@@ -147,7 +147,7 @@ export class MessageSender {
   startNext(): Instant | undefined {
     const { now } = this.#context;
     if (this.#context.options.isLeaving()) this.#leavingSince ??= now;
-    if (this.#reportAt !== undefined && this.#reportAt <= now) this.#reportTold();
+    if (this.#reportAt !== undefined && this.#reportAt <= now) this.#broadcastDelivered();
     let next = this.#reportAt;
     for (const [key, outbox] of this.#outboxes) {
       this.#giveUp(outbox);
@@ -161,13 +161,13 @@ export class MessageSender {
   }
 
   readonly #isOurs = ({ seenBy }: Pending): boolean =>
-    seenBy.find((member) => this.#here.includes(member)) === this.#self;
+    seenBy.find((member) => this.#members.includes(member)) === this.#self;
 
   #dueAt({ pending, recipient, sending, nextAt }: Outbox): Instant | undefined {
     const first = sending === undefined ? pending.find(this.#isOurs) : undefined;
     if (first === undefined) return undefined;
     const times = [later(first.since, recipient.digestMs), nextAt];
-    if (this.#leavingSince !== undefined && this.#here.length > 1) times.push(later(this.#leavingSince, leavingMs));
+    if (this.#leavingSince !== undefined && this.#members.length > 1) times.push(later(this.#leavingSince, leavingMs));
     return times.reduce((last, at) => (at > last ? at : last));
   }
 
@@ -214,37 +214,38 @@ export class MessageSender {
     );
   }
 
-  #settle(outbox: Outbox, events: readonly TellableEvent[]): void {
+  #settle(outbox: Outbox, events: readonly NotifiableEvent[]): void {
     const ids = events.map(({ id }) => id);
     remove(outbox, ids);
-    this.#told.add(keyOf(outbox.recipient), ids);
-    if (this.#here.length > 1) this.#context.emit({ type: 'alerted', recipient: keyOf(outbox.recipient), events: ids });
+    this.#delivered.add(keyOf(outbox.recipient), ids);
+    if (this.#members.length > 1)
+      this.#context.emit({ type: 'alerted', recipient: keyOf(outbox.recipient), events: ids });
   }
 
   #giveUp(outbox: Outbox): void {
-    const isOld = ({ since }: Pending): boolean => elapsed(since, this.#context.now) > keptMs;
+    const isOld = ({ since }: Pending): boolean => elapsed(since, this.#context.now) > retentionMs;
     if (outbox.sending !== undefined || !outbox.pending.some(isOld)) return;
     const old = outbox.pending.filter(isOld);
     outbox.pending = outbox.pending.filter((one) => !isOld(one));
-    this.#tellLost(outbox.recipient, old.filter(this.#isOurs), 'no attempt has succeeded for an hour');
+    this.#logUndelivered(outbox.recipient, old.filter(this.#isOurs), 'no attempt has succeeded for an hour');
   }
 
-  #tellLost(recipient: Recipient, lost: readonly Pending[], why: string): void {
+  #logUndelivered(recipient: Recipient, lost: readonly Pending[], why: string): void {
     for (const { event } of lost)
-      this.#context.report('alert.failed', recipient, `gave up delivering "${eventInWords(event)}": ${why}`);
+      this.#context.report('alert.failed', recipient, `gave up delivering "${describeEvent(event)}": ${why}`);
   }
 
   /** Called at shutdown. Sends the queued events immediately if no remaining member has them. */
-  tellLast(): void {
+  flush(): void {
     for (const outbox of this.#outboxes.values()) {
       const isLast = ({ seenBy }: Pending): boolean =>
-        !seenBy.some((member) => member !== this.#self && this.#here.includes(member));
+        !seenBy.some((member) => member !== this.#self && this.#members.includes(member));
       if (outbox.sending === undefined && outbox.pending.some(isLast)) this.#send(outbox);
     }
   }
 }
 
 function remove(outbox: Outbox, events: readonly string[]): void {
-  const told = new Set(events);
-  outbox.pending = outbox.pending.filter(({ event }) => !told.has(event.id));
+  const delivered = new Set(events);
+  outbox.pending = outbox.pending.filter(({ event }) => !delivered.has(event.id));
 }

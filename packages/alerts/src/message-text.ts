@@ -6,8 +6,8 @@ import { diskHealthAttribute, resilienceAttribute } from '@systole/crm';
 import { type Cib, fencingFailures, whyNotFenced } from '@systole/cib';
 import { leadsToFencing, notedCause } from '@systole/crm';
 import { describeOutcome, printable, sh } from '@systole/kernel';
-import { eventInWords } from './event-words.ts';
-import type { TellableEvent } from './tellable-event.ts';
+import { describeEvent } from './describe-event.ts';
+import type { NotifiableEvent } from './notifiable-event.ts';
 
 /** A notification. JSON webhooks receive this object unchanged, so fields may be added but never removed. */
 export interface AlertMessage {
@@ -31,7 +31,7 @@ interface AlertMessageEvent {
   readonly id: string;
   /** Milliseconds since the Unix epoch. */
   readonly at: number;
-  readonly kind: TellableEvent['kind'];
+  readonly kind: NotifiableEvent['kind'];
   readonly node: string;
   readonly resource?: string;
   readonly level: Level;
@@ -58,10 +58,10 @@ const eventsMax = 200;
 
 const urgency: Readonly<Record<Level, number>> = { error: 0, warning: 1, info: 2 };
 
-export function composeMessage(events: readonly TellableEvent[], context: MessageContext): AlertMessage {
+export function composeMessage(events: readonly NotifiableEvent[], context: MessageContext): AlertMessage {
   const { cluster, node, hasQuorum, omittedCount } = context;
-  const told = events.map((event) => describe(event, context));
-  const lines = [...(hasQuorum ? [] : [noQuorum(node)]), ...inLines(events, told)];
+  const described = events.map((event) => describe(event, context));
+  const lines = [...(hasQuorum ? [] : [noQuorum(node)]), ...inLines(events, described)];
   const worst = lines.toSorted((a, b) => urgency[a.level] - urgency[b.level]);
   const shown = new Set(worst.slice(0, linesMax));
   const hidden = lines.length - shown.size;
@@ -77,8 +77,8 @@ export function composeMessage(events: readonly TellableEvent[], context: Messag
     node,
     subject: `${cluster}: ${first?.text ?? ''}${more}`,
     text: [...lines.filter((line) => shown.has(line)).map(lineText), ...left].join('\n'),
-    events: told.slice(-eventsMax),
-    omitted: omittedCount + Math.max(0, told.length - eventsMax),
+    events: described.slice(-eventsMax),
+    omitted: omittedCount + Math.max(0, described.length - eventsMax),
   };
 }
 
@@ -102,11 +102,11 @@ const done: Readonly<Record<string, string>> = {
 };
 
 /** Builds the lines in chronological order. A group of successful operations takes the position of its first member. */
-function inLines(events: readonly TellableEvent[], told: readonly AlertMessageEvent[]): readonly Line[] {
+function inLines(events: readonly NotifiableEvent[], described: readonly AlertMessageEvent[]): readonly Line[] {
   const lines: (Line | { readonly title: string; readonly names: Set<string> })[] = [];
   const groups = new Map<string, Set<string>>();
   for (const [index, event] of events.entries()) {
-    const line = told[index];
+    const line = described[index];
     if (line === undefined) continue;
     if (event.kind !== 'resource' || !event.hasSucceeded) {
       // A monitor that fails repeatedly is listed once.
@@ -128,18 +128,18 @@ const listed = (names: readonly string[]): string =>
     ? names.join(', ')
     : `${names.slice(0, namesMax).join(', ')} and ${names.length - namesMax} more`;
 
-function describe(event: TellableEvent, context: MessageContext): AlertMessageEvent {
+function describe(event: NotifiableEvent, context: MessageContext): AlertMessageEvent {
   const { id, at, kind, node } = event;
   const { text, ...more } = lineOf(event, context);
   const resource = 'resource' in event ? { resource: event.resource } : {};
   return { id, at, kind, node, ...resource, text: printable(text), ...more };
 }
 
-function lineOf(event: TellableEvent, { cib, hasQuorum }: MessageContext): Line {
+function lineOf(event: NotifiableEvent, { cib, hasQuorum }: MessageContext): Line {
   const { node } = event;
   switch (event.kind) {
     case 'node': {
-      if (event.state !== 'lost') return { level: 'info', text: eventInWords(event) };
+      if (event.state !== 'lost') return { level: 'info', text: describeEvent(event) };
       const why = event.reason === undefined ? '' : `: ${event.reason}`;
       const next = hasQuorum ? 'its resources will start elsewhere once it is confirmed to be down; ' : '';
       const advice = `${next}for details: ${sh`systole history node ${node}`}`;
@@ -147,7 +147,7 @@ function lineOf(event: TellableEvent, { cib, hasQuorum }: MessageContext): Line 
     }
     case 'fencing': {
       const { action, state, devices, startedAt, reason } = event.fencing;
-      if (action === 'on') return { level: state === 'ok' ? 'info' : 'error', text: eventInWords(event) };
+      if (action === 'on') return { level: state === 'ok' ? 'info' : 'error', text: describeEvent(event) };
       const cause = notedCause(cib, node, startedAt);
       const because = cause === undefined ? '' : `, because ${cause}`;
       if (state === 'ok') {
@@ -185,13 +185,13 @@ function lineOf(event: TellableEvent, { cib, hasQuorum }: MessageContext): Line 
     }
     case 'outage':
       return event.isOver
-        ? { level: 'info', text: eventInWords(event) }
-        : { level: 'error', text: eventInWords(event), advice: `for details: systole explain ${event.resource}` };
+        ? { level: 'info', text: describeEvent(event) }
+        : { level: 'error', text: describeEvent(event), advice: `for details: systole explain ${event.resource}` };
     case 'attribute':
       if (event.name === resilienceAttribute && event.value !== null)
-        return { level: 'warning', text: eventInWords(event), advice: 'for details: systole resilience' };
+        return { level: 'warning', text: describeEvent(event), advice: 'for details: systole resilience' };
       if (event.name === diskHealthAttribute && event.value !== null)
-        return { level: 'warning', text: eventInWords(event), advice: 'for details: systole status' };
-      return { level: 'info', text: eventInWords(event) };
+        return { level: 'warning', text: describeEvent(event), advice: 'for details: systole status' };
+      return { level: 'info', text: describeEvent(event) };
   }
 }

@@ -4,7 +4,7 @@ import { agentEnvironment, siteVariables } from './agent-environment.ts';
 import type { AlertsOptions } from './context.ts';
 import type { AlertMessage } from './message-text.ts';
 import type { Recipient } from './recipients.ts';
-import type { TellableEvent } from './tellable-event.ts';
+import type { NotifiableEvent } from './notifiable-event.ts';
 
 /** Delay between SIGTERM and SIGKILL. */
 const killAfterMs = 1000;
@@ -22,7 +22,7 @@ const programFor = ({ alert, timeoutMs }: Recipient): Omit<StartProcess, 'id' | 
 export const agentProgram = (
   id: string,
   recipient: Recipient,
-  { event, sequence }: { readonly event: TellableEvent; readonly sequence: number },
+  { event, sequence }: { readonly event: NotifiableEvent; readonly sequence: number },
   options: AlertsOptions,
 ): StartProcess => ({
   ...programFor(recipient),

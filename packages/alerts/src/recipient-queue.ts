@@ -5,7 +5,7 @@
 import { elapsed, type Instant, later } from '@systole/kernel';
 
 /** How long a run may take before the next one is started alongside it. */
-const patienceMs = 1000;
+const overlapAfterMs = 1000;
 /** Maximum number of concurrent runs per recipient. */
 const runningMax = 4;
 /** Maximum number of queued events per recipient. Further events are dropped. */
@@ -44,7 +44,7 @@ export class RecipientQueue<T> {
   dueAt(now: Instant): Instant | undefined {
     if (this.#waiting.length === 0 || this.#runningCount >= runningMax) return undefined;
     if (this.#runningCount === 0 || this.#lastBegun === undefined) return now;
-    return elapsed(this.#lastBegun, now) >= patienceMs ? now : later(this.#lastBegun, patienceMs);
+    return elapsed(this.#lastBegun, now) >= overlapAfterMs ? now : later(this.#lastBegun, overlapAfterMs);
   }
 
   ended(): void {

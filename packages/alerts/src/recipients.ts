@@ -11,7 +11,7 @@ import {
   valuesOf,
 } from '@systole/cib';
 import type { Epoch } from '@systole/kernel';
-import type { TellableEvent } from './tellable-event.ts';
+import type { NotifiableEvent } from './notifiable-event.ts';
 
 export interface Recipient {
   readonly alert: string;
@@ -45,7 +45,7 @@ export const shownAddress = (to: string): string => to.replace(/^(https?:\/\/)(?
 /** The recipients whose alerts select this event, in configuration order. */
 export function recipientsOf(
   configuration: Configuration,
-  event: TellableEvent,
+  event: NotifiableEvent,
   { at, timeZone }: { readonly at: Epoch; readonly timeZone: string },
 ): readonly Recipient[] {
   if (configuration.alerts.length === 0) return [];
@@ -63,7 +63,7 @@ export function allRecipients(
 }
 
 /** Without a selection, or with an empty one, an alert receives everything except attribute changes. */
-function isSelected({ select }: Alert, event: TellableEvent): boolean {
+function isSelected({ select }: Alert, event: NotifiableEvent): boolean {
   const { nodes = false, fencing = false, resources = false, attributes } = select ?? {};
   const isAny = nodes || fencing || resources || attributes !== undefined;
   switch (event.kind) {

@@ -3,7 +3,7 @@ import { epoch, instant, type ProcessEnded, type StartProcess } from '@systole/k
 import { describe, expect, test } from 'vitest';
 import { Alerts, type AlertsInput } from '../src/alerts.ts';
 import type { AlertsEffect } from '../src/context.ts';
-import type { TellableEvent } from '../src/tellable-event.ts';
+import type { NotifiableEvent } from '../src/notifiable-event.ts';
 
 const at = epoch(Date.parse('2026-03-01T09:08:07.065Z'));
 
@@ -26,8 +26,8 @@ const to = (value: string, meta: Readonly<Record<string, string>> = {}): Alert['
   parameters: [],
 });
 
-const lost: TellableEvent = { kind: 'node', id: '5.0.0', node: 'n2', state: 'lost', at };
-const ended = (node: string, record: object = {}, expectedExitCode = 0): TellableEvent => ({
+const lost: NotifiableEvent = { kind: 'node', id: '5.0.0', node: 'n2', state: 'lost', at };
+const ended = (node: string, record: object = {}, expectedExitCode = 0): NotifiableEvent => ({
   kind: 'resource',
   id: '5.7.0',
   node,
@@ -46,7 +46,7 @@ const ended = (node: string, record: object = {}, expectedExitCode = 0): Tellabl
   hasSucceeded: false,
   at,
 });
-const attribute = (name: string, value: string | null = '1'): TellableEvent => ({
+const attribute = (name: string, value: string | null = '1'): NotifiableEvent => ({
   kind: 'attribute',
   id: '5.8.1',
   node: 'n2',
@@ -56,7 +56,7 @@ const attribute = (name: string, value: string | null = '1'): TellableEvent => (
 });
 
 /** Alerts of the node n1, with a clock and programs that end when they are told. */
-class Trial {
+class AlertTest {
   now = 1000;
   isDc = false;
   readonly started: StartProcess[] = [];
@@ -82,7 +82,7 @@ class Trial {
     });
   }
 
-  happens(...events: readonly TellableEvent[]): void {
+  happens(...events: readonly NotifiableEvent[]): void {
     for (const { at: when, ...event } of events) {
       if (event.kind === 'fencing') this.give({ type: 'fencingAnnounced', fencing: event.fencing, at: when });
       else this.give({ type: 'happened', event, at: when });
@@ -119,7 +119,7 @@ class Trial {
 
 describe('an alert agent is told', () => {
   test('of a node in variables of Pacemaker’s contract', () => {
-    const trial = new Trial(
+    const trial = new AlertTest(
       alert('ops', {
         parameters: pairs('p', { debug: 'true', PATH: '/tmp', CRM_alert_kind: 'none', LD_PRELOAD: 'x', 'a-b': '1' }),
         recipients: [to('me@example.com', { 'timestamp-format': '%F %H:%M:%S.%2N', timeout: '5s' })],
@@ -146,7 +146,7 @@ describe('an alert agent is told', () => {
   });
 
   test('of an operation on its own node, with codes and words', () => {
-    const trial = new Trial(alert('ops'));
+    const trial = new AlertTest(alert('ops'));
     trial.happens(ended('n2'), ended('n1'), ended('n1', { status: 2, exitCode: 1, execMs: 20_000 }));
     trial.end(0);
     expect(trial.started.map(({ environment }) => environment)).toMatchObject([
@@ -167,7 +167,7 @@ describe('an alert agent is told', () => {
   });
 
   test('of a fencing, whether it was done or not', () => {
-    const trial = new Trial(alert('ops'));
+    const trial = new AlertTest(alert('ops'));
     const fencing = {
       id: 'f1',
       target: 'n2',
@@ -199,9 +199,9 @@ describe('an alert agent is told', () => {
   });
 
   test('neither of probes that find what they expect, nor of a member that joins again without having been away', () => {
-    const trial = new Trial(alert('ops'));
+    const trial = new AlertTest(alert('ops'));
     trial.happens(ended('n1', { intervalMs: 0 }, 7));
-    const joined: TellableEvent = { kind: 'node', id: '6.1.0', node: 'n2', state: 'member', at };
+    const joined: NotifiableEvent = { kind: 'node', id: '6.1.0', node: 'n2', state: 'member', at };
     trial.happens(joined, { ...joined, id: '7.1.0' });
     expect(trial.started).toHaveLength(1);
     trial.end(0);
@@ -213,7 +213,7 @@ describe('an alert agent is told', () => {
 describe('an alert', () => {
   test('tells all its recipients but those that are switched off', () => {
     const off = pairs('m', { enabled: 'false' });
-    const trial = new Trial(
+    const trial = new AlertTest(
       alert('a', { recipients: [to('one'), to('two', { enabled: 'no' }), to('three')] }),
       alert('b', { meta: off, recipients: [to('four', { enabled: 'true' })] }),
     );
@@ -223,14 +223,14 @@ describe('an alert', () => {
 
   test('tells only what it selects, and attributes only where they are selected', () => {
     const select = { nodes: false, fencing: false, resources: false };
-    const trial = new Trial(
+    const trial = new AlertTest(
       alert('all'),
       alert('empty', { select }),
       alert('resources', { select: { ...select, resources: true } }),
       alert('standby', { select: { ...select, attributes: [{ name: 'standby' }] } }),
       alert('attributes', { select: { ...select, attributes: [] } }),
     );
-    const programs = (event: TellableEvent): readonly (string | undefined)[] => {
+    const programs = (event: NotifiableEvent): readonly (string | undefined)[] => {
       const before = trial.started.length;
       trial.happens(event);
       const begun = trial.started.slice(before);
@@ -252,7 +252,7 @@ describe('an alert', () => {
 
 describe('a recipient', () => {
   test('is told one thing after the other', () => {
-    const trial = new Trial(alert('a'));
+    const trial = new AlertTest(alert('a'));
     trial.happens(ended('n1'), ended('n1'), ended('n1'));
     expect(trial.started).toHaveLength(1);
     trial.end(0);
@@ -261,7 +261,7 @@ describe('a recipient', () => {
   });
 
   test('that does not answer holds up neither others nor, for longer than a second, what comes next', () => {
-    const trial = new Trial(alert('a', { recipients: [to('dead'), to('well')] }));
+    const trial = new AlertTest(alert('a', { recipients: [to('dead'), to('well')] }));
     for (let count = 0; count < 10; count++) trial.happens(ended('n1'));
     for (let index = 0; index < trial.started.length; index++) if (trial.recipients[index] === 'well') trial.end(index);
     expect(trial.recipients.filter((one) => one === 'well')).toHaveLength(10);
@@ -273,7 +273,7 @@ describe('a recipient', () => {
   });
 
   test('that fails is told of in the log, with what it has missed', () => {
-    const trial = new Trial(alert('a', { recipients: [to('x')] }));
+    const trial = new AlertTest(alert('a', { recipients: [to('x')] }));
     trial.happens(lost, ended('n1'), ended('n1'));
     trial.end(0, { type: 'exited', code: 75 }, 'first\nno route to host\n');
     trial.end(1, { type: 'timedOut' });
@@ -287,7 +287,7 @@ describe('a recipient', () => {
   });
 
   test('that can never be told costs a bounded queue, and the log says how much was dropped', () => {
-    const trial = new Trial(alert('a'));
+    const trial = new AlertTest(alert('a'));
     for (let count = 0; count < 1000; count++) trial.happens(ended('n1'));
     expect(trial.alerts.queueUsage[0]).toMatchObject({ count: 500, max: 500 });
     for (let index = 0; index < trial.started.length; index++) trial.end(index);
@@ -299,7 +299,7 @@ describe('a recipient', () => {
   });
 
   test('is told what waits when the node stops', () => {
-    const trial = new Trial(alert('a'));
+    const trial = new AlertTest(alert('a'));
     for (let count = 0; count < 60; count++) trial.happens(ended('n1'));
     trial.give({ type: 'stopping' });
     expect(trial.started).toHaveLength(51);
@@ -312,7 +312,7 @@ describe('a test', () => {
   const select = { nodes: false, fencing: true, resources: false };
 
   test('tells all recipients, whatever they select, and answers when the last is done', () => {
-    const trial = new Trial(
+    const trial = new AlertTest(
       alert('agent', { select, recipients: [to('one'), to('two', { enabled: 'no' })] }),
       alert('chat', { path: 'systole:webhook', recipients: [to('https://chat.example.com/secret')] }),
     );
@@ -337,7 +337,7 @@ describe('a test', () => {
   });
 
   test('of an alert that is not there is refused, and one of nobody is done at once', () => {
-    const trial = new Trial(alert('a', { meta: pairs('m', { enabled: 'false' }) }));
+    const trial = new AlertTest(alert('a', { meta: pairs('m', { enabled: 'false' }) }));
     trial.give({ type: 'test', requestId: 'r', alert: 'b' });
     trial.give({ type: 'test', requestId: 'r', alert: 'a' });
     expect(trial.answers).toMatchObject([

@@ -4,10 +4,10 @@
  * error. Standard output then has `retry-after-ms=N` if the receiver asked for a delay.
  */
 import { sendEmail } from './host/alert-sender/email.ts';
-import { type Order, parseCommand } from './host/alert-sender/order.ts';
+import { type AlertJob, parseCommand } from './host/alert-sender/job.ts';
 import { sendWebhook, WebhookRefusal } from './host/alert-sender/webhook.ts';
 
-const ways: Readonly<Record<string, (order: Order) => Promise<void>>> = {
+const ways: Readonly<Record<string, (job: AlertJob) => Promise<void>>> = {
   'systole:webhook': sendWebhook,
   'systole:mail': sendEmail,
 };
@@ -16,12 +16,12 @@ let text = '';
 process.stdin.setEncoding('utf8');
 for await (const part of process.stdin) text += String(part);
 try {
-  const order = parseCommand(text);
-  const by = order.settings.get('by') ?? '';
+  const job = parseCommand(text);
+  const by = job.settings.get('by') ?? '';
   const send = ways[by];
   if (send === undefined)
     throw new Error(`unknown sender ${by}; the built-in senders are ${Object.keys(ways).join(' and ')}`);
-  await send(order);
+  await send(job);
 } catch (error) {
   process.stderr.write(`${(error as Error).message}\n`);
   if (error instanceof WebhookRefusal && error.retryAfterMs !== undefined)

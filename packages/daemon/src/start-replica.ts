@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
-import { sharedFolder } from './host/replica/layout.ts';
+import { sharedDirectory } from './host/replica/layout.ts';
 import { runOptions } from './host/replica/run-options.ts';
 import { provideRuntime } from './host/replica/runtime.ts';
 import { errorText } from '@systole/linux/system/error-text';
@@ -23,10 +23,10 @@ const failed = 1;
 /** The container engine's exit code if the image lacks the command. */
 const noSuchCommand = 127;
 
-const tellReason = (text: string): void => void process.stderr.write(`ocf-exit-reason:${text}\n`);
+const printExitReason = (text: string): void => void process.stderr.write(`ocf-exit-reason:${text}\n`);
 
 function start(): number {
-  const shared = sharedFolder(sockets, node);
+  const shared = sharedDirectory(sockets, node);
   mkdirSync(sockets, { recursive: true, mode: 0o700 });
   mkdirSync(shared, { recursive: true });
   const runtime = provideRuntime(runtimes, join(import.meta.dirname, '..', '..'));
@@ -46,13 +46,13 @@ function explain(): void {
   const trial = ['run', '--rm', '--pull=never', '--network=none', '--entrypoint=/bin/sh', image, '-c', '/bin/true'];
   const last = `${log.stdout} ${log.stderr}`.trim();
   if (spawnSync(engine, trial).status === noSuchCommand)
-    tellReason(`the image ${image} cannot run the executor: it needs /bin/sh and /bin/true`);
-  else if (last !== '') tellReason(`the container has exited: ${last}`);
+    printExitReason(`the image ${image} cannot run the executor: it needs /bin/sh and /bin/true`);
+  else if (last !== '') printExitReason(`the container has exited: ${last}`);
 }
 
 try {
   process.exitCode = start();
 } catch (error) {
-  tellReason(`cannot install the executor for ${node}: ${errorText(error)}`);
+  printExitReason(`cannot install the executor for ${node}: ${errorText(error)}`);
   process.exitCode = failed;
 }

@@ -28,7 +28,7 @@ export interface LockspaceRecord {
 }
 
 /** A member of a lockspace after a change. */
-export interface Sharer {
+export interface LockspaceMember {
   readonly node: string;
   readonly boot: string;
   /** The address on which its kernel communicates with the others. */
@@ -149,7 +149,7 @@ export type KernelLocksEffect =
   | {
       readonly type: 'startLocks';
       readonly space: string;
-      readonly members: readonly Sharer[];
+      readonly members: readonly LockspaceMember[];
       /** Members that died, with their boot ids. Their journals must be replayed. */
       readonly died: Readonly<Record<string, string>>;
       /** Whether this node is joining, in which case a local mount is waiting for this effect. */

@@ -17,7 +17,7 @@ import {
   waitingFor,
 } from './ranges.ts';
 
-type Asked = Extract<LockMessage, { kind: 'fileLock' }>;
+type LockRequest = Extract<LockMessage, { kind: 'fileLock' }>;
 
 /** Number of log entries after which the log is replaced by a snapshot. */
 const notesMax = 10_000;
@@ -26,7 +26,7 @@ interface Table {
   /** Number of requests applied. Undefined if this copy is out of date. */
   count: number | undefined;
   files: Map<string, FileRanges>;
-  readonly deferred: { readonly from: string; readonly message: Asked }[];
+  readonly deferred: { readonly from: string; readonly message: LockRequest }[];
   /** The member that is sending its table to those without one. No request is applied until the table arrives. */
   source: string | undefined;
 }
@@ -43,7 +43,7 @@ export class FileLocks {
   #noted = 0;
   readonly #tables = new Map<string, Table>();
   /** Requests from local programs that have no reply yet. */
-  readonly #asked = new Map<string, Asked>();
+  readonly #asked = new Map<string, LockRequest>();
 
   /** @param saved The log of the previous run, in order. */
   constructor(parts: FileLocksParts, saved: readonly FileLockNote[] = []) {
@@ -77,13 +77,13 @@ export class FileLocks {
     return this.#tables.get(space)?.count !== undefined;
   }
 
-  ask(message: Asked): void {
+  ask(message: LockRequest): void {
     this.#asked.set(message.id, message);
     this.#note({ type: 'asked', message });
   }
 
   /** Unanswered requests. They are resent in every new view, which is safe because they are idempotent. */
-  get unanswered(): readonly Asked[] {
+  get unanswered(): readonly LockRequest[] {
     return [...this.#asked.values()];
   }
 
@@ -153,7 +153,7 @@ export class FileLocks {
     this.run(space);
   }
 
-  requested(from: string, message: Asked): void {
+  requested(from: string, message: LockRequest): void {
     const table = this.#tables.get(message.space);
     if (table === undefined) return;
     table.deferred.push({ from, message });
@@ -172,7 +172,7 @@ export class FileLocks {
     }
   }
 
-  #decide(table: Table, node: string, { id, request }: Asked): void {
+  #decide(table: Table, node: string, { id, request }: LockRequest): void {
     table.count = (table.count ?? 0) + 1;
     const { file, owner, pid, isExclusive, isPatient, isClose } = request;
     const ranges = table.files.get(file) ?? noRanges;

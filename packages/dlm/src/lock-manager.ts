@@ -71,10 +71,11 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
     const parts = {
       self,
       emit: (effect: LocksEffect) => void this.#effects.push(effect),
-      isComplete: (space: string) => this.#isAgreed && this.#spaces.get(space)?.live.every(this.#isHere) === true,
+      isComplete: (space: string) => this.#isAgreed && this.#spaces.get(space)?.live.every(this.#isPresent) === true,
     };
     this.#fileLocks = new FileLocks(parts, fileLocks);
-    for (const [name, record] of Object.entries(saved)) this.#spaces.set(name, Lockspace.agreed([forgotten(record)]));
+    for (const [name, record] of Object.entries(saved))
+      this.#spaces.set(name, Lockspace.agreed([withoutIncarnations(record)]));
   }
 
   step(input: LocksInput, _now?: Instant): readonly LocksEffect[] {
@@ -144,8 +145,8 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
 
   #waitOf(name: string): LockWait | undefined {
     const space = this.#spaces.get(name);
-    const away = space?.participants.filter((node) => !this.#members.has(node)) ?? [];
-    if (away.length > 0) return { what: 'proof', nodes: away };
+    const absent = space?.participants.filter((node) => !this.#members.has(node)) ?? [];
+    if (absent.length > 0) return { what: 'proof', nodes: absent };
     if (!this.#isAgreed) {
       const nodes = [...this.#members.keys()].filter((node) => !this.#reports.has(node));
       return { what: 'report', nodes };
@@ -224,9 +225,9 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
     const names = new Set(reports.flatMap(([, { spaces, wants }]) => [...Object.keys(spaces), ...Object.keys(wants)]));
     this.#spaces = new Map([...names].toSorted().map((name) => [name, this.#agreedSpace(name, reports)]));
     for (const input of this.#fenced.splice(0)) this.#nodeFenced(input);
-    const told = this.#reports.get(this.#self)?.wants ?? {};
+    const reported = this.#reports.get(this.#self)?.wants ?? {};
     for (const [space, want] of this.#wants) {
-      if (told[space] !== want) this.#send({ kind: 'wants', space, want });
+      if (reported[space] !== want) this.#send({ kind: 'wants', space, want });
       else if (want === 'leave') this.#release(space);
     }
     this.#checkOwn();
@@ -287,7 +288,7 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
   #advance(name: string): void {
     const space = this.#spaces.get(name);
     if (space === undefined) return;
-    for (let step = space.advance(this.#isHere); step !== undefined; step = space.advance(this.#isHere)) {
+    for (let step = space.advance(this.#isPresent); step !== undefined; step = space.advance(this.#isPresent)) {
       if (step.type === 'begun') {
         if (space.participants.includes(this.#self)) this.#toStop.set(name, step.change);
         this.#save();
@@ -303,7 +304,7 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
     }
   }
 
-  readonly #isHere = (node: string): boolean => this.#members.has(node);
+  readonly #isPresent = (node: string): boolean => this.#members.has(node);
 
   #start(name: string, members: ReadonlyMap<string, Holder>, died: ReadonlyMap<string, Holder>): void {
     const isNew = !this.#has.has(name);
@@ -377,7 +378,7 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
  * Clears the incarnations in a saved record. After all daemons have restarted, the cluster no longer knows them, and
  * fences missing nodes without an incarnation.
  */
-const forgotten = (record: LockspaceRecord): LockspaceRecord => ({
+const withoutIncarnations = (record: LockspaceRecord): LockspaceRecord => ({
   ...record,
   holders: Object.fromEntries(
     Object.entries(record.holders).map(([node, holder]) => [node, { ...holder, incarnation: 0 }]),

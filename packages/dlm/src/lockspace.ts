@@ -116,7 +116,7 @@ export class Lockspace {
   }
 
   /** Takes the next step of a membership change, if one is possible. */
-  advance(isHere: (node: string) => boolean): Step | undefined {
+  advance(isPresent: (node: string) => boolean): Step | undefined {
     const members = new Map<string, Holder>();
     for (const node of this.live) {
       const holder = this.#holders.get(node);
@@ -126,7 +126,7 @@ export class Lockspace {
     if (!this.#isUneven && this.#next === undefined && isSame(members, this.#holders)) return undefined;
     const { participants } = this;
     if (this.#next === undefined || this.#isUneven || !isSame(members, this.#next.members)) {
-      if (!participants.every(isHere)) return undefined;
+      if (!participants.every(isPresent)) return undefined;
       this.#begun += 1;
       this.#isUneven = false;
       this.#next = { members, stopped: new Set(), holding: new Set() };

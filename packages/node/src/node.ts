@@ -514,7 +514,7 @@ export class ClusterNode {
         this.#requests.take(input.requestId, input.request);
         break;
       case 'shutDown':
-        if (this.#isStopping) this.#leaveAtOnce();
+        if (this.#isStopping) this.#leaveImmediately();
         this.#isStopping = true;
         this.#work.push({ for: 'crm', input });
         break;
@@ -587,7 +587,7 @@ export class ClusterNode {
    * Handles a second stop signal. If services are still running, leaving cleanly would let the others start second
    * copies. The node then stops without leaving and is fenced like any lost node.
    */
-  #leaveAtOnce(): void {
+  #leaveImmediately(): void {
     if (this.isEmpty)
       this.#work.push({
         for: 'messaging',

@@ -9,10 +9,10 @@
 import { type Cib, fencingGraceMs } from '@systole/cib';
 import { elapsed, type Instant } from '@systole/kernel';
 import type { Hold } from './hold.ts';
-import { guestPatienceMs, patienceMs } from './link-timing.ts';
+import { guestTimeoutMinMs, connectTimeoutMs } from './link-timing.ts';
 
 /** A guest may only be paused, so it gets the fencing grace period. Its machine's own monitor notices if it has stopped. */
-export const guestTimeoutMs = (cib: Cib): number => Math.max(guestPatienceMs, fencingGraceMs(cib.configuration));
+export const guestTimeoutMs = (cib: Cib): number => Math.max(guestTimeoutMinMs, fencingGraceMs(cib.configuration));
 
 /** Whether a guest that was connected has been unreachable for so long that it must be restarted. */
 export function isGuestLost({ giveUpAt, incarnation, failingSince }: Hold, cib: Cib, now: Instant): boolean {
@@ -31,9 +31,9 @@ export type GuestLinkState =
   | 'unmonitored';
 
 export function guestLinkState(hold: Hold, cib: Cib, now: Instant): GuestLinkState {
-  const { giveUpAt = now, incarnation, failingSince = now, isToldLost, unsent } = hold;
+  const { giveUpAt = now, incarnation, failingSince = now, isMonitorTriggered, unsent } = hold;
   if (incarnation === undefined) return giveUpAt > now ? 'booting' : 'startTimedOut';
   if (!isGuestLost(hold, cib, now)) return 'alive';
-  const isOverdue = elapsed(failingSince, now) >= guestTimeoutMs(cib) + patienceMs;
-  return isToldLost && unsent.length > 0 && isOverdue ? 'unmonitored' : 'lost';
+  const isOverdue = elapsed(failingSince, now) >= guestTimeoutMs(cib) + connectTimeoutMs;
+  return isMonitorTriggered && unsent.length > 0 && isOverdue ? 'unmonitored' : 'lost';
 }

@@ -2,7 +2,7 @@
 import type { RemoteAddress } from '@systole/cib';
 import type { RemoteCommand, RemoteTerm } from '@systole/crm';
 import type { Instant } from '@systole/kernel';
-import { UnconfirmedOrders } from './unconfirmed-orders.ts';
+import { UnconfirmedCommands } from './unconfirmed-commands.ts';
 
 export interface Hold {
   readonly node: string;
@@ -29,15 +29,15 @@ export interface Hold {
   /** The executor's incarnation from its first `welcome`. Undefined until the first connection succeeds. */
   incarnation: number | undefined;
   /** For a guest, whether its monitor has been triggered early. */
-  isToldLost: boolean;
+  isMonitorTriggered: boolean;
   /** For a guest, whether its monitor has failed and the link is still down. */
   hasFailed: boolean;
   /** Since when the CIB has named another holder, or none. */
-  strangeSince: Instant | undefined;
+  unknownSince: Instant | undefined;
   unsent: readonly RemoteCommand[];
   /** The resource of each operation that was sent and has no result yet, by operation id. */
   readonly sent: Map<string, string>;
-  readonly unconfirmed: UnconfirmedOrders;
+  readonly unconfirmed: UnconfirmedCommands;
   problem: string;
 }
 
@@ -54,12 +54,12 @@ export const newHold = (asked: HoldRequest, now: Instant): Hold => ({
   heardAt: now,
   pingedAt: now,
   incarnation: undefined,
-  isToldLost: false,
+  isMonitorTriggered: false,
   hasFailed: false,
-  strangeSince: undefined,
+  unknownSince: undefined,
   unsent: [],
   sent: new Map(),
-  unconfirmed: new UnconfirmedOrders(),
+  unconfirmed: new UnconfirmedCommands(),
   problem: 'it does not answer',
 });
 

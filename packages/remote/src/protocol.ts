@@ -15,10 +15,10 @@ export const silenceMs = 5000;
 export const pingEveryMs = 1000;
 
 /** An operation result that a remote node reports. */
-export type Told = Exclude<Relayed['message'], { type: 'join' | 'refused' }>;
-export interface NumberedTold {
+export type OperationReport = Exclude<Relayed['message'], { type: 'join' | 'refused' }>;
+export interface NumberedReport {
   readonly number: number;
-  readonly message: Told;
+  readonly message: OperationReport;
 }
 
 const text = Type.String({ maxLength: 4096 });
@@ -86,9 +86,9 @@ export type FromRemote =
   | Static<(typeof fromRemote)['held' | 'ask' | 'ping']>
   | Shape<
       Static<typeof fromRemote.welcome>,
-      { readonly history: readonly ResourceHistory[]; readonly untold: readonly NumberedTold[] }
+      { readonly history: readonly ResourceHistory[]; readonly untold: readonly NumberedReport[] }
     >
-  | Shape<Static<typeof fromRemote.told>, { readonly message: Told }>;
+  | Shape<Static<typeof fromRemote.told>, { readonly message: OperationReport }>;
 
 export type Welcome = Extract<FromRemote, { type: 'welcome' }>;
 
@@ -112,9 +112,9 @@ const orders: ReadonlySet<string> = new Set(['execute', 'cancel', 'markFailed', 
 export function checkFromMember(message: unknown): Result<FromMember, string> {
   const checked = check(message, fromMember);
   if (!checked.ok) return checked;
-  const told = checked.value as FromMember;
-  if (told.type === 'order' && !orders.has(told.order.type)) return fail(`unknown command ${told.order.type}`);
-  return ok(told);
+  const parsed = checked.value as FromMember;
+  if (parsed.type === 'order' && !orders.has(parsed.order.type)) return fail(`unknown command ${parsed.order.type}`);
+  return ok(parsed);
 }
 
 export function checkFromRemote(message: unknown): Result<FromRemote, string> {
@@ -126,16 +126,20 @@ export function checkFromRemote(message: unknown): Result<FromRemote, string> {
     );
   const checked = check(message, fromRemote);
   if (!checked.ok) return checked;
-  const told = checked.value as FromRemote;
+  const parsed = checked.value as FromRemote;
   const inner =
-    told.type === 'told' ? [told.message] : told.type === 'welcome' ? told.untold.map((one) => one.message) : [];
+    parsed.type === 'told'
+      ? [parsed.message]
+      : parsed.type === 'welcome'
+        ? parsed.untold.map((one) => one.message)
+        : [];
   for (const one of inner) {
-    const sound = checkMessage(one);
-    if (!sound.ok) return sound;
+    const checkedReport = checkMessage(one);
+    if (!checkedReport.ok) return checkedReport;
     if (!['result', 'cancelled', 'forgotten'].includes(one.type))
       return fail(`a remote node must not send ${one.type}`);
   }
-  return ok(told);
+  return ok(parsed);
 }
 
 /** Compares two terms, which are positions in the total order, written as `VIEW.SEQUENCE`. */

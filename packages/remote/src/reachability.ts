@@ -8,7 +8,7 @@
 import { type Cib, configuredRemotes, type RemoteAddress } from '@systole/cib';
 import { holderOf, transientAttributes } from '@systole/crm';
 import { elapsed, type Instant, later, type StepContext } from '@systole/kernel';
-import { lookAgainMs, patienceMs, refusedAgainMs, refusedPatienceMs } from './link-timing.ts';
+import { probeIntervalMs, connectTimeoutMs, refusedRetryMs, refusedTimeoutMs } from './link-timing.ts';
 import type { LinksEffect, LinksParts } from './links-contract.ts';
 import { checkFromRemote, remoteProtocol } from './protocol.ts';
 
@@ -54,7 +54,7 @@ export class Reachability {
 
   /** Reports that the connection to the node has failed from here, and schedules the next probe. */
   connectionFailed(node: string, reason: string): void {
-    this.#probeAt.set(node, later(this.#context.now, lookAgainMs));
+    this.#probeAt.set(node, later(this.#context.now, probeIntervalMs));
     this.#report(node, false, reason);
   }
 
@@ -83,9 +83,9 @@ export class Reachability {
     this.#probes.delete(link);
     const { now } = this.#context;
     const since = this.#refusedSince.get(probe.node) ?? now;
-    if (isRefused && elapsed(since, now) < refusedPatienceMs) {
+    if (isRefused && elapsed(since, now) < refusedTimeoutMs) {
       this.#refusedSince.set(probe.node, since);
-      this.#probeAt.set(probe.node, later(now, refusedAgainMs));
+      this.#probeAt.set(probe.node, later(now, refusedRetryMs));
     } else this.#report(probe.node, false, reason);
     return true;
   }
@@ -93,7 +93,7 @@ export class Reachability {
   /** Times out probes that got no reply, and starts those that are due. */
   poll(now: Instant): void {
     for (const [link, probe] of this.#probes) {
-      if (elapsed(probe.since, now) < patienceMs) continue;
+      if (elapsed(probe.since, now) < connectTimeoutMs) continue;
       this.#probes.delete(link);
       this.#context.emit({ type: 'closeRemote', link });
       this.#report(probe.node, false, 'it does not answer');
@@ -119,7 +119,7 @@ export class Reachability {
         this.#probeAt.set(node, at);
         continue;
       }
-      this.#probeAt.set(node, later(now, lookAgainMs));
+      this.#probeAt.set(node, later(now, probeIntervalMs));
       const link = this.#parts.nextLink();
       this.#probes.set(link, { node, since: now });
       this.#context.emit({ type: 'dialRemote', link, node, ...address });

@@ -22,11 +22,11 @@ import { guestLinkState, guestTimeoutMs, isGuestLost } from './guest-link.ts';
 import { type Hold, type HoldRequest, isGuest, newHold } from './hold.ts';
 import {
   answerMs,
-  dialAgainMs,
-  patienceMs,
-  refusedAgainMs,
+  redialMs,
+  connectTimeoutMs,
+  refusedRetryMs,
   refusedMaxMs,
-  refusedPatienceMs,
+  refusedTimeoutMs,
   tickMs,
 } from './link-timing.ts';
 import type { LinksEffect, LinksInput, LinksParts } from './links-contract.ts';
@@ -110,7 +110,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
       default:
         unreachable(input);
     }
-    this.#lookAround();
+    this.#poll();
     return effects;
   }
 
@@ -129,7 +129,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
         const isArriving = operation === 'migrate_from';
         if (term?.holder !== this.#parts.self || (container === undefined && !this.#parts.mayHold())) {
           answer(isArriving ? done : cancelled('the connection has since been assigned to another member'));
-          if (isArriving) this.#tellLost(connection);
+          if (isArriving) this.#reportStopped(connection);
           return;
         }
         if (hold !== undefined && hold.term.term === term.term && hold.phase === 'held') {
@@ -159,10 +159,10 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
         // guest's monitor fails.
         if (hold !== undefined && isGuestLost(hold, this.#parts.cib(), this.#context.now)) {
           answer(failed(hold.problem));
-          this.#giveUpOrders(hold);
+          this.#failCommands(hold);
         } else if (intervalMs > 0) {
           answer(done);
-          if (hold?.incarnation === undefined) this.#tellLost(connection);
+          if (hold?.incarnation === undefined) this.#reportStopped(connection);
         } else answer(hold?.incarnation === undefined ? notHere : done);
         break;
       case 'reload-agent':
@@ -175,7 +175,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
   }
 
   /** Reports the connection resource as stopped. */
-  #tellLost(resource: string): void {
+  #reportStopped(resource: string): void {
     this.#context.emit({ type: 'toLrm', input: { type: 'connectionLost', resource } });
   }
 
@@ -212,7 +212,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
     const hasArrived = hold.isArriving && hold.request !== undefined;
     if (hasArrived) this.#answer(hold, done);
     this.#drop(hold, reason);
-    if (hasArrived || hold.incarnation !== undefined) this.#tellLost(node);
+    if (hasArrived || hold.incarnation !== undefined) this.#reportStopped(node);
   }
 
   // ---- commands ----
@@ -235,7 +235,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
    * Fails the outstanding commands of a lost guest. A transition that waited for their timeouts would delay its
    * recovery.
    */
-  #giveUpOrders(hold: Hold): void {
+  #failCommands(hold: Hold): void {
     if (hold.hasFailed) return;
     hold.hasFailed = true;
     const { node, term, problem: reason } = hold;
@@ -315,10 +315,10 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
       return;
     }
     hold.heardAt = this.#context.now;
-    this.#take(hold, checked.value);
+    this.#handleMessage(hold, checked.value);
   }
 
-  #take(hold: Hold, message: FromRemote): void {
+  #handleMessage(hold: Hold, message: FromRemote): void {
     const { node } = hold;
     const { term } = hold.term;
     switch (message.type) {
@@ -352,7 +352,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
     hold.phase = 'held';
     hold.hasFailed = false;
     hold.failingSince = undefined;
-    const tell = (told: Omit<Extract<CrmInput, { type: 'remoteTold' }>, 'type' | 'node' | 'term'>): void =>
+    const forward = (told: Omit<Extract<CrmInput, { type: 'remoteTold' }>, 'type' | 'node' | 'term'>): void =>
       this.#context.emit({ type: 'toCrm', input: { type: 'remoteTold', node, term, ...told } });
     if (hold.incarnation === undefined) {
       hold.incarnation = incarnation;
@@ -360,7 +360,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
         this.#context.emit({ type: 'toCrm', input: { type: 'remoteReached', node, isReached: true, reason: '' } });
       // Send this before the start's result, so that the cluster knows what runs on the node by the time it counts as
       // connected.
-      tell({ number, message: { type: 'join', incarnation, history, attributes }, missed: untold });
+      forward({ number, message: { type: 'join', incarnation, history, attributes }, missed: untold });
       this.#answer(hold, done);
       return;
     }
@@ -369,12 +369,12 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
       this.#lost(hold, true, 'its executor was restarted');
       return;
     }
-    for (const { number: each, message } of untold) tell({ number: each, message });
+    for (const { number: each, message } of untold) forward({ number: each, message });
     const known = new Set([...underWay, ...untold.map(({ message }) => message.operationId)]);
     for (const [operationId, resource] of hold.sent) {
       if (known.has(operationId)) continue;
       hold.sent.delete(operationId);
-      tell({
+      forward({
         message: { type: 'refused', operationId, resource, reason: 'the command was lost when the link failed' },
       });
     }
@@ -398,7 +398,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
       this.#lost(hold, true, hold.problem);
       return;
     }
-    this.#wait(hold, refusedAgainMs);
+    this.#wait(hold, refusedRetryMs);
     if (!isGuest(hold)) hold.failingSince = undefined;
   }
 
@@ -422,17 +422,17 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
     }
     hold.failingSince ??= now;
     hold.problem = reason;
-    this.#wait(hold, dialAgainMs);
+    this.#wait(hold, redialMs);
     if (isGuest(hold)) return; // a guest's timeout is checked in #hasGuestFailed
-    if (elapsed(hold.failingSince, now) >= (isRefused ? refusedPatienceMs : patienceMs))
+    if (elapsed(hold.failingSince, now) >= (isRefused ? refusedTimeoutMs : connectTimeoutMs))
       this.#lost(hold, false, reason);
   }
 
   // ---- timeouts ----
 
-  #lookAround(): void {
+  #poll(): void {
     const { now } = this.#context;
-    for (const hold of this.#holds.values()) this.#look(hold, now);
+    for (const hold of this.#holds.values()) this.#pollHold(hold, now);
     this.#reachability.poll(now);
     if (this.#isAwake || (this.#holds.size === 0 && this.#reachability.isIdle)) return;
     this.#isAwake = true;
@@ -443,11 +443,11 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
    * Whether the CIB has not known about this connection for too long. After partitions merge, the surviving CIB may
    * lack it, and then no member knows what runs on the node. The connection must be dropped and established again.
    */
-  #isForgotten(hold: Hold, now: Instant): boolean {
+  #isUnknownToCluster(hold: Hold, now: Instant): boolean {
     const known = this.#parts.termOf(hold.node);
     const isKnown = known?.holder === this.#parts.self && known.term === hold.term.term;
-    hold.strangeSince = isKnown || hold.incarnation === undefined ? undefined : (hold.strangeSince ?? now);
-    return hold.strangeSince !== undefined && elapsed(hold.strangeSince, now) >= patienceMs;
+    hold.unknownSince = isKnown || hold.incarnation === undefined ? undefined : (hold.unknownSince ?? now);
+    return hold.unknownSince !== undefined && elapsed(hold.unknownSince, now) >= connectTimeoutMs;
   }
 
   /** Acts on the state of a guest's link. Returns whether the connection was dropped. */
@@ -462,12 +462,12 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
         this.#drop(hold, problem);
         return true;
       case 'alive':
-        hold.isToldLost = false;
+        hold.isMonitorTriggered = false;
         return false;
       case 'lost': {
-        if (hold.isToldLost) return false;
+        if (hold.isMonitorTriggered) return false;
         // Run the connection's monitor now instead of at its next interval.
-        hold.isToldLost = true;
+        hold.isMonitorTriggered = true;
         const what = `the link to ${node} has been down for ${guestTimeoutMs(cib) / 1000} s`;
         this.#context.emit({ type: 'toLrm', input: { type: 'hint', resource: node, what } });
         return false;
@@ -478,8 +478,8 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
     }
   }
 
-  #look(hold: Hold, now: Instant): void {
-    if (this.#isForgotten(hold, now)) {
+  #pollHold(hold: Hold, now: Instant): void {
+    if (this.#isUnknownToCluster(hold, now)) {
       this.#lost(hold, true, 'the cluster has no record of this connection');
       return;
     }
@@ -493,7 +493,9 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
       this.#send(hold, { type: 'ping' });
     }
     const isTooLong =
-      hold.phase === 'held' ? elapsed(hold.heardAt, now) >= silenceMs : elapsed(hold.dialledAt, now) >= patienceMs;
+      hold.phase === 'held'
+        ? elapsed(hold.heardAt, now) >= silenceMs
+        : elapsed(hold.dialledAt, now) >= connectTimeoutMs;
     if (!isTooLong) return;
     if (hold.link !== undefined) this.#context.emit({ type: 'closeRemote', link: hold.link });
     this.#broken(hold, hold.phase === 'held' ? 'it has stopped responding' : 'it does not answer');

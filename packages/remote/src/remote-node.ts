@@ -33,17 +33,17 @@ import {
   checkFromMember,
   type FromMember,
   type FromRemote,
-  type NumberedTold,
+  type NumberedReport,
   pingEveryMs,
   remoteProtocol,
   silenceMs,
-  type Told,
+  type OperationReport,
 } from './protocol.ts';
-import { Obedience, type ObeyedTerm } from './obedience.ts';
+import { HolderPolicy, type AcceptedTerm } from './holder-policy.ts';
 
 export interface RemoteRecord {
   readonly incarnation: number;
-  readonly obeyed?: ObeyedTerm;
+  readonly obeyed?: AcceptedTerm;
 }
 
 export type RemoteInput =
@@ -90,7 +90,7 @@ export interface RemoteStart {
 }
 
 /** Maximum number of unacknowledged reports. Results of recurring monitors are dropped first. */
-export const untoldMax = 10_000;
+export const unacknowledgedMax = 10_000;
 
 /** A new connection must send its first message within this time. */
 const greetingMs = 3000;
@@ -98,10 +98,10 @@ const greetingMs = 3000;
 export class RemoteNode {
   readonly #start: RemoteStart;
   readonly #lrm: LocalResourceManager;
-  readonly #obedience: Obedience;
+  readonly #holderPolicy: HolderPolicy;
   readonly #incarnation: number;
   readonly #timers = new TimerTable<() => void>();
-  readonly #untold = new Map<number, Told>();
+  readonly #untold = new Map<number, OperationReport>();
   #number = 0;
   #now: Instant;
   #effects: RemoteEffect[] = [];
@@ -119,7 +119,7 @@ export class RemoteNode {
     this.#start = start;
     this.#now = start.now;
     this.#lastHeardAt = start.now;
-    this.#obedience = new Obedience(start.record?.obeyed);
+    this.#holderPolicy = new HolderPolicy(start.record?.obeyed);
     this.#incarnation = Math.max((start.record?.incarnation ?? 0) + 1, start.lrm.wallClock());
     this.#lrm = new LocalResourceManager({ ...start.lrm, node: start.node, nodeId: start.node });
     this.#timers.start('beat', later(start.now, pingEveryMs), () => this.#beat());
@@ -128,7 +128,7 @@ export class RemoteNode {
   /** Runs the first step. */
   begin(now: Instant): readonly RemoteEffect[] {
     const { resources: saved, survivors, hasRebooted } = this.#start;
-    return this.#step(now, () => this.#give({ type: 'restore', saved, survivors, hasRebooted }));
+    return this.#step(now, () => this.#stepLrm({ type: 'restore', saved, survivors, hasRebooted }));
   }
 
   wakeAt(): Instant {
@@ -137,7 +137,7 @@ export class RemoteNode {
 
   /** The name of the connected holder, if any. */
   get holder(): string | undefined {
-    return this.#holder === undefined ? undefined : this.#obedience.obeyed?.by;
+    return this.#holder === undefined ? undefined : this.#holderPolicy.obeyed?.by;
   }
 
   get isIdle(): boolean {
@@ -145,7 +145,7 @@ export class RemoteNode {
   }
 
   step(input: RemoteInput, now: Instant): readonly RemoteEffect[] {
-    return this.#step(now, () => this.#take(input));
+    return this.#step(now, () => this.#handle(input));
   }
 
   #step(now: Instant, act: () => void): readonly RemoteEffect[] {
@@ -155,7 +155,7 @@ export class RemoteNode {
     return this.#effects;
   }
 
-  #take(input: RemoteInput): void {
+  #handle(input: RemoteInput): void {
     switch (input.type) {
       case 'tick':
         for (
@@ -173,7 +173,7 @@ export class RemoteNode {
         break;
       }
       case 'disconnected':
-        this.#gone(input.link);
+        this.#linkClosed(input.link);
         break;
       case 'received':
         this.#received(input.link, input.message);
@@ -197,7 +197,7 @@ export class RemoteNode {
       case 'secretsRead':
       case 'hint':
       case 'agentsChanged':
-        this.#give(input);
+        this.#stepLrm(input);
         break;
       default:
         unreachable(input);
@@ -222,11 +222,11 @@ export class RemoteNode {
       return;
     }
     if (link !== this.#holder) return; // the sender has been refused, or is about to be
-    this.#obedience.heard(this.#now);
+    this.#holderPolicy.heard(this.#now);
     this.#lastHeardAt = this.#now;
     switch (message.type) {
       case 'order':
-        this.#give(message.order);
+        this.#stepLrm(message.order);
         break;
       case 'ack':
         for (const number of this.#untold.keys()) if (number <= message.number) this.#untold.delete(number);
@@ -246,13 +246,13 @@ export class RemoteNode {
   }
 
   #hello(link: number, hello: Extract<FromMember, { type: 'hello' }>): void {
-    const verdict = this.#obedience.judge(hello, this.#now);
+    const verdict = this.#holderPolicy.judge(hello, this.#now);
     if (verdict === 'refused') {
       this.#refuse(link);
       this.#report(
         'info',
         'link.refused',
-        `refused ${hello.by}: ${this.#start.node} is held by ${this.#obedience.obeyed?.by}`,
+        `refused ${hello.by}: ${this.#start.node} is held by ${this.#holderPolicy.obeyed?.by}`,
       );
       return;
     }
@@ -260,9 +260,9 @@ export class RemoteNode {
       if (before !== undefined && before !== link) this.#close(before, `${hello.by} has taken over`);
     const { by, term } = hello;
     const obeyed = { by, term };
-    this.#obedience.obey(obeyed, this.#now);
+    this.#holderPolicy.obey(obeyed, this.#now);
     this.#lastHeardAt = this.#now;
-    if (verdict === 'new') this.#give({ type: 'cancelQueued' });
+    if (verdict === 'new') this.#stepLrm({ type: 'cancelQueued' });
     this.#next = { link, isSaved: false };
     this.#effects.push({ type: 'saveObeyed', record: { incarnation: this.#incarnation, obeyed } });
   }
@@ -273,7 +273,7 @@ export class RemoteNode {
     this.#next = undefined;
     this.#holder = link;
     this.#isLost = false;
-    const untold = [...this.#untold].map(([number, message]): NumberedTold => ({ number, message }));
+    const untold = [...this.#untold].map(([number, message]): NumberedReport => ({ number, message }));
     this.#send(link, {
       type: 'welcome',
       protocol: remoteProtocol,
@@ -284,7 +284,7 @@ export class RemoteNode {
       underWay: [...this.#lrm.underWay],
       untold,
     });
-    this.#report('info', 'link.taken', `accepting commands from ${this.#obedience.obeyed?.by}`);
+    this.#report('info', 'link.taken', `accepting commands from ${this.#holderPolicy.obeyed?.by}`);
   }
 
   /** Replies with the current holder to a probe or a refused member, and closes the link shortly afterwards. */
@@ -296,8 +296,8 @@ export class RemoteNode {
   }
 
   #held(): FromRemote {
-    const { by = '', term = '0.0' } = this.#obedience.obeyed ?? {};
-    return { type: 'held', by, term, heardMs: this.#obedience.heardMs(this.#now) ?? -1 };
+    const { by = '', term = '0.0' } = this.#holderPolicy.obeyed ?? {};
+    return { type: 'held', by, term, heardMs: this.#holderPolicy.heardMs(this.#now) ?? -1 };
   }
 
   #send(link: number, message: FromRemote): void {
@@ -306,10 +306,10 @@ export class RemoteNode {
 
   #close(link: number, reason: string): void {
     this.#effects.push({ type: 'close', link, reason });
-    this.#gone(link);
+    this.#linkClosed(link);
   }
 
-  #gone(link: number): void {
+  #linkClosed(link: number): void {
     this.#timers.stop(`greeting/${link}`);
     if (this.#next?.link === link) this.#next = undefined;
     if (this.#holder !== link) return;
@@ -321,27 +321,27 @@ export class RemoteNode {
   #beat(): void {
     this.#timers.start('beat', later(this.#now, pingEveryMs), () => this.#beat());
     if (this.#holder !== undefined) {
-      if ((this.#obedience.heardMs(this.#now) ?? 0) >= silenceMs)
+      if ((this.#holderPolicy.heardMs(this.#now) ?? 0) >= silenceMs)
         this.#close(this.#holder, 'it has stopped responding');
       else this.#send(this.#holder, { type: 'ping' });
     }
     const { onLost, lostAfterMs } = this.#start;
     if (this.#isLost || onLost === 'keep' || this.#holder !== undefined) return;
-    if (elapsed(this.#lastHeardAt, this.#now) < lostAfterMs || this.#obedience.obeyed === undefined) return;
+    if (elapsed(this.#lastHeardAt, this.#now) < lostAfterMs || this.#holderPolicy.obeyed === undefined) return;
     this.#isLost = true;
     const reason = `no contact with any member for ${lostAfterMs / 1000} s, and on_lost is ${onLost}`;
     this.#report('error', 'node.lost', reason);
-    if (onLost === 'stop') this.#give({ type: 'stopAll' });
+    if (onLost === 'stop') this.#stepLrm({ type: 'stopAll' });
     else this.#effects.push({ type: 'resetSelf', reason });
   }
 
   // ---- operations ----
 
-  #give(input: LrmInput): void {
-    for (const effect of this.#lrm.step(input, this.#now)) this.#carryOut(effect);
+  #stepLrm(input: LrmInput): void {
+    for (const effect of this.#lrm.step(input, this.#now)) this.#execute(effect);
   }
 
-  #carryOut(effect: LrmEffect): void {
+  #execute(effect: LrmEffect): void {
     switch (effect.type) {
       case 'startProcess':
       case 'killProcess':
@@ -351,7 +351,7 @@ export class RemoteNode {
         break;
       case 'startTimer': {
         const { id } = effect;
-        this.#timers.start(id, later(this.#now, effect.delayMs), () => this.#give({ type: 'timerExpired', id }));
+        this.#timers.start(id, later(this.#now, effect.delayMs), () => this.#stepLrm({ type: 'timerExpired', id }));
         break;
       }
       case 'stopTimer':
@@ -365,19 +365,19 @@ export class RemoteNode {
       case 'operationEnded': {
         const { operationId, resource, agent, record, alsoChanged, removed, hasSucceeded, expectedExitCode } = effect;
         const result = { operationId, resource, agent, record, alsoChanged, removed, hasSucceeded, expectedExitCode };
-        this.#tell({ type: 'result', ...result, ...failureOutputOf(effect) });
+        this.#sendReport({ type: 'result', ...result, ...failureOutputOf(effect) });
         break;
       }
       case 'operationCancelled': {
         const { operationId, resource, removed } = effect;
         if (operationId !== undefined || removed.length > 0)
-          this.#tell({ type: 'cancelled', operationId: operationId ?? '', resource, removed });
+          this.#sendReport({ type: 'cancelled', operationId: operationId ?? '', resource, removed });
         break;
       }
       case 'historyForgotten': {
         const { operationId, resource, records } = effect;
         if (operationId !== undefined)
-          this.#tell({ type: 'forgotten', operationId, resource, ...(records === undefined ? {} : { records }) });
+          this.#sendReport({ type: 'forgotten', operationId, resource, ...(records === undefined ? {} : { records }) });
         break;
       }
       case 'ready':
@@ -385,7 +385,7 @@ export class RemoteNode {
         this.#welcome();
         break;
       case 'askDevice':
-        this.#give({
+        this.#stepLrm({
           type: 'deviceAnswered',
           requestId: effect.requestId,
           isOk: false,
@@ -394,7 +394,7 @@ export class RemoteNode {
         break;
       case 'askConnection': {
         const result = { status: 4, exitCode: 3, exitReason: 'a remote node cannot connect to other remote nodes' };
-        this.#give({ type: 'connectionAnswered', requestId: effect.requestId, result });
+        this.#stepLrm({ type: 'connectionAnswered', requestId: effect.requestId, result });
         break;
       }
       case 'operationPending':
@@ -407,10 +407,10 @@ export class RemoteNode {
     }
   }
 
-  #tell(message: Told): void {
+  #sendReport(message: OperationReport): void {
     this.#number += 1;
     this.#untold.set(this.#number, message);
-    if (this.#untold.size > untoldMax) {
+    if (this.#untold.size > unacknowledgedMax) {
       const entries = [...this.#untold];
       const [oldest] =
         entries.find(([, one]) => one.type === 'result' && one.record.intervalMs > 0) ?? entries[0] ?? [];

@@ -22,7 +22,7 @@ export const diskHealthOf = (cib: Cib, node: string): DiskHealth | undefined =>
  * Explains why a change could not be stored, or returns undefined if it could. `isQuorum` tests whether a set of nodes
  * has a quorum of votes.
  */
-export function whyNotKept(
+export function whyNotStorable(
   cib: Cib,
   members: readonly string[],
   isQuorum: (nodes: readonly string[]) => boolean,
@@ -39,7 +39,7 @@ export function whyNotKept(
 
 /** Why the current members could not store a change, if that is the case. */
 export const changesRefused = ({ node, isQuorum }: Pick<StatusSources, 'node' | 'isQuorum'>): string | undefined =>
-  whyNotKept(
+  whyNotStorable(
     node.cib,
     node.controller.state.members.map(({ name }) => name),
     isQuorum,

@@ -7,8 +7,8 @@ import type { NodeConfiguration } from '@systole/node';
 /** How long an arbiter may take to vote for a new view. */
 const arbiterVotesWithinMs = 5000;
 
-const taken = "another machine is in the cluster under this node's name: this machine stays idle";
-const untold =
+const nameTakenReason = "another machine is in the cluster under this node's name: this machine stays idle";
+const nameCheckReason =
   "this node's address has changed: it is checking for a few seconds whether another machine uses its name";
 
 /**
@@ -16,7 +16,7 @@ const untold =
  * changes, so a newer reason is taken from messaging.
  */
 export function quorumReport(
-  told: QuorumReport,
+  known: QuorumReport,
   { quorum, deviceLeaseMs, isNameTaken = false, isNameUntold = false }: EngineStatus,
   settings: NodeConfiguration['quorum'],
   now: number,
@@ -24,10 +24,10 @@ export function quorumReport(
   const { twoNode = false, device } = settings;
   const isNew = device?.kind === 'arbiter' && now - quorum.since < arbiterVotesWithinMs;
   const warnings = quorumWarnings(settings);
-  const own = quorum.state === told.state ? quorum.reason : told.reason;
+  const own = quorum.state === known.state ? quorum.reason : known.reason;
   return {
-    state: told.state,
-    reason: isNameUntold ? untold : isNameTaken ? taken : own,
+    state: known.state,
+    reason: isNameUntold ? nameCheckReason : isNameTaken ? nameTakenReason : own,
     isTwoNode: twoNode,
     ...(device === undefined ? {} : { device: { kind: device.kind, hasVoted: deviceLeaseMs > 0 || isNew } }),
     ...(warnings.length === 0 ? {} : { warnings }),

@@ -10,7 +10,7 @@ import { noFacts, type TroubleFacts } from '@systole/diagnostics/troubles/facts'
 import { troubles } from '@systole/diagnostics/troubles/troubles';
 import type { StatusReport } from '@systole/api';
 import type { Cib } from '@systole/cib';
-import { Beginnings, type EventSource } from './beginnings.ts';
+import { ChangeTimes, type EventSource } from './change-times.ts';
 import { withoutEmptyProbes } from './empty-probes.ts';
 import { onlyWith } from './one-resource.ts';
 import { ResilienceMonitor } from './resilience-monitor.ts';
@@ -23,32 +23,32 @@ const rereadMs = 1000;
 /** Re-evaluating an unchanged CIB may use at most 1/20 of the time. */
 const rereadShare = 20;
 /** Evaluating a changed CIB on request may use at most 1/10 of the time. */
-const askedShare = 10;
+const requestShare = 10;
 
-interface Kept {
+interface CachedReading {
   readonly cib: Cib;
   readonly isQuorate: boolean;
   readonly dc: string | undefined;
   readonly reading: CibReading;
   readonly until: number;
   /** Until this time, the CIB is not evaluated again for clients that can wait. */
-  readonly restUntil: number;
+  readonly throttledUntil: number;
 }
 
 export class SharedStatus {
   readonly resilience: ResilienceMonitor;
   readonly #sources: StatusSources;
-  readonly #beginnings: Beginnings;
+  readonly #changeTimes: ChangeTimes;
   readonly #configuration = new ConfigurationReader();
-  #kept: Kept | undefined;
+  #cached: CachedReading | undefined;
   /** Cached evaluations of single resources, all from the same CIB. */
-  #places: { readonly cib?: Cib; readonly byName: Map<string, Kept> } = { byName: new Map() };
+  #places: { readonly cib?: Cib; readonly byName: Map<string, CachedReading> } = { byName: new Map() };
   #rest: Promise<void> | undefined;
 
   constructor(sources: StatusSources, events: EventSource) {
     this.#sources = sources;
     this.resilience = new ResilienceMonitor({ sources, report: () => this.current() });
-    this.#beginnings = new Beginnings(events);
+    this.#changeTimes = new ChangeTimes(events);
   }
 
   /**
@@ -56,8 +56,8 @@ export class SharedStatus {
    * the wait is at most a second.
    */
   async ready(): Promise<void> {
-    const waitMs = (this.#kept?.restUntil ?? 0) - this.#sources.now();
-    if (waitMs <= 0 || this.#isFresh(this.#kept)) return;
+    const waitMs = (this.#cached?.throttledUntil ?? 0) - this.#sources.now();
+    if (waitMs <= 0 || this.#isFresh(this.#cached)) return;
     this.#rest ??= new Promise((resolve) => {
       setTimeout(() => {
         this.#rest = undefined;
@@ -84,15 +84,15 @@ export class SharedStatus {
    */
   async placesOf(name: string): Promise<Pick<StatusReport, 'node' | 'resources'>> {
     const { self, cib } = this.#sources.node;
-    if (!this.#isFresh(this.#kept)) {
+    if (!this.#isFresh(this.#cached)) {
       if (this.#places.cib !== cib) this.#places = { cib, byName: new Map() };
       const known = this.#places.byName.get(name);
       if (this.#isFresh(known)) return { node: self, resources: known.reading.resources };
       const part = onlyWith(cib, name);
       if (part !== undefined) {
-        const kept = this.#read(cib, part);
-        this.#places.byName.set(name, kept);
-        return { node: self, resources: kept.reading.resources };
+        const cached = this.#read(cib, part);
+        this.#places.byName.set(name, cached);
+        return { node: self, resources: cached.reading.resources };
       }
       await this.ready();
     }
@@ -116,18 +116,20 @@ export class SharedStatus {
 
   #reading(): CibReading {
     const { cib } = this.#sources.node;
-    if (!this.#isFresh(this.#kept)) this.#kept = this.#read(cib, cib);
-    return this.#kept.reading;
+    if (!this.#isFresh(this.#cached)) this.#cached = this.#read(cib, cib);
+    return this.#cached.reading;
   }
 
-  #isFresh(kept: Kept | undefined): kept is Kept {
+  #isFresh(cached: CachedReading | undefined): cached is CachedReading {
     const { node, now } = this.#sources;
     const { quorum, dc } = node.controller.state;
-    return kept?.cib === node.cib && kept.isQuorate === (quorum === 'held') && kept.dc === dc && now() < kept.until;
+    return (
+      cached?.cib === node.cib && cached.isQuorate === (quorum === 'held') && cached.dc === dc && now() < cached.until
+    );
   }
 
   /** Evaluates `part`, which is `cib` or a subset of it. */
-  #read(cib: Cib, part: Cib): Kept {
+  #read(cib: Cib, part: Cib): CachedReading {
     const { node, now, wall, timeZone } = this.#sources;
     const { quorum, dc } = node.controller.state;
     const isQuorate = quorum === 'held';
@@ -135,7 +137,7 @@ export class SharedStatus {
     const reading = readCib(withoutEmptyProbes(part), { isQuorate, dc, at: wall(), timeZone });
     const cost = now() - begin;
     const until = begin + Math.max(rereadMs, rereadShare * cost);
-    return { cib, isQuorate, dc, reading, until, restUntil: begin + askedShare * cost };
+    return { cib, isQuorate, dc, reading, until, throttledUntil: begin + requestShare * cost };
   }
 
   #facts(): TroubleFacts {
@@ -143,7 +145,7 @@ export class SharedStatus {
     const certificateProblem = this.#sources.certificateProblem?.();
     const messaging = node.messagingStatus(now());
     return {
-      ...this.#beginnings.facts,
+      ...this.#changeTimes.facts,
       ...this.#configuration.read(this.#sources),
       ...(certificateProblem === undefined ? {} : { certificateProblem }),
       ...memberFacts(messaging, (id) => node.nodeName(id)),

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { diskProblemAttribute, quorumOn, whyNotKept } from '../src/disk-problems.ts';
+import { diskProblemAttribute, quorumOn, whyNotStorable } from '../src/disk-problems.ts';
 import { OneNode } from '../../daemon/test/http/one-node.ts';
 
 const full = 'the disk under /state is full';
@@ -40,10 +40,10 @@ test('what a quorum of disks can keep is kept, whoever asks', () => {
     },
   });
   const isMajority = (nodes: readonly string[]): boolean => nodes.length >= 2;
-  expect(whyNotKept(cib('a'), ['a', 'b', 'c'], isMajority)).toBeUndefined();
-  expect(whyNotKept(cib('a', 'b'), ['a', 'b', 'c'], isMajority)).toContain(`a: ${full}; b: ${full}`);
+  expect(whyNotStorable(cib('a'), ['a', 'b', 'c'], isMajority)).toBeUndefined();
+  expect(whyNotStorable(cib('a', 'b'), ['a', 'b', 'c'], isMajority)).toContain(`a: ${full}; b: ${full}`);
   // What is not there can keep nothing either.
-  expect(whyNotKept(cib('a'), ['a', 'b'], isMajority)).toContain('a:');
+  expect(whyNotStorable(cib('a'), ['a', 'b'], isMajority)).toContain('a:');
 });
 
 test('a quorum is counted by the votes in force', () => {

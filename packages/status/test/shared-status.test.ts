@@ -1,7 +1,7 @@
 /** What the daemon knows of troubles that the status alone does not say. */
 import type { EventRow, StatusReport, Trouble } from '@systole/api';
 import { expect, test } from 'vitest';
-import { Beginnings } from '../src/beginnings.ts';
+import { ChangeTimes } from '../src/change-times.ts';
 import { OneNode } from '../../daemon/test/http/one-node.ts';
 
 const pair = (name: string, value: string) => ({ id: `x-${name}`, name, value });
@@ -55,7 +55,7 @@ test('an absent node is absent since it was last heard, until it is back', () =>
     text: event,
     fields,
   });
-  const beginnings = new Beginnings({
+  const beginnings = new ChangeTimes({
     from: () => [row(1000, 'node.lost', { node: 'n2', silentMs: 350 })],
     listen: (listener) => {
       listeners.push(listener);

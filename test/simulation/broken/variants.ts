@@ -99,8 +99,8 @@ export const variants: readonly Variant[] = [
   {
     name: 'locks are shared without a machine that is merely lost',
     file: 'dlm/src/lockspace.ts',
-    find: 'if (!participants.every(isHere)) return undefined;',
-    replace: "for (const node of participants) if (!isHere(node)) this.ended(node, 'down');",
+    find: 'if (!participants.every(isPresent)) return undefined;',
+    replace: "for (const node of participants) if (!isPresent(node)) this.ended(node, 'down');",
     seeds: 100,
     took: 2,
     with: locks,
@@ -108,8 +108,8 @@ export const variants: readonly Variant[] = [
   {
     name: 'no member says whom it has alerted',
     file: 'alerts/src/message-sender.ts',
-    find: 'if (this.#here.length > 1) this.#context.emit({',
-    replace: 'if (this.#here.length > 100) this.#context.emit({',
+    find: 'if (this.#members.length > 1) this.#context.emit({',
+    replace: 'if (this.#members.length > 100) this.#context.emit({',
     seeds: 600,
     took: 4,
     with: alerts,
@@ -117,7 +117,7 @@ export const variants: readonly Variant[] = [
   {
     name: 'the next member does not go on with what was to be told',
     file: 'alerts/src/message-sender.ts',
-    find: 'seenBy.find((member) => this.#here.includes(member)) === this.#self;',
+    find: 'seenBy.find((member) => this.#members.includes(member)) === this.#self;',
     replace: 'seenBy[0] === this.#self;',
     seeds: 300,
     took: 2,

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { type AgentPlaces, type ReplicaPlaces, searchedFirst, standardPlaces } from '@systole/ra';
 import type { DaemonConfiguration } from '../configuration/configuration.ts';
-import { serveAnnouncements } from './announcer/announcement-folder.ts';
+import { serveAnnouncements } from './announcer/announcement-directory.ts';
 import type { Logger } from '@systole/linux/system/log';
 
 /**
@@ -20,7 +20,7 @@ export async function agentPlaces(
   log: Logger,
 ): Promise<AgentPlaces> {
   const standard = standardPlaces({ ra: join(packages, 'ra'), stonith: join(packages, 'stonith') });
-  const agentState = agentStateFolder();
+  const agentState = agentStateDirectory();
   const announcements = join(agentState, 'announcements');
   return {
     ...searchedFirst(agents, standard),
@@ -46,15 +46,15 @@ export function replicaPlaces(
 
 /** The path of one of the daemon's programs, in a build or in a source checkout. */
 const ownProgram = (packages: string, name: string): string =>
-  ['src', 'bin'].map((folder) => join(packages, 'daemon', folder, `${name}.js`)).find(existsSync) ?? '';
+  ['src', 'bin'].map((directory) => join(packages, 'daemon', directory, `${name}.js`)).find(existsSync) ?? '';
 
 /** Creates the directory in which agents keep state that must not survive a reboot. They expect it to exist. */
-function agentStateFolder(): string {
-  const folder = process.env['HA_RSCTMP'] ?? '/run/resource-agents';
+function agentStateDirectory(): string {
+  const directory = process.env['HA_RSCTMP'] ?? '/run/resource-agents';
   try {
-    mkdirSync(folder, { recursive: true });
+    mkdirSync(directory, { recursive: true });
   } catch (error) {
     process.stderr.write(`systoled: ${(error as Error).message}; agents that keep state there will fail\n`);
   }
-  return folder;
+  return directory;
 }

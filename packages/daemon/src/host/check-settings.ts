@@ -31,9 +31,9 @@ export async function checkSettings(configuration: DaemonConfiguration, path: st
   return warnings;
 }
 
-async function storedCib(folder: string, warn: (text: string) => void): Promise<typeof emptyCib> {
+async function storedCib(directory: string, warn: (text: string) => void): Promise<typeof emptyCib> {
   try {
-    const loaded = await (await RecordStore.open(folder, warn)).load('cib');
+    const loaded = await (await RecordStore.open(directory, warn)).load('cib');
     return restored(loaded.type === 'present' ? readCib(loaded.content) : undefined)?.state.cib ?? emptyCib;
   } catch (error) {
     warn(`the stored CIB was not taken into account: ${(error as Error).message}`);

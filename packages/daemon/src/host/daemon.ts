@@ -26,22 +26,22 @@ import type { NetworkFile } from './messaging/network-changes.ts';
 import type { RemoteDialer } from './remote/remote-dialer.ts';
 import { policyProblemAttribute, policyProblemOf } from '@systole/status/policy-problems';
 import { Policy } from './policy/policy.ts';
-import type { NotKept, PolicySetup } from './policy/policy-protocol.ts';
+import type { InputNotStored, PolicySetup } from './policy/policy-protocol.ts';
 import { needsWarmUp } from './policy/warm-up.ts';
 import type { KernelLocks } from './locks/kernel-locks.ts';
-import { AgentHost, type AgentHostParts, type AgentNews, changesResource } from './resources/agent-host.ts';
+import { AgentHost, type AgentHostParts, type AgentEvent, changesResource } from './resources/agent-host.ts';
 
 /** Delay between the last configuration change and warming up the policy engine, so that startup work comes first. */
 const warmAfterMs = 2000;
 
 /** How long the CIB, including its status, must be unchanged before memory is released. */
-const restAfterMs = 8000;
+const releaseMemoryAfterMs = 8000;
 
 /** Timeout for the final writes at shutdown: two saves of the CIB on a disk whose flushes take 5 s, plus a margin. */
 const lastSavesMs = 30_000;
 
 /** Polling interval while waiting for the last alerts. */
-const lookMs = 50;
+const pollMs = 50;
 
 /** How the node stopped. See the effect `stop`. */
 type DaemonEnd = Omit<Extract<NodeEffect, { type: 'stop' }>, 'type'>;
@@ -111,14 +111,14 @@ export class Daemon {
         this.give({ type: 'scheduled', scheduleId, outcome });
         this.#publishPolicyProblem(outcome.type === 'failed' ? outcome.message.split('\n')[0] : undefined);
       },
-      notKept: (notKept) => this.#inputNotKept(notKept),
+      notKept: (notKept) => this.#inputNotStored(notKept),
       setup: parts.policy,
     });
-    const heard = (news: AgentNews): void => {
+    const onAgentEvent = (news: AgentEvent): void => {
       if (news.type === 'processEnded') this.#alerts.delete(news.id);
       this.give(news);
     };
-    this.#agents = new AgentHost(parts, heard, this.counters);
+    this.#agents = new AgentHost(parts, onAgentEvent, this.counters);
   }
 
   get node(): ClusterNode {
@@ -148,7 +148,7 @@ export class Daemon {
     return done.finally(() => {
       this.#alarm.clear();
       clearTimeout(this.#warmer);
-      clearTimeout(this.#resting);
+      clearTimeout(this.#idleTimer);
     });
   }
 
@@ -156,9 +156,9 @@ export class Daemon {
    * Waits for running alert processes after the node has stopped. Once the daemon exits, they would die on their next
    * write to a closed pipe.
    */
-  async finishAlerts(patienceMs: number): Promise<void> {
-    const deadline = this.now() + patienceMs;
-    while (this.#alerts.size > 0 && this.now() < deadline) await setTimeoutAsync(lookMs);
+  async finishAlerts(timeoutMs: number): Promise<void> {
+    const deadline = this.now() + timeoutMs;
+    while (this.#alerts.size > 0 && this.now() < deadline) await setTimeoutAsync(pollMs);
     for (const id of this.#alerts) {
       this.#parts.log.warn({ event: 'alert.failed', process: id }, `${id} was still running when this node stopped`);
     }
@@ -307,7 +307,7 @@ export class Daemon {
         break;
       }
       case 'cibChanged':
-        this.#resting.refresh();
+        this.#idleTimer.refresh();
         if (effect.isConfiguration) this.#warmSoon();
         if (effect.isConfiguration) this.#parts.note.saw(effect.cib.version);
         break; // clients read the CIB from the node
@@ -367,11 +367,11 @@ export class Daemon {
   #warmedFor: Configuration | undefined;
 
   /** Releases the memory that was needed only for starting the daemon or many resources. */
-  #rest(): void {
+  #releaseMemory(): void {
     if (freeMemory()) this.#warm();
   }
 
-  readonly #resting = setTimeout(() => this.#rest(), restAfterMs);
+  readonly #idleTimer = setTimeout(() => this.#releaseMemory(), releaseMemoryAfterMs);
 
   async #saveCib(record: CibRecord): Promise<void> {
     const text = writeCib(record);
@@ -412,7 +412,7 @@ export class Daemon {
     void this.request({ type: 'setAttributes', node: self, values, isPrivate: true });
   }
 
-  #inputNotKept({ transitionId, problem }: NotKept): void {
+  #inputNotStored({ transitionId, problem }: InputNotStored): void {
     this.counters.savesFailed += 1;
     const fields = { event: 'input.lost', transition: transitionId };
     this.#parts.log.error(fields, `could not save the policy engine input of ${transitionId}: ${problem}`);

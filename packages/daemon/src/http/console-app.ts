@@ -7,7 +7,7 @@ import type { Backend } from './request/backend.ts';
 import { type App, type Environment, refuse, refuseError } from './request/respond.ts';
 import { monitoringRoutes } from './routes/monitoring.ts';
 import { pageRoutes } from './routes/pages.ts';
-import { type ConsoleFacts, draftRights, signInRoutes } from './routes/sign-in.ts';
+import { type ConsoleFacts, draftPermissions, signInRoutes } from './routes/sign-in.ts';
 
 export function createConsoleApp(backend: Backend, facts: ConsoleFacts): App {
   const app: App = new Hono<Environment>();
@@ -18,6 +18,6 @@ export function createConsoleApp(backend: Backend, facts: ConsoleFacts): App {
   monitoringRoutes(app, backend);
   // Must come first: it installs the session check for all other routes under /v1/console/.
   signInRoutes(app, backend, facts);
-  pageRoutes(app, backend, draftRights(backend, facts));
+  pageRoutes(app, backend, draftPermissions(backend, facts));
   return app;
 }

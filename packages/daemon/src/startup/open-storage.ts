@@ -10,7 +10,7 @@ import { NodeHistory } from '../host/storage/node-history.ts';
 import { MemberNote } from '../host/storage/member-note.ts';
 import { RecordStore } from '../host/storage/record-store.ts';
 import { readStoredState } from '../host/storage/stored-state.ts';
-import { MemoryFolder } from '@systole/linux/processes/memory-folder';
+import { SharedMemoryDirectory } from '@systole/linux/processes/shared-memory-directory';
 import { PreviousRun } from '@systole/linux/processes/previous-run';
 import { readKeyRing } from '../configuration/key-file.ts';
 import type { Logger } from '@systole/linux/system/log';
@@ -32,10 +32,10 @@ export async function openStorage(configuration: DaemonConfiguration, path: stri
         'could not write the membership note next to the configuration file',
       ),
   );
-  const known = await readStoredState({ folder: configuration.state, store, note, complain });
+  const known = await readStoredState({ directory: configuration.state, store, note, complain });
   const knownConsoles = await readKnownConsoles(store, systemClock.wall(), log);
   const hostNames = await ClusterNames.open(configuration, store, log);
-  const memory = MemoryFolder.open(resolve(path));
+  const memory = SharedMemoryDirectory.open(resolve(path));
   const previousRun = new PreviousRun(configuration.run, memory?.path);
   const { resources, survivors, problems } = previousRun.read();
   for (const problem of problems) log.warn({ event: 'record.damaged' }, problem);

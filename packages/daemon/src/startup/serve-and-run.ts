@@ -61,7 +61,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
       timeZone,
       request: (request) => daemon.request(request),
       isQuorumHeldNow: () => messaging.isQuorumHeldNow(),
-      record: (...told) => record('sites', ...told),
+      record: (...entry) => record('sites', ...entry),
     }));
   if (site !== undefined) daemon.afterTurn(() => site.look());
   const shutDown = (reason: string): void => {
@@ -86,7 +86,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     afterTurn: (listener) => daemon.afterTurn(listener),
     shutDown: () => shutDown('requested through the API'),
     identify: (incoming, claimed) => identity.callerOf(incoming?.socket, claimed),
-    record: (...told) => record('access', ...told),
+    record: (...entry) => record('access', ...entry),
     ...(configuration.watchdog === undefined && configuration.disks === undefined
       ? {}
       : { selfFencing: () => selfFencing.report() }),
@@ -165,7 +165,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     nameProblems: () => hostNames.resolver.problems,
     cib: () => node.cib,
     setAttributes: (values) => daemon.request({ type: 'setAttributes', node: self, values, isPrivate: true }),
-    record: (...told) => record('node', ...told),
+    record: (...entry) => record('node', ...entry),
   });
   health.start();
   const resilience = new ResilienceReporter({

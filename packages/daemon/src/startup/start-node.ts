@@ -16,7 +16,7 @@ import type { ConsolePeers } from '../host/console/console-peers.ts';
 import { openConsolePeers } from '../host/console/open-console-peers.ts';
 import { Daemon } from '../host/daemon.ts';
 import { collect } from '../host/cluster-query/collector.ts';
-import { inputFolder } from '../host/policy/policy-inputs.ts';
+import { inputDirectory } from '../host/policy/policy-inputs.ts';
 import type { ClusterNames } from '../host/names/cluster-names.ts';
 import { DiskWatch } from '../host/storage/disk-watch.ts';
 import type { NodeHistory } from '../host/storage/node-history.ts';
@@ -28,7 +28,7 @@ import { launchByFork } from '@systole/linux/processes/launch';
 import { kernelEvents } from '@systole/linux/native/kernel-events';
 import { nativeLaunch } from '@systole/linux/native/launch';
 import { openKernelLocks } from '../host/locks/kernel-locks.ts';
-import { keepRank } from '@systole/linux/native/realtime';
+import { resetChildPriority } from '@systole/linux/native/realtime';
 import { RemoteDialer } from '../host/remote/remote-dialer.ts';
 import type { CorosyncSettings } from '../host/corosync/corosync-link.ts';
 import { preparedLinks } from '../host/messaging/links.ts';
@@ -106,7 +106,7 @@ export async function startNode(
   // Record the boot only now: a node that was prevented from starting has not run anything since it booted.
   rememberBoot(configuration.run);
   memory?.rememberBoot();
-  await beginCib({ folder: configuration.state, store }, known);
+  await beginCib({ directory: configuration.state, store }, known);
   const { cib, hasLostCib = false, isFromElsewhere = false, fencing } = known;
   const replicas = replicaPlaces(configuration, packages);
   const places = { ...(await agentPlaces(configuration, packages, log)), replicas };
@@ -121,7 +121,7 @@ export async function startNode(
     setup.value,
     sockets,
     {
-      folder: configuration.state,
+      directory: configuration.state,
       isRealtime: configuration.isRealtime,
       ...(configuration.isOverCorosync ? { corosync: corosyncSettings(configuration) } : {}),
       ...(known.membership === undefined ? {} : { saved: known.membership }),
@@ -139,9 +139,9 @@ export async function startNode(
     quorumDeviceOptions(configuration, setup.value),
   );
   hostNames.follow((addresses) => messaging.useAddresses(addresses));
-  const { calls: events, problem: whyByLooking } = await kernelEvents();
-  if (whyByLooking !== undefined) {
-    const text = `kernel events are unavailable, so a failed service is noticed up to half a second later: ${whyByLooking}`;
+  const { calls: events, problem: whyPolling } = await kernelEvents();
+  if (whyPolling !== undefined) {
+    const text = `kernel events are unavailable, so a failed service is noticed up to half a second later: ${whyPolling}`;
     log.info({ event: 'daemon.watching' }, text);
   }
   const networkFile = new NetworkFile(path, configuration, (changed) => messaging.useLinks(changed));
@@ -206,13 +206,13 @@ export async function startNode(
       collect(question, {
         node,
         events: history.events,
-        inputs: inputFolder(configuration.state),
+        inputs: inputDirectory(configuration.state),
         profile: { version, path, places },
         now: systemClock.now,
         metrics: () => metrics.metrics(),
         takeover,
         answerConsole: (notice) => consolePeers.answer(notice),
-        lookAtRemote: (wanted) => dialer.look(wanted),
+        probeRemote: (wanted) => dialer.look(wanted),
       }),
     store,
     note,
@@ -228,7 +228,7 @@ export async function startNode(
       node: self,
       release: version,
       timeZone,
-      folder: inputFolder(configuration.state),
+      directory: inputDirectory(configuration.state),
       bounds: configuration.policyInputs,
     },
     launch,
@@ -251,7 +251,7 @@ export async function startNode(
       (error) => log.warn({ event: 'record.failed', err: error }, 'could not write corosync.conf for pcs'),
     ),
   );
-  const disk = new DiskWatch({ folder: configuration.state, saveProblem: () => daemon.saveProblem });
+  const disk = new DiskWatch({ directory: configuration.state, saveProblem: () => daemon.saveProblem });
   const metrics = ownMetrics({
     node,
     disk,
@@ -259,7 +259,7 @@ export async function startNode(
     now: () => daemon.now(),
     counters: () => ({ ...daemon.counters, ...messaging.counters }),
   });
-  await keepRank(); // all of the daemon's own threads are running by now
+  await resetChildPriority(); // all of the daemon's own threads are running by now
   const isQuorum = quorumOn(node, setup.value, systemClock.now);
   return {
     version,

@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { readKeyRing, readKeys, writeKeyRing } from '../../src/configuration/key-file.ts';
 
-let folder: string;
+let directory: string;
 let path: string;
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'key-'));
-  path = join(folder, 'key');
+  directory = await mkdtemp(join(tmpdir(), 'key-'));
+  path = join(directory, 'key');
 });
-afterEach(() => rm(folder, { recursive: true }));
+afterEach(() => rm(directory, { recursive: true }));
 
 const write = (content: string): Promise<void> => writeFile(path, content, { mode: 0o600 });
 const hex = (digit: string): string => digit.repeat(64);
@@ -56,7 +56,7 @@ describe('the key file', () => {
       [1, false],
     ]);
     expect((await stat(path)).mode & 0o777).toBe(0o600);
-    expect(await readdir(folder)).toEqual(['key']);
+    expect(await readdir(directory)).toEqual(['key']);
 
     await writeKeyRing(path, { keys: [key(2, true)] });
     expect(await readFile(path, 'utf8')).toBe(`2:${'02'.repeat(32)}\n`);
@@ -69,7 +69,7 @@ describe('the key file', () => {
   });
 
   test('that cannot be written stays as it was', async () => {
-    const missing = join(folder, 'gone', 'key');
+    const missing = join(directory, 'gone', 'key');
     await expect(writeKeyRing(missing, { keys: [] })).rejects.toThrow(/ENOENT/);
   });
 });

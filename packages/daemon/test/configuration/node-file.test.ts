@@ -129,9 +129,9 @@ describe('the node’s file, changed while the daemon runs', () => {
   });
 
   test('sets a value, and takes it back', async () => {
-    const folder = await mkdtemp(join(tmpdir(), 'systole-file-'));
+    const directory = await mkdtemp(join(tmpdir(), 'systole-file-'));
     try {
-      const path = join(folder, 'systole.yaml');
+      const path = join(directory, 'systole.yaml');
       await writeFile(path, text);
       const file = new NodeFile(path);
       const applied = await file.apply({ type: 'setValue', name: 'timing.suspect', value: '500ms' });
@@ -141,7 +141,7 @@ describe('the node’s file, changed while the daemon runs', () => {
       expect(undone.ok && undone.value.timing.suspectMs).toBe(350);
       expect(await readFile(path, 'utf8')).toBe(text);
     } finally {
-      await rm(folder, { recursive: true });
+      await rm(directory, { recursive: true });
     }
   });
 });

@@ -8,13 +8,13 @@ import { checkSettings } from '../../src/host/check-settings.ts';
 import { RecordStore } from '../../src/host/storage/record-store.ts';
 import { VirtualNodes } from '../../../node/test/virtual-nodes.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'systole-check-'));
-afterAll(() => rmSync(folder, { recursive: true }));
-writeFileSync(join(folder, 'key'), 'a'.repeat(64), { mode: 0o600 });
-writeFileSync(join(folder, 'short-key'), 'a', { mode: 0o600 });
+const directory = mkdtempSync(join(tmpdir(), 'systole-check-'));
+afterAll(() => rmSync(directory, { recursive: true }));
+writeFileSync(join(directory, 'key'), 'a'.repeat(64), { mode: 0o600 });
+writeFileSync(join(directory, 'short-key'), 'a', { mode: 0o600 });
 
 function check(more: string, { key = 'key', state = 'none' } = {}): Promise<readonly string[]> {
-  const path = join(folder, 'systole.yaml');
+  const path = join(directory, 'systole.yaml');
   const read = readConfiguration(
     `cluster: c\nnode: n1\nkey: ${key}\nstate: ${state}\nmessaging: corosync\n${more}`,
     path,
@@ -28,13 +28,13 @@ describe('systoled --check', () => {
   test('refuses quorum options that a start refuses, and writes nothing', async () => {
     await expect(check(`nodes: [n1, n2]\n${twoNode}`)).resolves.toEqual([]);
     await expect(check(`nodes: [n1, n2, n3]\n${twoNode}`)).rejects.toThrow('two_node needs exactly two nodes');
-    expect(existsSync(join(folder, 'none'))).toBe(false);
+    expect(existsSync(join(directory, 'none'))).toBe(false);
   });
 
   test('counts the nodes of the stored CIB', async () => {
     const nodes = new VirtualNodes(['n1', 'n2', 'n3']);
     nodes.run(3000);
-    const store = await RecordStore.open(join(folder, 'state'), (text) => expect.fail(text));
+    const store = await RecordStore.open(join(directory, 'state'), (text) => expect.fail(text));
     await store.save('cib', JSON.stringify(nodes.machine('n1').disk.cib));
     await expect(check(`nodes: [n1, n2]\n${twoNode}`, { state: 'state' })).rejects.toThrow('there are 3');
   });
@@ -48,7 +48,7 @@ describe('systoled --check', () => {
 });
 
 test("a mistake in an arbiter's file is reported with its line and cause", () => {
-  const path = join(folder, 'arbiter.yaml');
+  const path = join(directory, 'arbiter.yaml');
   writeFileSync(path, 'port: 5416\nclusters:\n  - name: c\n    kye: k\n');
   expect(readArbiterFile(path)).toEqual({
     ok: false,

@@ -11,12 +11,12 @@ import { launchByFork } from '../../../linux/src/processes/launch.ts';
 import { ProcessRunner } from '../../../linux/src/processes/process-runner.ts';
 import { ResourceWatch } from '../../src/host/resources/resource-watch.ts';
 import { ServiceManager } from '../../src/host/resources/service-manager.ts';
-import { type Thing, thingsNamed } from '../../src/host/resources/things.ts';
+import { type WatchTarget, matchingTargets } from '../../src/host/resources/watch-targets.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'systole-watch-'));
-const agent = join(folder, 'agent');
-const service = join(folder, 'service');
-const pidFile = join(folder, 'pid');
+const directory = mkdtempSync(join(tmpdir(), 'systole-watch-'));
+const agent = join(directory, 'agent');
+const service = join(directory, 'service');
+const pidFile = join(directory, 'pid');
 
 beforeAll(() => {
   // The service becomes a daemon as they all do, in a session of its own and orphaned, and ends a child every 50 ms. The
@@ -26,7 +26,7 @@ beforeAll(() => {
   const wait = `while [ ! -s ${pidFile} ]; do sleep 0.01; done\n`;
   writeFileSync(agent, `#!/bin/sh\n${start}${wait}`, { mode: 0o755 });
 });
-afterAll(() => rmSync(folder, { recursive: true }));
+afterAll(() => rmSync(directory, { recursive: true }));
 
 const start: StartProcess = {
   type: 'startProcess',
@@ -61,7 +61,7 @@ describe.skipIf(process.getuid?.() !== 0)('the end of a service', () => {
     const watch = new ResourceWatch({
       events,
       serviceManager: new ServiceManager(launchByFork),
-      tell: (resource, what) => told.push(`${resource}: ${what}`),
+      onLoss: (resource, what) => told.push(`${resource}: ${what}`),
       problem: (text) => told.push(text),
     });
     const pid = await startService(mark);
@@ -111,7 +111,7 @@ test.skipIf(process.getuid?.() !== 0)('a service is found by its birth where its
 });
 
 describe('what the parameters of a resource name', () => {
-  const present = (kind: Thing['kind'], ...names: readonly string[]): readonly Thing[] =>
+  const present = (kind: WatchTarget['kind'], ...names: readonly string[]): readonly WatchTarget[] =>
     names.map((name) => ({ kind, name, loss: `${name} is gone` }));
   const here = [
     ...present('address', '127.0.0.1', '10.0.0.5', '10.0.0.50', 'fd00::5'),
@@ -126,6 +126,6 @@ describe('what the parameters of a resource name', () => {
     [['/'], ['/']],
     [['/srv/data/file', 'http://10.0.0.5/', ''], []],
   ])('%j is %j', (values, names) => {
-    expect(thingsNamed(values, here).map(({ name }) => name)).toEqual(names);
+    expect(matchingTargets(values, here).map(({ name }) => name)).toEqual(names);
   });
 });

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { holdsQuorum, makeShared, noteLook, quorumWord } from '../../src/host/messaging/shared-state.ts';
+import { holdsQuorum, makeShared, recordTurn, quorumWord } from '../../src/host/messaging/shared-state.ts';
 
 function looked(restMs: number, word = 1) {
   const shared = makeShared();
   shared.words[quorumWord] = word;
-  noteLook(shared, restMs, [1000n, 50_000n]);
+  recordTurn(shared, restMs, [1000n, 50_000n]);
   return (laterMs: number, sleptMs = 0) =>
     holdsQuorum(shared, [BigInt(1000 + laterMs), BigInt(50_000 + laterMs + sleptMs)]);
 }

@@ -5,33 +5,33 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Takeover } from '../../src/host/takeover/takeover.ts';
 
 const path = process.env['PATH'];
-let folder = '';
+let directory = '';
 let takeover: Takeover;
 let areCommandsRedirected = false;
 let mountError: Error | undefined;
 let problems: string[] = [];
 
 const program = (name: string, text: string): void => {
-  writeFileSync(join(folder, 'bin', name), `#!/bin/sh\n${text}\n`);
-  chmodSync(join(folder, 'bin', name), 0o755);
+  writeFileSync(join(directory, 'bin', name), `#!/bin/sh\n${text}\n`);
+  chmodSync(join(directory, 'bin', name), 0o755);
 };
 /** What systemctl was told, questions aside. */
 const told = (): readonly string[] => {
-  const file = join(folder, 'told');
+  const file = join(directory, 'told');
   const lines = existsSync(file) ? readFileSync(file, 'utf8').trim().split('\n') : [];
   rmSync(file, { force: true });
   return lines.filter((line) => !line.startsWith('is-'));
 };
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'systole-takeover-'));
+  directory = mkdtempSync(join(tmpdir(), 'systole-takeover-'));
   for (const name of ['bin', 'lasting', 'run/web.service.d', 'state/takeover'])
-    mkdirSync(join(folder, name), { recursive: true });
-  process.env['PATH'] = `${join(folder, 'bin')}:${path}`;
+    mkdirSync(join(directory, name), { recursive: true });
+  process.env['PATH'] = `${join(directory, 'bin')}:${path}`;
   program('cibadmin', 'echo "<cib/>"');
   program(
     'systemctl',
-    `echo "$*" >>${folder}/told
+    `echo "$*" >>${directory}/told
 case $* in
 is-enabled*corosync.service | is-enabled*pacemaker.service) echo enabled ;;
 is-enabled*) echo disabled && exit 1 ;;
@@ -40,7 +40,7 @@ is-active*corosync.service) echo active ;;
 is-active*) echo inactive && exit 3 ;;
 esac`,
   );
-  const folders = { lasting: join(folder, 'lasting'), untilBoot: join(folder, 'run') };
+  const directories = { lasting: join(directory, 'lasting'), untilBoot: join(directory, 'run') };
   [areCommandsRedirected, mountError, problems] = [false, undefined, []];
   const redirect = (isRedirected: boolean): Promise<void> => {
     if (mountError !== undefined) return Promise.reject(mountError);
@@ -48,19 +48,19 @@ esac`,
     return Promise.resolve();
   };
   takeover = new Takeover(
-    join(folder, 'state'),
+    join(directory, 'state'),
     '/etc/systole/systole.yaml',
     { hasWatchdog: false, hasDisks: false },
     {
       commands: { apply: () => redirect(true), withdraw: () => redirect(false) },
       onProblem: (text) => problems.push(text),
     },
-    folders,
+    directories,
   );
 });
 afterEach(() => {
   process.env['PATH'] = path;
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
 const save = { type: 'save', run: 'first', wasInMaintenance: false } as const;
@@ -80,9 +80,9 @@ test('a machine tells how its units are, keeps the CIB, and does not wait for un
 });
 
 test('one manager starts at boot, and the other is kept from starting; units that run follow', async () => {
-  const unit = join(folder, 'run', 'web.service.d');
+  const unit = join(directory, 'run', 'web.service.d');
   writeFileSync(join(unit, '50-systole.conf'), '[Unit]\nBefore=systoled.service systole-remote.service\n');
-  writeFileSync(join(folder, 'state', 'takeover', 'beside'), '');
+  writeFileSync(join(directory, 'state', 'takeover', 'beside'), '');
   await takeover.carryOut([save]);
   told();
   expect(takeover.isBeside).toBe(true);
@@ -96,7 +96,7 @@ test('one manager starts at boot, and the other is kept from starting; units tha
     'enable systoled',
     'daemon-reload',
   ]);
-  const guard = join(folder, 'lasting', 'pacemaker.service.d', '50-systole.conf');
+  const guard = join(directory, 'lasting', 'pacemaker.service.d', '50-systole.conf');
   expect(readFileSync(guard, 'utf8')).toContain('ConditionPathExists=!/etc/systole/systole.yaml');
 
   expect(await takeover.carryOut([{ type: 'boot', manager: 'pacemaker' }])).toMatchObject({ boot: 'pacemaker' });
@@ -109,7 +109,7 @@ test('one manager starts at boot, and the other is kept from starting; units tha
 });
 
 test("redirects Pacemaker's commands and locks its unit from the switch until the rollback, also across a restart", async () => {
-  const refusal = join(folder, 'run', 'pacemaker.service.d', '50-systole-refuse.conf');
+  const refusal = join(directory, 'run', 'pacemaker.service.d', '50-systole-refuse.conf');
   const state = (): readonly boolean[] => [areCommandsRedirected, existsSync(refusal)];
   await takeover.standIn();
   expect(state()).toEqual([false, false]);
@@ -128,9 +128,9 @@ test("redirects Pacemaker's commands and locks its unit from the switch until th
 });
 
 test("does not create systemd's runtime directory on a machine without systemd", async () => {
-  rmSync(join(folder, 'run'), { recursive: true });
+  rmSync(join(directory, 'run'), { recursive: true });
   await takeover.carryOut([save, { type: 'boot', manager: 'systole' }]);
-  expect([areCommandsRedirected, existsSync(join(folder, 'run'))]).toEqual([true, false]);
+  expect([areCommandsRedirected, existsSync(join(directory, 'run'))]).toEqual([true, false]);
 });
 
 test('a failed redirection does not fail the switch, but Pacemaker is not handed the node with redirected commands', async () => {
@@ -146,7 +146,7 @@ test('a failed redirection does not fail the switch, but Pacemaker is not handed
 test.for([{ type: 'close' }, { type: 'unit', unit: 'pacemaker', to: 'running' }] as const)(
   'from the save until $type, Pacemaker does not start at a boot, and sbd ends with it',
   async (act) => {
-    const dropIn = join(folder, 'lasting', 'pacemaker.service.d', '50-systole-switch.conf');
+    const dropIn = join(directory, 'lasting', 'pacemaker.service.d', '50-systole-switch.conf');
     await takeover.carryOut([save]);
     expect(readFileSync(dropIn, 'utf8')).toMatch(/ConditionPathExists=![^]*ExecStopPost=.* kill .*sbd/u);
     await takeover.carryOut([act]);
@@ -157,7 +157,7 @@ test.for([{ type: 'close' }, { type: 'unit', unit: 'pacemaker', to: 'running' }]
 test('a machine tells that it has booted since the CIB was kept', async () => {
   const { saved, hasRebooted } = await takeover.carryOut([save]);
   expect(hasRebooted).toBe(false);
-  writeFileSync(join(folder, 'state', 'takeover', 'saved.json'), JSON.stringify({ ...saved, bootId: 'earlier' }));
+  writeFileSync(join(directory, 'state', 'takeover', 'saved.json'), JSON.stringify({ ...saved, bootId: 'earlier' }));
   expect(await takeover.carryOut([])).toMatchObject({ hasRebooted: true });
 });
 
@@ -175,7 +175,7 @@ test('what fails is told, and ends what was asked; without a takeover nothing is
 });
 
 test('a machine without systemd has no units, and says so when one is to stop', async () => {
-  process.env['PATH'] = join(folder, 'nothing');
+  process.env['PATH'] = join(directory, 'nothing');
   const facts = await takeover.carryOut([{ type: 'unit', unit: 'pacemaker', to: 'stopped' }]);
   expect(facts.units).toEqual({ corosync: 'stopped', 'corosync-qdevice': 'stopped', pacemaker: 'stopped' });
   expect(facts.problem).toContain('systemctl');

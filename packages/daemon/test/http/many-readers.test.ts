@@ -59,18 +59,18 @@ test('64 pages, one of which never reads, do not keep each other from the last s
     await next();
   });
   nowRoutes(app, backend);
-  const folder = mkdtempSync(join(tmpdir(), 'systole-readers-'));
+  const directory = mkdtempSync(join(tmpdir(), 'systole-readers-'));
   const server = createAdaptorServer({ fetch: app.fetch });
-  await new Promise<void>((resolve) => server.listen(join(folder, 'socket'), resolve));
+  await new Promise<void>((resolve) => server.listen(join(directory, 'socket'), resolve));
   const child = fork(fileURLToPath(new URL('./page-readers.js', import.meta.url)), [
-    join(folder, 'socket'),
+    join(directory, 'socket'),
     consoleRoutes.now,
     `${pages}`,
   ]);
   onTestFinished(() => {
     child.kill('SIGKILL');
     server.close();
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   });
   let opened = 0;
   await new Promise<void>((resolve) => {

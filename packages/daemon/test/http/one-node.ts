@@ -10,7 +10,7 @@ import { EventLog } from '../../src/host/storage/event-log.ts';
 import { createNode, type ClusterNode, type NodeEffect, type NodeInput } from '../../../node/src/index.ts';
 import { SharedStatus } from '../../../status/src/shared-status.ts';
 import { agentCatalog } from '../../src/host/answers/agent-catalog.ts';
-import { ToldStory } from '../../src/host/answers/told-story.ts';
+import { MemberHistory } from '../../src/host/answers/member-history.ts';
 import { answerQuestion } from '@systole/diagnostics/questions/answer-question';
 import { answerStory, type StoryAnswerTo } from '@systole/diagnostics/questions/answer-story';
 import { Client, type ConsoleCeiling } from '@systole/api';
@@ -100,8 +100,8 @@ export class OneNode {
       },
       answers: {
         ask: (question, cib, present) => Promise.resolve(answerQuestion(question, cib, present, agents)),
-        askStory: async (question, told, now) => {
-          const value = answerStory(question, await new ToldStory(told).upTo(now));
+        askHistory: async (question, history, now) => {
+          const value = answerStory(question, await new MemberHistory(history).upTo(now));
           return { ok: true, value: value as StoryAnswerTo<typeof question> };
         },
       },
@@ -215,7 +215,7 @@ export class OneNode {
           metrics: () => Promise.resolve('systole_quorate 1\n'),
           inputs: this.inputs,
           answerConsole: (notice) => Promise.resolve(notice),
-          lookAtRemote: () => Promise.resolve({ durationMs: 1, holder: 'n1', heardMs: 5 }),
+          probeRemote: () => Promise.resolve({ durationMs: 1, holder: 'n1', heardMs: 5 }),
           profile: { version: '0', path: '/nonexistent', places: standardPlaces({ ra: '/ra', stonith: '/stonith' }) },
           takeover: new Takeover(
             this.state,

@@ -17,7 +17,7 @@ import { mergeTimelines } from '@systole/diagnostics/history/timeline';
 import { Hono } from 'hono';
 import { describe, expect, test, vi } from 'vitest';
 import { CallerAccess } from '../../src/http/request/caller-access.ts';
-import type { DraftRights } from '../../src/http/request/draft-actions.ts';
+import type { DraftPermissions } from '../../src/http/request/draft-actions.ts';
 import { type App, refuseError } from '../../src/http/request/respond.ts';
 import { pageRoutes } from '../../src/http/routes/pages.ts';
 import { OneNode } from './one-node.ts';
@@ -26,7 +26,7 @@ class Page {
   readonly one = new OneNode();
   readonly #user: string;
   app: App = new Hono();
-  rights: DraftRights = { may: 'configure' };
+  rights: DraftPermissions = { may: 'configure' };
 
   constructor(user = 'bob') {
     this.#user = user;
@@ -275,7 +275,7 @@ describe('a page', () => {
 
   test('that asks what others are asking is given the same answer', async () => {
     const page = new Page();
-    const asked = vi.spyOn(page.one.backend.answers, 'askStory');
+    const asked = vi.spyOn(page.one.backend.answers, 'askHistory');
     const paths = [consoleRoutes.availability, consoleRoutes.failovers, consoleRoutes.availability];
     const [first, , last] = await Promise.all(paths.map((path) => page.get(path)));
     expect(last).toEqual(first);

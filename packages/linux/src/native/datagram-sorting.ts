@@ -25,7 +25,7 @@ const skipUnlessEqual = 0x15;
 const answer = 0x06;
 const whole = 0xffffffff;
 
-const byPatience = (at: number, patient: number, others: number): readonly Instruction[] => [
+const byUrgency = (at: number, patient: number, others: number): readonly Instruction[] => [
   [loadWord, 0, 0, at],
   [skipUnlessEqual, 0, 1, deferrablePrefix],
   [answer, 0, 0, patient],
@@ -63,9 +63,9 @@ export function declareSorting(c: Library, koffi: Koffi): DatagramSorting {
     setOption(socket, socketLevel, sharedPort, new Int32Array([1]), Int32Array.BYTES_PER_ELEMENT) === 0;
   return {
     sortGroup: (first, second) =>
-      attach(second, filterDatagrams, byPatience(udpHeaderBytes, whole, 0)) &&
-      attach(first, filterDatagrams, byPatience(udpHeaderBytes, 0, whole)),
+      attach(second, filterDatagrams, byUrgency(udpHeaderBytes, whole, 0)) &&
+      attach(first, filterDatagrams, byUrgency(udpHeaderBytes, 0, whole)),
     share,
-    sortShared: (second) => attach(second, chooseSocket, byPatience(0, 1, 0)),
+    sortShared: (second) => attach(second, chooseSocket, byUrgency(0, 1, 0)),
   };
 }

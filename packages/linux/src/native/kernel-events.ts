@@ -5,7 +5,7 @@
 import { close as closeAside, closeSync, openSync } from 'node:fs';
 import process from 'node:process';
 import { type Call, callC, type Koffi, type Library, mustBeUsualLayout, type Native } from './library.ts';
-import { openNetworkNews } from './network-news.ts';
+import { openNetworkEvents } from './network-events.ts';
 
 /** From <sys/epoll.h> and <asm-generic/unistd.h>. */
 const closeOnExec = 0o2000000;
@@ -35,7 +35,7 @@ export interface KernelEvents {
    * Calls back whenever the file descriptor is readable (level-triggered). The descriptor must stay open until the
    * process exits.
    */
-  readonly onReadable: (file: number, tell: () => void) => void;
+  readonly onReadable: (file: number, notify: () => void) => void;
   readonly close: () => void;
 }
 
@@ -58,13 +58,13 @@ function listenThrough(c: Library, koffi: Koffi): KernelEvents {
   const self = must(system(openProcess, process.pid, 0), 'process file descriptors');
   closeSync(self);
   const epoll = must((c.func('int epoll_create1(int)') as Call)(closeOnExec), 'an epoll instance');
-  const heard = new Map<number, () => void>();
-  const listen = (file: number, events: number, tell: () => void): void => {
+  const listeners = new Map<number, () => void>();
+  const listen = (file: number, events: number, notify: () => void): void => {
     const event = new DataView(new ArrayBuffer(eventBytes));
     event.setUint32(0, events, true);
     event.setUint32(dataAt, file, true);
     must(control(epoll, add, file, new Uint8Array(event.buffer)), 'events for this file descriptor');
-    heard.set(file, tell);
+    listeners.set(file, notify);
   };
 
   let isClosed = false;
@@ -77,7 +77,7 @@ function listenThrough(c: Library, koffi: Koffi): KernelEvents {
         return;
       }
       const files = Array.from({ length: count }, (_, index) => room.getUint32(index * eventBytes + dataAt, true));
-      for (const file of files) heard.get(file)?.();
+      for (const file of files) listeners.get(file)?.();
       waitForMore();
     });
   };
@@ -99,7 +99,7 @@ function listenThrough(c: Library, koffi: Koffi): KernelEvents {
       const file = system(openProcess, pid, 0);
       if (file < 0) return false;
       listen(file, readable, () => {
-        heard.delete(file);
+        listeners.delete(file);
         control(epoll, remove, file, new Uint8Array(eventBytes));
         closeAside(file, () => undefined);
         ended();
@@ -107,12 +107,12 @@ function listenThrough(c: Library, koffi: Koffi): KernelEvents {
       return true;
     },
     onNetworkChange: (changed) => {
-      const { file, hasCome } = openNetworkNews(c, koffi);
+      const { file, drain } = openNetworkEvents(c, koffi);
       listen(file, readable, () => {
-        if (hasCome()) changed();
+        if (drain()) changed();
       });
     },
-    onReadable: (file, tell) => listen(file, readable, tell),
+    onReadable: (file, notify) => listen(file, readable, notify),
     onMountChange: (changed) => listen(openSync('/proc/self/mountinfo', 'r'), priority, changed),
     close,
   };

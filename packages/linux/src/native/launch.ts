@@ -113,12 +113,12 @@ function launchBy(c: SpawnCalls): Launch {
         opened.push(...ends);
         return ends as [number, number];
       };
-      const input = program.isTold ? pipe() : undefined;
+      const input = program.hasInput ? pipe() : undefined;
       const output = pipe();
       const errors = pipe();
-      const silence = input === undefined ? c.open('/dev/null', readWrite | closeOnExec) : -1;
-      if (input === undefined) opened.push(silence);
-      c.actionsDup(actions, input?.[0] ?? silence, 0);
+      const devNull = input === undefined ? c.open('/dev/null', readWrite | closeOnExec) : -1;
+      if (input === undefined) opened.push(devNull);
+      c.actionsDup(actions, input?.[0] ?? devNull, 0);
       c.actionsDup(actions, output[1], 1);
       c.actionsDup(actions, errors[1], 2);
       c.attributesInit(attributes);

@@ -33,7 +33,7 @@ interface ConfiguredMachine {
 export interface CorosyncFacts {
   readonly machines: readonly ConfiguredMachine[];
   /** The longest time for which a ring can survive without its token: the token timeout plus the consensus timeout. */
-  readonly ringStandsMs: number;
+  readonly ringStallMs: number;
 }
 
 /** An event delivered during `read`. */
@@ -52,7 +52,7 @@ export interface GroupConnection {
 
 export interface ProcessGroupLibrary {
   /** Returns undefined if Corosync is not running. @throws Error if Corosync rejects the request. */
-  readonly join: (group: string, heard: (news: GroupEvent) => void) => GroupConnection | undefined;
+  readonly join: (group: string, onEvent: (news: GroupEvent) => void) => GroupConnection | undefined;
   readonly facts: () => CorosyncFacts;
   /** Blocks for up to `ms` until a file descriptor is readable, and returns those that are. */
   readonly wait: (files: readonly number[], ms: number) => readonly number[];
@@ -116,7 +116,7 @@ function declareGroups(c: Library, koffi: Koffi): ProcessGroupLibrary['join'] {
     }));
   };
 
-  let hear: (news: GroupEvent) => void = () => undefined;
+  let handler: (news: GroupEvent) => void = () => undefined;
   const callbacks = new BigUint64Array([
     koffi.register(
       (
@@ -126,7 +126,7 @@ function declareGroups(c: Library, koffi: Koffi): ProcessGroupLibrary['join'] {
         process: number,
         message: unknown,
         length: number | bigint,
-      ) => hear({ type: 'message', from: { machine, process }, bytes: copied(message, Number(length)) }),
+      ) => handler({ type: 'message', from: { machine, process }, bytes: copied(message, Number(length)) }),
       koffi.pointer(deliver),
     ),
     koffi.register(
@@ -137,12 +137,13 @@ function declareGroups(c: Library, koffi: Koffi): ProcessGroupLibrary['join'] {
         count: number | bigint,
         left: unknown,
         gone: number | bigint,
-      ) => hear({ type: 'members', members: membersAt(members, Number(count)), left: membersAt(left, Number(gone)) }),
+      ) =>
+        handler({ type: 'members', members: membersAt(members, Number(count)), left: membersAt(left, Number(gone)) }),
       koffi.pointer(change),
     ),
   ]);
 
-  return (group, heard) => {
+  return (group, onEvent) => {
     const handles = new BigUint64Array(1);
     if (initialize(handles, callbacks) !== done) return undefined;
     const handle = handles[0] as bigint;
@@ -158,7 +159,7 @@ function declareGroups(c: Library, koffi: Koffi): ProcessGroupLibrary['join'] {
     name.set(text, 4);
     must(localGet(handle, number), 'the local node id');
     const self = { machine: number[0] as number, process: process.pid };
-    hear = heard;
+    handler = onEvent;
     let joined = tryAgain;
     for (let times = 0; joined === tryAgain && times < 50; times++) {
       if (times > 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20); // a ring is forming
@@ -215,6 +216,6 @@ function declareMap(c: Library, koffi: Koffi): () => CorosyncFacts {
     }).filter((one): one is ConfiguredMachine => one.machine !== undefined);
     const [token = 0, consensus = 0] = [number('runtime.config.totem.token'), number('runtime.config.totem.consensus')];
     finalize(handle);
-    return { machines, ringStandsMs: token + consensus };
+    return { machines, ringStallMs: token + consensus };
   };
 }

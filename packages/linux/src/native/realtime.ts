@@ -4,7 +4,7 @@
  * distinguish a busy peer from a dead one, because every node announces its own stalls.
  *
  * Children inherit neither the real-time class (SCHED_RESET_ON_FORK) nor the niceness that the unit file gives the
- * daemon (`keepRank`). Agents run at normal priority, and the daemon takes precedence when many start at once. Existing
+ * daemon (`resetChildPriority`). Agents run at normal priority, and the daemon takes precedence when many start at once. Existing
  * threads are not affected.
  *
  * A real-time thread must not wait for ordinary threads. By default V8 collects garbage and compiles in helper threads
@@ -42,7 +42,7 @@ async function schedule(policy: number, atPriority: number): Promise<string | un
  * Prevents processes and threads that the calling thread starts from inheriting its raised priority. Returns whether
  * that succeeded; it requires koffi.
  */
-export const keepRank = async (): Promise<boolean> => (await schedule(other, 0)) === undefined;
+export const resetChildPriority = async (): Promise<boolean> => (await schedule(other, 0)) === undefined;
 
 /**
  * Requests real-time scheduling for the calling thread. Never throws. Returns a description of the result for the log.

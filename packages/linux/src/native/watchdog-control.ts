@@ -29,8 +29,8 @@ export const watchdogControl = (): Promise<Native<WatchdogControl>> =>
     return {
       setCountdown: (file, seconds) => void ask(file, setTimeoutRequest, new Int32Array([seconds])),
       countdownS: (file) => {
-        const told = new Int32Array([0]);
-        return ask(file, getTimeoutRequest, told) ? told[0] : undefined;
+        const reported = new Int32Array([0]);
+        return ask(file, getTimeoutRequest, reported) ? reported[0] : undefined;
       },
       stopsWhenClosed: (file) => {
         const support = new Int32Array(10);

@@ -16,7 +16,7 @@ interface Program {
   /** The complete environment. Nothing is inherited. */
   readonly environment: Readonly<Record<string, string>>;
   /** Whether standard input is a pipe. Otherwise it is /dev/null. */
-  readonly isTold: boolean;
+  readonly hasInput: boolean;
 }
 
 /** How the program exited, or why it did not start. */
@@ -52,7 +52,7 @@ export const launchByFork: Launch = (program, ended) => {
     child = spawn(program.path, program.arguments, {
       detached: true,
       env: program.environment,
-      stdio: [program.isTold ? 'pipe' : 'ignore', 'pipe', 'pipe'],
+      stdio: [program.hasInput ? 'pipe' : 'ignore', 'pipe', 'pipe'],
     });
   } catch (error) {
     // The arguments are invalid for any system call, for example because of a NUL character.

@@ -70,8 +70,8 @@ export class PreviousRun {
   /** @throws if the run directory is full. */
   saveResource(resource: string, saved: SavedResource | undefined): void {
     const name = `${encodeURIComponent(resource)}.json`;
-    const paths = [this.#resources, this.#copies].flatMap((folder) =>
-      folder === undefined ? [] : [join(folder, name)],
+    const paths = [this.#resources, this.#copies].flatMap((directory) =>
+      directory === undefined ? [] : [join(directory, name)],
     );
     for (const path of paths) {
       if (saved === undefined) rmSync(path, { force: true });
@@ -149,12 +149,12 @@ export class PreviousRun {
   }
 }
 
-function readAll<T>(folder: string, problems: string[]): readonly { readonly content: T; readonly path: string }[] {
-  return readdirSync(folder)
+function readAll<T>(directory: string, problems: string[]): readonly { readonly content: T; readonly path: string }[] {
+  return readdirSync(directory)
     .filter((name) => name.endsWith('.json'))
     .toSorted()
     .flatMap((name) => {
-      const path = join(folder, name);
+      const path = join(directory, name);
       try {
         return [{ content: JSON.parse(readFileSync(path, 'utf8')) as T, path }];
       } catch (error) {

@@ -91,11 +91,11 @@ function setSlack(file: number, nanoseconds: number): void {
 export async function markedProcesses(marks: ReadonlyMap<number, number | undefined>): Promise<{
   readonly marked: ReadonlyMap<number, readonly MarkedProcess[]>;
   /** Number of processes scanned. */
-  readonly lookedAt: number;
+  readonly scannedCount: number;
 }> {
   const marked = new Map<number, MarkedProcess[]>();
   const slack = ownSlack();
-  if (slack === undefined) return { marked, lookedAt: 0 };
+  if (slack === undefined) return { marked, scannedCount: 0 };
   const pids = readdirSync('/proc').map(Number).filter(Number.isInteger);
   for (const [index, pid] of pids.entries()) {
     if (index % processesATurn === processesATurn - 1) await nextTurn();
@@ -109,7 +109,7 @@ export async function markedProcesses(marks: ReadonlyMap<number, number | undefi
       others.push({ ...stat, pid, words: stat.state === 'D' ? [] : commandOf(pid) });
     }
   }
-  return { marked, lookedAt: pids.length };
+  return { marked, scannedCount: pids.length };
 }
 
 /** Fallback for unreadable marks: an orphan may belong to any agent that started before it. */

@@ -17,7 +17,7 @@ import { epoch, type KillProcess, type ProcessEnded, type StartProcess } from '@
 import { BoundedText } from './bounded-text.ts';
 import type { KilledProcess } from './killed-processes.ts';
 import { type Launch, launchByFork, notStarted, type ProgramEnd } from './launch.ts';
-import { endProtection } from './memory-killer.ts';
+import { endProtection } from './oom-protection.ts';
 import { noteBegin, withMark } from './process-mark.ts';
 import { Supervised } from './supervised.ts';
 
@@ -25,7 +25,7 @@ import { Supervised } from './supervised.ts';
 const drainMs = 20;
 
 /** An agent that runs longer than this counts as long-running. Its output is not streamed before then. */
-const whileMs = 50;
+const longRunningMs = 50;
 
 /** Agents expect the sbin directories on PATH, and a locale that does not change the output of tools. */
 const basicEnvironment = { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', LC_ALL: 'C' } as const;
@@ -34,7 +34,7 @@ const basicEnvironment = { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/
 export const stuckRunsMax = 16;
 
 /** An output stream that is being read. */
-interface Heard {
+interface OpenStream {
   readonly stream: Readable;
   readonly isClosed: Promise<void>;
 }
@@ -54,10 +54,10 @@ export class ProcessRunner {
   readonly #stuckRuns = new Map<string, string>();
 
   /** `helpersFolder` has the Pacemaker-compatible programs that agents call. If given, it comes first on their PATH. */
-  constructor(ended: (result: ProcessEnded) => void, helpersFolder?: string, launch: Launch = launchByFork) {
+  constructor(ended: (result: ProcessEnded) => void, helpersDirectory?: string, launch: Launch = launchByFork) {
     this.#launch = launch;
     this.#ended = ended;
-    this.#pathBefore = helpersFolder === undefined ? '' : `${helpersFolder}:`;
+    this.#pathBefore = helpersDirectory === undefined ? '' : `${helpersDirectory}:`;
   }
 
   get runningCount(): number {
@@ -99,7 +99,7 @@ export class ProcessRunner {
         ...effect.environment,
         PATH: this.#pathBefore + (effect.environment['PATH'] ?? basicEnvironment.PATH),
       },
-      isTold: effect.stdin !== '',
+      hasInput: effect.stdin !== '',
     };
     // Resources and fence devices that share an agent do not count against each other.
     const kind = `${program} ${effect.mark ?? effect.secretsOf ?? ''}`;
@@ -119,43 +119,43 @@ export class ProcessRunner {
       { output: child.stdout, text: stdout },
       { output: child.stderr, text: stderr },
     ];
-    const listen = (which = outputs): readonly Heard[] =>
+    const listen = (which = outputs): readonly OpenStream[] =>
       which.flatMap(({ output, text }) => {
         const stream = output?.listen().on('data', (chunk: Buffer) => text.add(chunk));
         return stream === undefined ? [] : [{ stream, isClosed: closed(stream) }];
       });
-    let heard = outputs.some(({ output }) => output?.take === undefined) ? listen() : undefined;
+    let streams = outputs.some(({ output }) => output?.take === undefined) ? listen() : undefined;
     const later = setTimeout(() => {
-      heard ??= listen();
+      streams ??= listen();
       this.lasts?.(effect.id);
-    }, whileMs);
+    }, longRunningMs);
     child.stdin?.on('error', () => undefined); // an agent is not required to read its input
     child.stdin?.end(effect.stdin);
 
     /** Collects the remaining output and reports the run as ended. */
     const conclude = (outcome: ProcessEnded['outcome']): void => {
       clearTimeout(later);
-      if (heard === undefined) {
+      if (streams === undefined) {
         const open = outputs.filter(({ output, text }) => output?.take?.((chunk) => text.add(chunk)) === false);
         if (open.length === 0) {
           finish(outcome);
           return;
         }
         // The agent may have piped its output through a filter that has not finished writing.
-        heard = listen(open);
+        streams = listen(open);
       }
-      const last = heard;
-      let isTold = false;
-      const tell = (): void => {
-        if (isTold) return;
-        isTold = true;
-        clearTimeout(patience);
+      const last = streams;
+      let isReported = false;
+      const report = (): void => {
+        if (isReported) return;
+        isReported = true;
+        clearTimeout(drainTimer);
         finish(outcome);
-        for (const { stream } of last) dropRest(stream);
+        for (const { stream } of last) discardOutput(stream);
       };
       // In a busy daemon the timer can fire before the pipes are polled, so let pending I/O run first.
-      const patience = setTimeout(() => setImmediate(tell), drainMs);
-      void Promise.all(last.map(({ isClosed }) => isClosed)).then(tell);
+      const drainTimer = setTimeout(() => setImmediate(report), drainMs);
+      void Promise.all(last.map(({ isClosed }) => isClosed)).then(report);
     };
 
     const supervised = new Supervised(pid, effect, {
@@ -168,7 +168,7 @@ export class ProcessRunner {
           outcome,
           processes.map((each) => each.pid),
         );
-        for (const { stream } of heard ?? listen()) dropRest(stream);
+        for (const { stream } of streams ?? listen()) discardOutput(stream);
       },
       gone: () => {
         this.#stuckRuns.delete(effect.id);
@@ -192,7 +192,7 @@ function closed(stream: Readable): Promise<void> {
 }
 
 /** Discards further output for as long as a service holds the pipe open, without keeping the daemon alive. */
-function dropRest(stream: Readable): void {
+function discardOutput(stream: Readable): void {
   stream.removeAllListeners('data').resume();
   if (stream instanceof Socket) stream.unref();
 }

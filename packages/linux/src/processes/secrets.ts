@@ -8,7 +8,7 @@ import { epoch, type ProcessEnded, type StartProcess } from '@systole/kernel';
 import type { SecretsRead } from '@systole/lrm';
 
 const mark = 'lrm://';
-const secretsFolder = '/var/lib/pacemaker/lrm/secrets';
+const secretsDirectory = '/var/lib/pacemaker/lrm/secrets';
 
 export type ReadSecrets = (resource: string, names: readonly string[]) => SecretsRead['outcome'];
 
@@ -35,19 +35,19 @@ export function withSecrets(effect: StartProcess, read: ReadSecrets): StartProce
     return { type: 'processEnded', id: effect.id, outcome, stdout: '', stderr: '', startedAt, durationMs: 0 };
   }
   const valueOf = (name: string): string => secrets.values[name] ?? '';
-  const told = lines.map((line) => {
+  const substituted = lines.map((line) => {
     const name = nameIn(line);
     return name === undefined ? line : `${name}=${valueOf(name).replaceAll('\n', ' ')}`;
   });
   const entries = Object.entries(environment).map(([name, value]) => [name, value === mark ? valueOf(name) : value]);
-  return { ...effect, stdin: told.join('\n'), environment: Object.fromEntries(entries) as typeof environment };
+  return { ...effect, stdin: substituted.join('\n'), environment: Object.fromEntries(entries) as typeof environment };
 }
 
 /** Reads a resource's secrets from Pacemaker's layout, which has one file per parameter. */
 export function readSecrets(resource: string, names: readonly string[]): ReturnType<ReadSecrets> {
   try {
     const values = names.map(
-      (name) => [name, readFileSync(join(secretsFolder, resource, name), 'utf8').replace(/\n$/, '')] as const,
+      (name) => [name, readFileSync(join(secretsDirectory, resource, name), 'utf8').replace(/\n$/, '')] as const,
     );
     return { type: 'read', values: Object.fromEntries(values) };
   } catch (error) {

@@ -17,7 +17,7 @@ export async function replaceFile(path: string, content: string, mode: number): 
     await unlink(aside).catch(() => undefined); // do not leave a partial file, which may contain keys
     throw error;
   }
-  await flushFolder(dirname(path));
+  await flushDirectory(dirname(path));
 }
 
 /** Replaces a file without flushing, for state that need not survive a reboot. @throws if the file system is full. */
@@ -27,11 +27,11 @@ export function replaceUnflushed(path: string, content: string, mode = 0o600): v
 }
 
 /** Flushes a directory's entries to disk. */
-export async function flushFolder(path: string): Promise<void> {
-  const folder = await open(path, 'r');
+export async function flushDirectory(path: string): Promise<void> {
+  const directory = await open(path, 'r');
   try {
-    await folder.sync();
+    await directory.sync();
   } finally {
-    await folder.close();
+    await directory.close();
   }
 }

@@ -11,8 +11,8 @@ const daemon = `
   os.setPriority(-5);
   const nicenessOfChild = () => execFileSync('nice', { encoding: 'utf8' }).trim();
   const before = nicenessOfChild();
-  const { keepRank } = await import(${JSON.stringify(realtime)});
-  const isAgreed = await keepRank();
+  const { resetChildPriority } = await import(${JSON.stringify(realtime)});
+  const isAgreed = await resetChildPriority();
   console.log(JSON.stringify({ isAgreed, before, after: nicenessOfChild(), own: os.getPriority() }));
 `;
 

@@ -121,12 +121,12 @@ describe.each(ways)('the process runner, starting programs %s', (_, launch) => {
   });
 
   test('runs a script that names no interpreter, and finds a program on the PATH', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'script-'));
-    writeFileSync(join(folder, 'plain'), 'echo plain\n', { mode: 0o755 });
-    expect((await run(shell('', { argv: [join(folder, 'plain')] }))).stdout).toBe('plain\n');
-    const named = await run(shell('', { argv: ['plain'], environment: { PATH: `${folder}:/bin` } }));
+    const directory = mkdtempSync(join(tmpdir(), 'script-'));
+    writeFileSync(join(directory, 'plain'), 'echo plain\n', { mode: 0o755 });
+    expect((await run(shell('', { argv: [join(directory, 'plain')] }))).stdout).toBe('plain\n');
+    const named = await run(shell('', { argv: ['plain'], environment: { PATH: `${directory}:/bin` } }));
     expect(named.stdout).toBe('plain\n');
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   });
 
   test('tells each of many apart that end at once', async () => {

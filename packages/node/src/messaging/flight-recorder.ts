@@ -21,7 +21,7 @@ import { type Entry, RecorderTape } from './recorder-tape.ts';
 const statusEveryMs = 30_000;
 
 /** The effects that are recorded: changes visible to higher layers, and reports. */
-const toldTypes: ReadonlySet<EngineEffect['type']> = new Set([
+const recordedTypes: ReadonlySet<EngineEffect['type']> = new Set([
   'view',
   'viewActive',
   'viewEnding',
@@ -33,7 +33,7 @@ const toldTypes: ReadonlySet<EngineEffect['type']> = new Set([
   'keyInUse',
 ]);
 
-export const isTold = ({ type }: EngineEffect): boolean => toldTypes.has(type);
+export const isRecorded = ({ type }: EngineEffect): boolean => recordedTypes.has(type);
 
 export class FlightRecorder implements MessagingPort {
   readonly #port: MessagingPort;
@@ -73,7 +73,7 @@ export class FlightRecorder implements MessagingPort {
     } finally {
       // Also record a step that threw, since that is the one to be investigated.
       const { plain, drawn } = this.#recording.take();
-      this.#tape.keepStep(now, input, plain, drawn, effects.filter(isTold));
+      this.#tape.keepStep(now, input, plain, drawn, effects.filter(isRecorded));
       this.#keepStatus(now);
     }
     return effects;
@@ -82,7 +82,7 @@ export class FlightRecorder implements MessagingPort {
   reconfigure(setup: MessagingSetup, now: Instant): readonly EngineEffect[] {
     const effects = this.#port.reconfigure(setup, now);
     const { drawn } = this.#recording.take();
-    this.#tape.keep({ type: 'setup', at: now, setup, drawn, told: effects.filter(isTold) });
+    this.#tape.keep({ type: 'setup', at: now, setup, drawn, told: effects.filter(isRecorded) });
     this.#keepStatus(now);
     return effects;
   }

@@ -19,9 +19,9 @@ import {
 import type { MessagingSetup } from '../context/node-start.ts';
 
 /** This much is kept regardless of age, so that a recently started engine can be replayed from the beginning. */
-const keptBytes = 1024 * 1024;
+const retainedBytes = 1024 * 1024;
 /** Beyond `keptBytes`, only entries younger than this are kept. */
-const keptMs = 60_000;
+const retentionMs = 60_000;
 /** Hard limit on the recording's size. */
 const bytesMax = 32 * 1024 * 1024;
 /** Holds about seven seconds of an idle three-node cluster. */
@@ -119,9 +119,9 @@ export class RecorderTape {
     }
     page.size += size;
     page.lastAt = at;
-    while (this.#closedSize + page.size > keptBytes) {
+    while (this.#closedSize + page.size > retainedBytes) {
       const oldest = this.#pages[0] as Page;
-      if (oldest === page || (this.#closedSize + page.size <= bytesMax && at - oldest.lastAt <= keptMs)) break;
+      if (oldest === page || (this.#closedSize + page.size <= bytesMax && at - oldest.lastAt <= retentionMs)) break;
       this.#pages.shift();
       this.#closedSize -= oldest.size;
       this.isWhole = false;

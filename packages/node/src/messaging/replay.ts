@@ -13,7 +13,7 @@ import {
   replayed,
   type Seal,
 } from '@systole/messaging';
-import { isTold } from './flight-recorder.ts';
+import { isRecorded } from './flight-recorder.ts';
 import { localMessaging } from './local-messaging.ts';
 import type { MessagingPort, MessagingSetup } from '../context/node-start.ts';
 import { describeMessagingEvent } from './log-messages.ts';
@@ -57,7 +57,7 @@ export function replay(
   let begin = 0;
   let wasStatusShown = false;
   let isFirst = true;
-  const say = (at: number, text: string): void => print(`${((at - begin) / 1000).toFixed(3).padStart(9)}  ${text}`);
+  const printAt = (at: number, text: string): void => print(`${((at - begin) / 1000).toFixed(3).padStart(9)}  ${text}`);
   const nameOf = (id: number): string => names.get(id) ?? `#${id}`;
 
   for (const text of lines) {
@@ -85,7 +85,7 @@ export function replay(
     const line = JSON.parse(text) as Line;
     if (line.type === 'status') {
       if (engine === undefined && !wasStatusShown)
-        for (const said of statusWords(line.status, nameOf)) say(line.at, said);
+        for (const summary of describeStatus(line.status, nameOf)) printAt(line.at, summary);
       wasStatusShown = true;
       continue;
     }
@@ -99,16 +99,16 @@ export function replay(
           line.type === 'setup'
             ? engine.reconfigure(revived(line.setup), instant(line.at))
             : engine.step(replayed(line.input), instant(line.at));
-        const again = JSON.stringify(all.filter(isTold));
+        const again = JSON.stringify(all.filter(isRecorded));
         if ((again !== JSON.stringify(effects) || random.isShort) && differsAt === undefined) differsAt = steps;
       } catch (error) {
-        say(line.at, `the engine threw an error: ${(error as Error).message}`);
+        printAt(line.at, `the engine threw an error: ${(error as Error).message}`);
         effects = [];
       }
     }
     for (const effect of effects) {
-      const words = effectWords(effect, nameOf);
-      if (words !== undefined) say(line.at, words);
+      const words = describeEffect(effect, nameOf);
+      if (words !== undefined) printAt(line.at, words);
     }
   }
   return { steps, isRun: engine !== undefined, differsAt };
@@ -123,7 +123,10 @@ const revived = (setup: MessagingSetup): MessagingSetup => ({
   },
 });
 
-function statusWords({ mode, view, quorum, peers }: EngineStatus, nameOf: (id: number) => string): readonly string[] {
+function describeStatus(
+  { mode, view, quorum, peers }: EngineStatus,
+  nameOf: (id: number) => string,
+): readonly string[] {
   return [
     `is ${mode} in view ${view.tag.number} of ${view.members.map(({ node }) => nameOf(node)).join(', ')}`,
     `quorum ${quorum.state}: ${quorum.reason}`,
@@ -134,7 +137,7 @@ function statusWords({ mode, view, quorum, peers }: EngineStatus, nameOf: (id: n
   ];
 }
 
-function effectWords(effect: EngineEffect, nameOf: (id: number) => string): string | undefined {
+function describeEffect(effect: EngineEffect, nameOf: (id: number) => string): string | undefined {
   switch (effect.type) {
     case 'view': {
       const departed = effect.departed.map(({ node, cause }) => `; ${nameOf(node)} ${cause}`).join('');

@@ -52,7 +52,7 @@ export class FileChanges {
   #nodes: readonly string[];
   #members: readonly string[] | undefined;
   #change: Change | undefined;
-  #asked: { readonly requestId: string; readonly id: string } | undefined;
+  #pending: { readonly requestId: string; readonly id: string } | undefined;
   #number = 0;
   #refusal = '';
   #effects: FileChangeEffect[] = [];
@@ -101,16 +101,16 @@ export class FileChanges {
     if (change.type === 'removeNode' && this.#members.includes(change.name))
       return refuse('refused', `${change.name} is currently a member of the cluster; stop its daemon first`);
     // Removal must work with nodes offline, or two permanently lost nodes would each block the other's removal.
-    const away = change.type === 'removeNode' ? [] : this.#nodes.filter((node) => !this.#members?.includes(node));
-    if (away.length > 0) {
+    const offline = change.type === 'removeNode' ? [] : this.#nodes.filter((node) => !this.#members?.includes(node));
+    if (offline.length > 0) {
       const what = change.type === 'rename' ? 'cluster name' : 'network';
-      const [is, it] = away.length === 1 ? ['is', 'it'] : ['are', 'them'];
+      const [is, it] = offline.length === 1 ? ['is', 'it'] : ['are', 'them'];
       return refuse(
         'refused',
-        `${away.join(', ')} ${is} offline and would return with a different ${what}: start ${it} first`,
+        `${offline.join(', ')} ${is} offline and would return with a different ${what}: start ${it} first`,
       );
     }
-    if (this.#change !== undefined || this.#asked !== undefined)
+    if (this.#change !== undefined || this.#pending !== undefined)
       return refuse('refused', 'another change to the configuration files is in progress; try again');
     if (change.type === 'setLink' && change.isNew) {
       const missing = this.#nodes.filter((node) => change.addresses[node] === undefined);
@@ -118,7 +118,7 @@ export class FileChanges {
     }
     this.#number += 1;
     const id = `${this.#self}/${this.#number}`;
-    this.#asked = { requestId, id };
+    this.#pending = { requestId, id };
     this.#effects.push({ type: 'send', message: { type: 'propose', id, change } });
   }
 
@@ -136,7 +136,7 @@ export class FileChanges {
       case 'checked':
       case 'applied':
         change.answers.set(from, message.problem ?? '');
-        return this.#goOn(change);
+        return this.#advance(change);
       case 'commit':
         change.stage = 'applying';
         change.answers.clear();
@@ -151,14 +151,14 @@ export class FileChanges {
   }
 
   #done({ id, step, problem }: Extract<FileChangeInput, { type: 'done' }>): void {
-    if (step === 'undo' && this.#asked?.id === id) return this.#answer('refused', this.#refusal);
+    if (step === 'undo' && this.#pending?.id === id) return this.#answer('refused', this.#refusal);
     if (this.#change?.id !== id || step === 'undo') return;
     const type = step === 'check' ? 'checked' : 'applied';
     this.#effects.push({ type: 'send', message: { type, id, ...(problem === undefined ? {} : { problem }) } });
   }
 
   /** Advances the change once all members have replied. Only the proposer sends the next message. */
-  #goOn(change: Change): void {
+  #advance(change: Change): void {
     if (!(this.#members ?? []).every((node) => change.answers.has(node))) return;
     const problems = [...change.answers].flatMap(([node, problem]) => (problem === '' ? [] : [`${node}: ${problem}`]));
     const isOurs = change.by === this.#self;
@@ -174,11 +174,11 @@ export class FileChanges {
   }
 
   #answer(code: 'done' | 'refused' | 'timedOut', message: string): void {
-    const asked = this.#asked;
-    this.#asked = undefined;
-    if (asked === undefined) return;
+    const pending = this.#pending;
+    this.#pending = undefined;
+    if (pending === undefined) return;
     const answer: Answer = code === 'done' ? { ok: true, value: {} } : { ok: false, code, message };
-    this.#effects.push({ type: 'answer', requestId: asked.requestId, answer });
+    this.#effects.push({ type: 'answer', requestId: pending.requestId, answer });
   }
 }
 

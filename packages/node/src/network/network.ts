@@ -28,7 +28,7 @@ export type NetworkEffect =
  * A changed link is checked at this interval, and must be up to all members within `trialMs`. A few heartbeats are
  * enough.
  */
-const lookEveryMs = 250;
+const checkIntervalMs = 250;
 const trialMs = 5000;
 
 export class Network {
@@ -55,7 +55,7 @@ export class Network {
 
   step(input: NetworkInput, status: EngineStatus, now: Instant): readonly NetworkEffect[] {
     if (input.type === 'fileChanged') return this.#changed(input, status, now);
-    if (input.type === 'look') return this.#look(status, now);
+    if (input.type === 'look') return this.#checkTrial(status, now);
     return this.#files.step(input).flatMap((effect) => this.#checked(effect, status, now));
   }
 
@@ -63,9 +63,9 @@ export class Network {
   #checked(effect: FileChangeEffect, status: EngineStatus, now: Instant): readonly NetworkEffect[] {
     if (effect.type !== 'changeFile' || effect.step !== 'check' || !('link' in effect.change)) return [effect];
     const { link } = effect.change;
-    const lonely = this.#onlyOver(link, status);
-    if (lonely.length === 0) return [effect];
-    const problem = `link ${link} is the only link to ${lonely.join(', ')}`;
+    const cutOff = this.#onlyOver(link, status);
+    if (cutOff.length === 0) return [effect];
+    const problem = `link ${link} is the only link to ${cutOff.join(', ')}`;
     return this.step({ type: 'done', id: effect.id, step: 'check', problem }, status, now);
   }
 
@@ -90,19 +90,19 @@ export class Network {
       effects.push({ type: 'reconfigure' });
       if (step === 'apply' && other !== undefined) {
         this.#trial = { id, link: other.id, until: later(now, trialMs) };
-        return [...effects, { type: 'lookAgain', delayMs: lookEveryMs }];
+        return [...effects, { type: 'lookAgain', delayMs: checkIntervalMs }];
       }
     }
     const done = { type: 'done', id, step, ...(problem === undefined ? {} : { problem }) } as const;
     return [...effects, ...this.step(done, status, now)];
   }
 
-  #look(status: EngineStatus, now: Instant): readonly NetworkEffect[] {
+  #checkTrial(status: EngineStatus, now: Instant): readonly NetworkEffect[] {
     const trial = this.#trial;
     if (trial === undefined) return [];
     // A status from before the change does not list the new link, so keep checking until the deadline.
     const silent = members(status).filter(({ links }) => !links.some(({ link, up }) => link === trial.link && up));
-    if (silent.length > 0 && now < trial.until) return [{ type: 'lookAgain', delayMs: lookEveryMs }];
+    if (silent.length > 0 && now < trial.until) return [{ type: 'lookAgain', delayMs: checkIntervalMs }];
     this.#trial = undefined;
     const names = silent.map(({ node }) => this.#nameOf(node)).join(', ');
     const problem = silent.length === 0 ? {} : { problem: `${names} does not respond over link ${trial.link}` };

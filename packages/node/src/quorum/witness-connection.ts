@@ -39,7 +39,7 @@ const isVerdict = (effect: object): effect is WitnessVerdict => 'type' in effect
 export class WitnessConnection<Request extends object, Answer> {
   readonly #core: WitnessCore<Request, Answer>;
   #view: WitnessView | undefined;
-  #told = '';
+  #lastReason = '';
   /** The view that has acknowledged, or is about to acknowledge, changes that no other node has. */
   #alone = '';
 
@@ -88,8 +88,8 @@ export class WitnessConnection<Request extends object, Answer> {
     return this.#core.step(input, now).flatMap((effect): WitnessConnectionEffect<Request>[] => {
       if (!isVerdict(effect)) return [{ type: 'ask', request: effect }];
       const { reason, ...verdict } = effect;
-      const isNews = reason !== this.#told;
-      this.#told = reason;
+      const isNews = reason !== this.#lastReason;
+      this.#lastReason = reason;
       return [
         { ...verdict, leaseUntil: instant(verdict.leaseUntil) },
         ...(isNews ? [{ type: 'told', vote: verdict.vote, reason } as const] : []),

@@ -105,12 +105,12 @@ export class ClusterQueries {
     if (read.type === 'ask') {
       return { messages: [], collect: { type: 'collect', id: read.id, askedBy: from, question: read.question } };
     }
-    return this.#told(read.id, { node: from, body: read.body });
+    return this.#replyReceived(read.id, { node: from, body: read.body });
   }
 
   /** Sends this machine's reply. */
   collected(id: string, askedBy: string, body: string): QueryStep {
-    if (askedBy === this.#self) return this.#told(id, { node: this.#self, body });
+    if (askedBy === this.#self) return this.#replyReceived(id, { node: this.#self, body });
     return { messages: [{ to: 'gathering', node: askedBy, message: { type: 'told', id, body } satisfies Message }] };
   }
 
@@ -118,7 +118,7 @@ export class ClusterQueries {
     return this.#close(timer.slice(timerPrefix.length));
   }
 
-  #told(id: string, part: Part): QueryStep {
+  #replyReceived(id: string, part: Part): QueryStep {
     const open = this.#open.get(id);
     if (open === undefined || !open.waitsFor.includes(part.node) || part.body.length > partCharactersMax)
       return nothing;

@@ -128,14 +128,14 @@ export class CrmRouter {
       this.#context.enqueue({ for: 'messaging', input: { type: 'nodeDown', node: nodeIdOf(name) } });
     }
     if (!isConfiguration) {
-      if (messaging.view !== undefined && !sameGuards(before, after)) messaging.tellFencer();
+      if (messaging.view !== undefined && !sameGuards(before, after)) messaging.updateFencer();
       // Record a member that joins while services may be left running: it may still leave them running after this node
       // has stopped.
       if (hasNewMember(before, after) && mayLeaveServices(after.configuration)) persistence.save();
       return;
     }
     const isNews = fencerRouter.configurationChanged(before, after, { isWhole });
-    if (isNews && messaging.view !== undefined) messaging.tellFencer();
+    if (isNews && messaging.view !== undefined) messaging.updateFencer();
     settings.knowNodes(after);
   }
 }

@@ -26,7 +26,7 @@ const fencedExitCode = 100;
 const rulesTimer = 'fencer.rules';
 
 /** Maximum interval between evaluations of date rules, in case the wall clock is changed. */
-const rulesLookMaxMs = 15 * 60_000;
+const rulesRecheckMaxMs = 15 * 60_000;
 
 export class FencerRouter {
   readonly #options: FencerRouterOptions;
@@ -62,12 +62,12 @@ export class FencerRouter {
         "a negative fencing-watchdog-timeout means twice the watchdog's timeout, but watchdog_timeout is not set in this node's configuration file: watchdog fencing is disabled";
       report('stonith', 'warn', 'watchdog.unknown', text, {});
     }
-    this.#tellDevices();
+    this.#updateDevices();
     enqueue({ for: 'stonith', input: { type: 'topologyChanged', levels: after.configuration.fencingLevels } });
     return true;
   }
 
-  #tellDevices(): void {
+  #updateDevices(): void {
     const { self, wallClock, timeZone } = this.#options;
     const at = wallClock();
     const { devices, changeAt } = fenceDevices(this.#cib, self, { at, timeZone });
@@ -75,8 +75,8 @@ export class FencerRouter {
     if (changeAt === undefined) this.#context.stopTimer(rulesTimer);
     else
       // Date rules may give the devices different settings by then.
-      this.#context.startTimer(rulesTimer, Math.min(Math.max(changeAt - at, 1), rulesLookMaxMs), () =>
-        this.#tellDevices(),
+      this.#context.startTimer(rulesTimer, Math.min(Math.max(changeAt - at, 1), rulesRecheckMaxMs), () =>
+        this.#updateDevices(),
       );
   }
 

@@ -26,7 +26,7 @@ export class LocksRouter {
   readonly #parts: LocksRouterParts;
   readonly #context: NodeContext;
   readonly #waits = new Map<string, { readonly why: string; readonly since: Instant }>();
-  #told = '';
+  #lastFacts = '';
 
   constructor(parts: LocksRouterParts, context: NodeContext) {
     this.#parts = parts;
@@ -48,21 +48,21 @@ export class LocksRouter {
 
   /** Call when quorum or node states may have changed. */
   factsChanged(): void {
-    if (this.#parts.manager.isInUse) this.#tellFacts();
+    if (this.#parts.manager.isInUse) this.#updateFacts();
   }
 
   step(input: LocksInput): void {
-    this.#tellFacts();
+    this.#updateFacts();
     this.#step(input);
   }
 
-  #tellFacts(): void {
+  #updateFacts(): void {
     const { crm, members } = this.#parts;
     const hasQuorum = crm.state.quorum === 'held';
     const facts = { type: 'facts', hasQuorum, unproven: unprovenNodes(crm.cib, members()) } as const;
     const text = JSON.stringify(facts);
-    if (text === this.#told) return;
-    this.#told = text;
+    if (text === this.#lastFacts) return;
+    this.#lastFacts = text;
     this.#step(facts);
   }
 

@@ -112,7 +112,7 @@ export class MessagingRouter {
         break;
       case 'viewEnding':
         persistence.unconfirmed.viewEnded(effect.view.number);
-        this.#tellViewEnded();
+        this.#notifyViewEnded();
         for (const part of ['crm', 'alerts'] as const)
           enqueue({ for: part, input: { type: 'viewEnding', survivors: effect.survivors.map(nameOf) } });
         break;
@@ -127,7 +127,7 @@ export class MessagingRouter {
         break;
       case 'heard':
         this.#heard = effect.nodes.map(nameOf);
-        this.tellFencer();
+        this.updateFencer();
         break;
       case 'drained':
         this.#submissions.resume();
@@ -155,7 +155,7 @@ export class MessagingRouter {
   }
 
   /** Sends the current membership and quorum state to the fencer. */
-  tellFencer(): void {
+  updateFencer(): void {
     const { self, fencerRouter, quorumGrace, crm, nameOf } = this.#parts;
     const members = this.#view?.members.map(({ node }) => nameOf(node)) ?? [self];
     fencerRouter.membersChanged(members, quorumGrace.isQuorate, this.#heard, crm.cib);
@@ -232,7 +232,7 @@ export class MessagingRouter {
   #viewInstalled({ view, departed }: Extract<EngineEffect, { type: 'view' }>): void {
     const { persistence, cleanDepartures, crm, nameOf } = this.#parts;
     this.#view = view;
-    this.#tellViewEnded();
+    this.#notifyViewEnded();
     persistence.viewEnded();
     const members = view.members.map(({ node, incarnation }) => ({ name: nameOf(node), incarnation }));
     const gone = departed.map(({ node, ...rest }) => ({ name: nameOf(node), ...rest }));
@@ -258,7 +258,7 @@ export class MessagingRouter {
     enqueue({ for: 'network', input: { type: 'view', members: names } });
     const runs = members.map(({ node, incarnation }) => ({ name: this.#parts.nameOf(node), incarnation }));
     enqueue({ for: 'locks', input: { type: 'view', members: runs } });
-    this.tellFencer();
+    this.updateFencer();
     this.#submissions.resume();
     this.#sendReady();
   }
@@ -269,11 +269,11 @@ export class MessagingRouter {
     const after = exclusiveAfterMs === undefined ? {} : { exclusiveAfterMs };
     this.#context.enqueue({ for: 'crm', input: { type: 'quorum', state, reason, ...after } });
     this.#context.enqueue({ for: 'locks' });
-    this.tellFencer();
+    this.updateFencer();
   }
 
   /** Aborts any key rotation step or configuration file change in progress, since those are tied to one view. */
-  #tellViewEnded(): void {
+  #notifyViewEnded(): void {
     this.#submissions.viewEnded();
     this.#context.enqueue({ for: 'keys', input: { type: 'viewEnded' } });
     this.#context.enqueue({ for: 'network', input: { type: 'viewEnded' } });

@@ -13,7 +13,7 @@ import type { NodeContext } from './node-context.ts';
 import type { Persistence } from './persistence.ts';
 
 /** Timer for verifying a changed link. */
-const lookTimer = 'network/look';
+const linkCheckTimer = 'network/look';
 
 interface MessagingSettingsParts {
   readonly configuration: NodeConfiguration;
@@ -113,7 +113,7 @@ export class MessagingSettings {
         enqueue({ for: 'crm', input: effect });
         break;
       case 'lookAgain':
-        startTimer(lookTimer, effect.delayMs, () => enqueue({ for: 'network', input: { type: 'look' } }));
+        startTimer(linkCheckTimer, effect.delayMs, () => enqueue({ for: 'network', input: { type: 'look' } }));
         break;
       default:
         unreachable(effect);

@@ -26,7 +26,7 @@ export class Persistence {
   #isFailing = false;
   #keysToken: number | undefined;
   /** The last quorate view, and the token of the first save that contains its CIB. */
-  #confirmed = { view: 0, token: 0, isTold: true };
+  #confirmed = { view: 0, token: 0, isReported: true };
 
   constructor(crm: Pick<Controller, 'replica' | 'lineage' | 'lastCommit'>, context: NodeContext) {
     this.#crm = crm;
@@ -79,7 +79,7 @@ export class Persistence {
   confirmed(): void {
     const { replica, lineage } = this.#crm;
     if (this.#confirmed.view === lineage) return;
-    this.#confirmed = { view: lineage, token: this.#cib.save(replica.state, lineage), isTold: false };
+    this.#confirmed = { view: lineage, token: this.#cib.save(replica.state, lineage), isReported: false };
   }
 
   /** Discards stored entries up to this position, since they are now part of the state. */
@@ -114,8 +114,8 @@ export class Persistence {
     }
     for (const input of this.#cib.saved(token, isOk)) enqueue({ for: 'messaging', input });
     if (!isOk) startTimer(retryCibTimer, retryMs, () => this.save());
-    else if (!this.#confirmed.isTold && token >= this.#confirmed.token) {
-      this.#confirmed.isTold = true;
+    else if (!this.#confirmed.isReported && token >= this.#confirmed.token) {
+      this.#confirmed.isReported = true;
       enqueue({ for: 'messaging', input: { type: 'remembers', view: this.#confirmed.view } });
     }
   }

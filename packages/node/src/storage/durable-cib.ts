@@ -20,7 +20,7 @@ interface Entry {
 
 export class DurableCib {
   readonly #nextToken: () => number;
-  readonly #want: (effect: NodeEffect) => void;
+  readonly #emit: (effect: NodeEffect) => void;
   readonly #lastCommit: () => LastCommit | undefined;
   #entries: readonly Entry[] = [];
   #waiting: StoreDurable[] = [];
@@ -33,12 +33,12 @@ export class DurableCib {
 
   constructor(
     nextToken: () => number,
-    want: (effect: NodeEffect) => void,
+    emit: (effect: NodeEffect) => void,
     lastCommit: () => LastCommit | undefined = () => undefined,
   ) {
     this.#lastCommit = lastCommit;
     this.#nextToken = nextToken;
-    this.#want = want;
+    this.#emit = emit;
   }
 
   /**
@@ -85,12 +85,15 @@ export class DurableCib {
     if (!isOk) {
       if (entry === undefined) return [];
       this.#unwritten.set(token, entry);
-      return [told(entry, false)];
+      return [persisted(entry, false)];
     }
     // Every record is complete, so this one also contains the entries of earlier failed writes.
     const written = [...this.#unwritten].filter(([earlier]) => earlier < token);
     for (const [earlier] of written) this.#unwritten.delete(earlier);
-    return [...written.map(([, each]) => told(each, true)), ...(entry === undefined ? [] : [told(entry, true)])];
+    return [
+      ...written.map(([, each]) => persisted(each, true)),
+      ...(entry === undefined ? [] : [persisted(entry, true)]),
+    ];
   }
 
   /** Saves the current state without a new entry, and returns the save's token. */
@@ -109,12 +112,12 @@ export class DurableCib {
       entries: this.#entries,
       ...(lastCommit === undefined ? {} : { lastCommit }),
     };
-    this.#want({ type: 'saveCib', token, record });
+    this.#emit({ type: 'saveCib', token, record });
     return token;
   }
 }
 
-const told = ({ view, sequence }: StoreDurable, ok: boolean): EngineInput => ({
+const persisted = ({ view, sequence }: StoreDurable, ok: boolean): EngineInput => ({
   type: 'persisted',
   view,
   sequence,

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { createTransport } from 'nodemailer';
 import { addressOf } from '../../configuration/address.ts';
-import type { Order } from './order.ts';
+import type { AlertJob } from './job.ts';
 
 /** The port for implicit TLS. Other ports negotiate STARTTLS. */
 const securePort = 465;
@@ -11,7 +11,7 @@ const portDefault = 25;
 const isHere = (host: string): boolean => /^(?:localhost|127\..*|::1)$/.test(host);
 
 /** @throws Error if the server does not accept the message. */
-export async function sendEmail({ settings, message }: Order): Promise<void> {
+export async function sendEmail({ settings, message }: AlertJob): Promise<void> {
   const { host, port } = addressOf(settings.get('server') ?? 'localhost', portDefault);
   const [user, password, ca] = [settings.get('user'), settings.get('password'), settings.get('ca')];
   const isSecure = port === securePort;

@@ -1,6 +1,6 @@
 /** The JSON body of a webhook, in the format that each kind of receiver expects. */
 import type { WebhookFormat } from '@systole/api/webhook-formats';
-import type { Order } from './order.ts';
+import type { AlertJob } from './job.ts';
 
 const discordContentMax = 2000;
 const pagerDutySummaryMax = 1024;
@@ -9,7 +9,7 @@ const pagerDutySummaryMax = 1024;
 const truncated = (text: string, max: number): string =>
   text.length <= max ? text : `${text.slice(0, max - 1).replace(/[\uD800-\uDBFF]$/, '')}…`;
 
-const namedText = ({ message }: Order): string => `[${message.cluster}] ${message.text}`;
+const namedText = ({ message }: AlertJob): string => `[${message.cluster}] ${message.text}`;
 
 /** Agents' output must not turn into links, mentions or formatting in a chat. */
 const escapeSlack = (text: string): string =>
@@ -17,8 +17,8 @@ const escapeSlack = (text: string): string =>
 const escapeDiscord = (text: string): string => text.replaceAll(/[\\*_~`|>#[\]]/g, String.raw`\$&`);
 
 /** Teams workflows take an Adaptive Card. Unlike a text block, a text run is not parsed as Markdown. */
-function teams(order: Order): object {
-  const body = namedText(order)
+function teams(job: AlertJob): object {
+  const body = namedText(job)
     .split('\n')
     .map((text) => ({ type: 'RichTextBlock', spacing: 'None', inlines: [{ type: 'TextRun', text }] }));
   const content = { type: 'AdaptiveCard', version: '1.4', body };
@@ -26,7 +26,7 @@ function teams(order: Order): object {
 }
 
 /** Events API v2. A message that is sent again has the same deduplication key, so it opens no second incident. */
-function pagerDuty({ message, settings }: Order): object {
+function pagerDuty({ message, settings }: AlertJob): object {
   const routingKey = settings.get('routing_key');
   if (routingKey === undefined) throw new Error('format=pagerduty requires the attribute routing_key');
   const [first] = message.events;
@@ -45,13 +45,13 @@ function pagerDuty({ message, settings }: Order): object {
   };
 }
 
-export const webhookBodies: Readonly<Record<WebhookFormat, (order: Order) => object>> = {
+export const webhookBodies: Readonly<Record<WebhookFormat, (job: AlertJob) => object>> = {
   json: ({ message }) => message,
-  text: (order) => ({ text: namedText(order) }),
-  slack: (order) => ({ text: escapeSlack(namedText(order)), mrkdwn: false }),
+  text: (job) => ({ text: namedText(job) }),
+  slack: (job) => ({ text: escapeSlack(namedText(job)), mrkdwn: false }),
   teams,
-  discord: (order) => ({
-    content: truncated(escapeDiscord(namedText(order)), discordContentMax),
+  discord: (job) => ({
+    content: truncated(escapeDiscord(namedText(job)), discordContentMax),
     allowed_mentions: { parse: [] },
   }),
   pagerduty: pagerDuty,

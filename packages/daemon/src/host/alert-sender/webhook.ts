@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { type IncomingMessage, request as requestPlain } from 'node:http';
 import { request as requestSecure } from 'node:https';
 import { isWebhookFormat } from '@systole/api/webhook-formats';
-import type { Order } from './order.ts';
+import type { AlertJob } from './job.ts';
 import { webhookBodies } from './webhook-bodies.ts';
 
 /** The receiver responded with an error status. */
@@ -24,15 +24,15 @@ export class WebhookRefusal extends Error {
 const answerCharactersMax = 200;
 
 /** @throws Error unless the response has a 2xx status. */
-export async function sendWebhook(order: Order): Promise<void> {
-  const { settings } = order;
+export async function sendWebhook(job: AlertJob): Promise<void> {
+  const { settings } = job;
   const to = settings.get('to') || (settings.get('url') ?? '');
   const url = URL.canParse(to) ? new URL(to) : undefined;
   if (url?.protocol !== 'http:' && url?.protocol !== 'https:')
     throw new Error(`"${to}" is not a URL that begins with http:// or https://`);
   const format = settings.get('format') ?? 'json';
   // `verify` reports an unknown format. An alert in the default format is better than none.
-  const body = JSON.stringify(webhookBodies[isWebhookFormat(format) ? format : 'json'](order));
+  const body = JSON.stringify(webhookBodies[isWebhookFormat(format) ? format : 'json'](job));
   const [authorization, ca] = [settings.get('authorization'), settings.get('ca')];
   const options = {
     method: 'POST',
@@ -50,10 +50,10 @@ export async function sendWebhook(order: Order): Promise<void> {
     request.end(body);
   });
   const { statusCode = 0 } = answer;
-  let said = '';
+  let responseText = '';
   answer.setEncoding('utf8');
-  for await (const part of answer) if (said.length < answerCharactersMax) said += String(part);
+  for await (const part of answer) if (responseText.length < answerCharactersMax) responseText += String(part);
   if (statusCode >= 200 && statusCode < 300) return;
-  const why = said.slice(0, answerCharactersMax).replaceAll(/\s+/g, ' ').trim();
+  const why = responseText.slice(0, answerCharactersMax).replaceAll(/\s+/g, ' ').trim();
   throw new WebhookRefusal(`HTTP ${statusCode}${why === '' ? '' : `: ${why}`}`, answer.headers['retry-after']);
 }

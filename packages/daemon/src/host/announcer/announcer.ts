@@ -65,7 +65,7 @@ export class Announcer {
     if (wanted?.by !== this.#self) return;
     const isWanted = (): boolean => contentOf(path) === text;
     const findings = { problem: '', other: '' };
-    const tell = (kind: keyof typeof findings, finding: string): void => {
+    const recordFinding = (kind: keyof typeof findings, finding: string): void => {
       if (findings[kind] === finding || !isWanted()) return;
       findings[kind] = finding;
       const all = Object.values(findings).filter((one) => one !== '');
@@ -76,11 +76,14 @@ export class Announcer {
       for (const pause of isKnown ? refreshes(wanted.refreshS) : pauses(wanted)) {
         if (pause > 0) await sleep(pause);
         if (!isWanted()) return;
-        tell('problem', this.#announce(wanted));
+        recordFinding('problem', this.#announce(wanted));
       }
     })();
     const isLooking = !isKnown && wanted.duplicates === 'after';
-    await Promise.all([announced, isLooking ? this.#lookAfterwards(wanted).then((other) => tell('other', other)) : '']);
+    await Promise.all([
+      announced,
+      isLooking ? this.#checkForDuplicate(wanted).then((other) => recordFinding('other', other)) : '',
+    ]);
   }
 
   /** Sends one round of announcements. Returns the error, or an empty string. */
@@ -102,7 +105,7 @@ export class Announcer {
     }
   }
 
-  async #lookAfterwards({ interface: name, address }: Announcement): Promise<string> {
+  async #checkForDuplicate({ interface: name, address }: Announcement): Promise<string> {
     try {
       const other = await this.otherHolder(name, address);
       return other === undefined ? '' : `another host answers for ${address}, too: ${other}`;

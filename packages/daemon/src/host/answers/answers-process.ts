@@ -10,22 +10,22 @@ import type { Cib } from '@systole/cib';
 import type { AgentPlaces } from '@systole/ra';
 import { agentCatalog } from './agent-catalog.ts';
 import type { AnswerMessage, QuestionMessage } from './messages.ts';
-import { ToldStory } from './told-story.ts';
+import { MemberHistory } from './member-history.ts';
 
 const agents = agentCatalog(JSON.parse(process.argv[2] ?? '') as AgentPlaces);
 let knownCib: Cib | undefined;
-let knownStory: ToldStory | undefined;
+let knownHistory: MemberHistory | undefined;
 
-const tell = (message: AnswerMessage): void => {
+const post = (message: AnswerMessage): void => {
   process.send?.(message);
 };
 
 async function answer(message: QuestionMessage): Promise<QuestionOutcome> {
   if ('story' in message) {
-    const { story, told, ...now } = message;
-    if (told !== undefined) knownStory = new ToldStory(told);
-    if (knownStory === undefined) throw new Error('no history has been received');
-    return { ok: true, value: answerStory(story, await knownStory.upTo(now)) };
+    const { story, history, ...now } = message;
+    if (history !== undefined) knownHistory = new MemberHistory(history);
+    if (knownHistory === undefined) throw new Error('no history has been received');
+    return { ok: true, value: answerStory(story, await knownHistory.upTo(now)) };
   }
   const { question, present, cib } = message;
   knownCib = cib ?? knownCib;
@@ -36,8 +36,8 @@ async function answer(message: QuestionMessage): Promise<QuestionOutcome> {
 process.on('message', (received) => {
   const message = received as QuestionMessage;
   answer(message).then(
-    (outcome) => tell({ id: message.id, outcome }),
-    (error: unknown) => tell({ id: message.id, outcome: { ok: false, code: 'failed', message: String(error) } }),
+    (outcome) => post({ id: message.id, outcome }),
+    (error: unknown) => post({ id: message.id, outcome: { ok: false, code: 'failed', message: String(error) } }),
   );
 });
 // Exit with the daemon.

@@ -12,8 +12,8 @@ import type { AnswerTo, Question, QuestionOutcome } from '@systole/diagnostics/q
 import type { StoryAnswerTo, StoryQuestion } from '@systole/diagnostics/questions/answer-story';
 import type { Cib } from '@systole/cib';
 import type { AgentPlaces } from '@systole/ra';
-import { endProtection } from '@systole/linux/processes/memory-killer';
-import type { AnswerMessage, PackedStory, QuestionMessage, StoryNow } from './messages.ts';
+import { endProtection } from '@systole/linux/processes/oom-protection';
+import type { AnswerMessage, PackedHistory, QuestionMessage, HistoryContext } from './messages.ts';
 
 const program = new URL('./answers-process.ts', import.meta.url);
 
@@ -34,9 +34,9 @@ export class Answers {
   #child: ChildProcess | undefined;
   /** The CIB that the process has cached. */
   #cib: Cib | undefined;
-  #told: PackedStory | undefined;
+  #history: PackedHistory | undefined;
   #next = 1;
-  #restUntil = 0;
+  #throttledUntil = 0;
   #waiting = 0;
   #turn: Promise<unknown> = Promise.resolve();
   #idle: NodeJS.Timeout | undefined;
@@ -61,15 +61,15 @@ export class Answers {
   }
 
   /** Pass the same history object until the members are queried again, so that it is sent only once. */
-  async askStory<Asked extends StoryQuestion>(
+  async askHistory<Asked extends StoryQuestion>(
     story: Asked,
-    told: PackedStory,
-    now: StoryNow,
+    history: PackedHistory,
+    now: HistoryContext,
     shell: string,
   ): Promise<QuestionOutcome<StoryAnswerTo<Asked>>> {
     const outcome = await this.#inTurn(() => {
-      const message = { story, ...now, ...(told === this.#told ? {} : { told }) };
-      this.#told = told;
+      const message = { story, ...now, ...(history === this.#history ? {} : { history }) };
+      this.#history = history;
       return message;
     }, shell);
     return outcome as QuestionOutcome<StoryAnswerTo<Asked>>;
@@ -86,7 +86,7 @@ export class Answers {
     }
     this.#waiting += 1;
     const answered = this.#turn.then(async () => {
-      const restMs = this.#restUntil - performance.now();
+      const restMs = this.#throttledUntil - performance.now();
       if (restMs > 0) await sleep(restMs);
       return await this.#askNow(prepare, shell);
     });
@@ -103,7 +103,7 @@ export class Answers {
     this.#child?.kill('SIGKILL');
     this.#child = undefined;
     this.#cib = undefined;
-    this.#told = undefined;
+    this.#history = undefined;
   }
 
   #askNow(prepare: () => Unnumbered<QuestionMessage>, shell: string): Promise<QuestionOutcome> {
@@ -114,7 +114,7 @@ export class Answers {
     return new Promise((resolve) => {
       const end = (outcome: QuestionOutcome): void => {
         clearTimeout(late);
-        child.off('message', heard);
+        child.off('message', newer);
         child.off('exit', died);
         this.#idle = setTimeout(() => this.close(), idleMs).unref();
         resolve(outcome);
@@ -127,20 +127,20 @@ export class Answers {
           message: `this query is too expensive for the console; run it on a node: ${shell}`,
         });
       };
-      const heard = (answer: unknown): void => {
+      const newer = (answer: unknown): void => {
         const { id: of, outcome } = answer as AnswerMessage;
         if (of === id) end(outcome);
       };
       const died = (): void => giveUp();
       const late = setTimeout(giveUp, answerMs);
-      child.on('message', heard);
+      child.on('message', newer);
       child.once('exit', died);
       const begin = process.threadCpuUsage();
       child.send(message, (error) => {
         if (error !== null) giveUp();
       });
       const { user, system } = process.threadCpuUsage(begin);
-      this.#restUntil = performance.now() + (handOverShare * (user + system)) / 1000;
+      this.#throttledUntil = performance.now() + (handOverShare * (user + system)) / 1000;
     });
   }
 

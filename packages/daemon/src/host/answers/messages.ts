@@ -7,23 +7,23 @@ import type { Cib } from '@systole/cib';
 import type { Part } from '@systole/node';
 
 /** The members' histories, still compressed. */
-export interface PackedStory {
+export interface PackedHistory {
   readonly parts: readonly Part[];
   /** Members that did not answer in time. */
   readonly missing: readonly string[];
 }
 
 /** The current state that complements the history. */
-export interface StoryNow extends Pick<Story, 'now' | 'resources'> {
+export interface HistoryContext extends Pick<Story, 'now' | 'resources'> {
   readonly self: string;
   /** This node's events since the members were queried. */
-  readonly heard: readonly EventRow[];
+  readonly newer: readonly EventRow[];
 }
 
 /** If the CIB or the history is omitted, the process uses the last one that it received. */
 export type QuestionMessage = { readonly id: number } & (
   | { readonly question: Question; readonly present: Present; readonly cib?: Cib }
-  | ({ readonly story: StoryQuestion; readonly told?: PackedStory } & StoryNow)
+  | ({ readonly story: StoryQuestion; readonly history?: PackedHistory } & HistoryContext)
 );
 
 export interface AnswerMessage {

@@ -19,7 +19,7 @@ const compress = promisify(zstdCompress);
 const runFile = promisify(execFile);
 
 /** Maximum number of events in a reply; a few hundred kilobytes when compressed. */
-const eventsToldMax = 20_000;
+const eventsMax = 20_000;
 /** Number of system log lines in a report. */
 const logLines = 20_000;
 /** Timeout for each diagnostic command, because the member that asked is waiting. */
@@ -27,7 +27,7 @@ const programTimeoutMs = 4000;
 const programOutputBytes = 16 * 1024 * 1024;
 
 /** Maximum number of stored inputs listed. */
-const inputsToldMax = 20_000;
+const inputsMax = 20_000;
 
 type Collected = Omit<GatheredPart, 'node'>;
 
@@ -41,7 +41,7 @@ interface CollectorParts {
   readonly profile: NodeProfileParts;
   readonly takeover: Takeover;
   readonly answerConsole: (notice: ConsoleNotice) => Promise<ConsoleNotice>;
-  readonly lookAtRemote: (wanted: Extract<ClusterQuery, { what: 'remote' }>) => Promise<RemoteReach>;
+  readonly probeRemote: (wanted: Extract<ClusterQuery, { what: 'remote' }>) => Promise<RemoteReach>;
 }
 
 const ordersFor = (self: string, orders: readonly TakeoverOrder[]): readonly TakeoverAct[] =>
@@ -51,10 +51,10 @@ const ordersFor = (self: string, orders: readonly TakeoverOrder[]): readonly Tak
 export async function collect(question: ClusterQuery, parts: CollectorParts): Promise<string> {
   switch (question.what) {
     case 'events':
-      return await packNewest(await parts.events.since(question.since, eventsToldMax), (events) => ({ events }));
+      return await packNewest(await parts.events.since(question.since, eventsMax), (events) => ({ events }));
     case 'inputs': {
       const rows = (await listInputs(parts.inputs)).filter(({ at }) => at >= question.since);
-      return await packNewest(rows.slice(-inputsToldMax), (inputs) => ({ inputs }));
+      return await packNewest(rows.slice(-inputsMax), (inputs) => ({ inputs }));
     }
     case 'likeness':
       return await pack({ likeness: nodeProfile(parts.profile, parts.node.cib.configuration) });
@@ -63,7 +63,7 @@ export async function collect(question: ClusterQuery, parts: CollectorParts): Pr
     case 'console':
       return await pack({ console: await parts.answerConsole(question.notice) });
     case 'remote':
-      return await pack({ remote: await parts.lookAtRemote(question) });
+      return await pack({ remote: await parts.probeRemote(question) });
     case 'takeover':
       return await pack({ takeover: await parts.takeover.carryOut(ordersFor(parts.node.self, question.orders)) });
     case 'input':
@@ -88,13 +88,13 @@ async function packNewest<Row>(all: readonly Row[], collected: (rows: readonly R
 }
 
 /** Packs a stored input, or the reason why it cannot be sent. */
-async function packInput(folder: string, transition: string): Promise<string> {
+async function packInput(directory: string, transition: string): Promise<string> {
   try {
-    const text = await readInputText(folder, transition);
+    const text = await readInputText(directory, transition);
     if (text === undefined) return await pack({});
     const body = await packText(`{"input":${text}}`);
     if (body.length <= partCharactersMax) return body;
-    const problem = `the input of ${transition} is too large to be sent to another node; it is in ${folder}`;
+    const problem = `the input of ${transition} is too large to be sent to another node; it is in ${directory}`;
     return await pack({ problem });
   } catch (error) {
     return await pack({ problem: (error as Error).message });
@@ -107,7 +107,7 @@ const packText = async (text: string): Promise<string> => (await compress(Buffer
 
 async function report({ node, events, now, metrics }: CollectorParts): Promise<Readonly<Record<string, string>>> {
   const [rows, figures, log, addresses, routes, uptime] = await Promise.all([
-    events.since(0, eventsToldMax),
+    events.since(0, eventsMax),
     metrics(),
     output('journalctl', '-u', 'systoled', '-o', 'cat', '-n', String(logLines)),
     output('ip', 'address'),

@@ -88,7 +88,7 @@ const firstExisting = (paths: readonly string[]): string | undefined => paths.fi
 /** For a systemd resource, returns its unit file, since all of them share one driver. */
 const programOf = (agent: AgentName, places: AgentPlaces): string | undefined =>
   agent.class === 'systemd'
-    ? firstExisting(places.systemdUnits.map((folder) => `${folder}/${unitName(agent.type)}`))
+    ? firstExisting(places.systemdUnits.map((directory) => `${directory}/${unitName(agent.type)}`))
     : locateAgent(agent, places, firstExisting)?.path;
 
 function digest(path: string): string {

@@ -41,14 +41,14 @@ export interface Holder {
 
 /** Returns the stored certificate, or issues a new one if it is missing, expires soon or lacks a name. */
 export async function keptCertificate(
-  folder: string,
+  directory: string,
   holder: Holder,
   makeAuthorityKey: () => Promise<KeyObject>,
   now = Date.now(),
 ): Promise<Certificate & { readonly authority: string }> {
-  await mkdir(folder, { recursive: true, mode: 0o700 });
-  const authority = await keptAuthority(folder, holder.cluster, makeAuthorityKey);
-  const place = { certificate: join(folder, 'certificate.pem'), key: join(folder, 'key.pem') };
+  await mkdir(directory, { recursive: true, mode: 0o700 });
+  const authority = await keptAuthority(directory, holder.cluster, makeAuthorityKey);
+  const place = { certificate: join(directory, 'certificate.pem'), key: join(directory, 'key.pem') };
   const kept = await readPair(place.certificate, place.key);
   if (kept !== undefined && isGood(kept.certificate, authority.certificate, holder, now)) {
     return { ...kept, authority: authority.certificate };
@@ -61,11 +61,11 @@ export async function keptCertificate(
 
 /** The authority is kept when the cluster key changes, because clients that trust it would have to be reconfigured. */
 async function keptAuthority(
-  folder: string,
+  directory: string,
   cluster: string,
   makeKey: () => Promise<KeyObject>,
 ): Promise<{ readonly certificate: string; readonly key: string }> {
-  const place = { certificate: join(folder, 'authority.pem'), key: join(folder, 'authority-key.pem') };
+  const place = { certificate: join(directory, 'authority.pem'), key: join(directory, 'authority-key.pem') };
   const kept = await readPair(place.certificate, place.key);
   if (kept !== undefined) return kept;
   const secret = await makeKey();
@@ -149,15 +149,15 @@ async function readPair(
 async function inFolder(
   make: (file: (name: string, text: string) => Promise<string>) => Promise<string>,
 ): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), 'systole-certificate-'));
+  const directory = await mkdtemp(join(tmpdir(), 'systole-certificate-'));
   try {
     return await make(async (name, text) => {
-      const path = join(folder, name);
+      const path = join(directory, name);
       await writeFile(path, text, { mode: 0o600 });
       return path;
     });
   } finally {
-    await rm(folder, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
   }
 }
 

@@ -28,12 +28,12 @@ export class ConsoleFolder {
       const make = `useradd --system --user-group --no-create-home --shell /usr/sbin/nologin ${consoleUser}`;
       throw new SystoleError('failed', `the user ${consoleUser} does not exist; create it with: ${make}`);
     }
-    const folder = new ConsoleFolder(path, ids?.gid);
+    const directory = new ConsoleFolder(path, ids?.gid);
     await mkdir(path, { recursive: true });
-    await folder.#give(path, 0o750);
+    await directory.#give(path, 0o750);
     // Without systemd, the parent directory is created without access for other users.
     if (isRoot) await chmod(dirname(path), (await stat(dirname(path))).mode | 0o111);
-    return folder;
+    return directory;
   }
 
   /** The group whose members may use the socket; undefined if only this user may. */

@@ -35,7 +35,7 @@ const metricsPort = 5418;
 /** The current token and the one that it replaces. */
 const tokensMax = 2;
 /** How often the certificate is checked for renewal. */
-const lookMs = 60_000;
+const pollMs = 60_000;
 const startPatienceMs = 5000;
 /** Timeout for a process that is already running to open its port. */
 const changePatienceMs = 1000;
@@ -83,7 +83,7 @@ export class ConsoleHost {
       try {
         if (!isOn(this.#wanted)) return await this.#withdraw(this.#wanted);
         await this.#publish(this.#wanted, await this.#readCertificate(this.#wanted));
-        await startConsole(this.#folder);
+        await startConsole(this.#directory);
       } catch (error) {
         this.#options.log.error(
           { event: 'console.failed', err: error },
@@ -191,14 +191,14 @@ export class ConsoleHost {
     void this.#options.peers.announce(listen === undefined ? undefined : this.#urlAt(listen));
   }
 
-  get #folder(): string {
+  get #directory(): string {
     return join(this.#options.configuration.run, 'console');
   }
 
   async #publish(wanted: ConsoleConfiguration, certificate: Certificate): Promise<void> {
     const { configuration, cluster, serve } = this.#options;
-    const folder = await ConsoleFolder.open(this.#folder);
-    const { socket: path, group } = folder;
+    const directory = await ConsoleFolder.open(this.#directory);
+    const { socket: path, group } = directory;
     this.#endServing ??= await serve({ path, ...(group === undefined ? {} : { group }) });
     const { metrics, listen } = wanted;
     const settings: ConsoleSettings = {
@@ -208,8 +208,8 @@ export class ConsoleHost {
       ...(listen === undefined ? {} : { pages: { listen } }),
       ...(metrics === undefined ? {} : { metrics: await this.#withToken(metrics) }),
     };
-    await folder.write(settings, certificate);
-    this.#watch ??= setInterval(() => void this.#inTurn(() => this.#renew()), lookMs).unref();
+    await directory.write(settings, certificate);
+    this.#watch ??= setInterval(() => void this.#inTurn(() => this.#renew()), pollMs).unref();
     this.#wanted = wanted;
     this.#certificate = certificate;
     this.#problem = endingSoon(certificate);
@@ -245,7 +245,7 @@ export class ConsoleHost {
 
   async #accessTo(listen: ListenAddress, certificate: Certificate): Promise<ConsoleAccess> {
     const { configuration } = this.#options;
-    const start = await startConsole(this.#folder);
+    const start = await startConsole(this.#directory);
     const isUp = await isAnswering(listen, start === undefined ? startPatienceMs : changePatienceMs);
     return {
       node: configuration.node,
@@ -279,7 +279,7 @@ export class ConsoleHost {
 
   /** Removes the published settings, which makes the process exit. */
   async #withdraw(wanted: ConsoleConfiguration): Promise<void> {
-    await ConsoleFolder.clear(this.#folder);
+    await ConsoleFolder.clear(this.#directory);
     this.close();
     this.#wanted = wanted;
     this.#announce();

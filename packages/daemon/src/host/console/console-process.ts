@@ -17,18 +17,18 @@ const run = promisify(execFile);
 const unit = 'systole-console.service';
 const startTimeoutMs = 10_000;
 const connectTimeoutMs = 1000;
-const lookMs = 100;
+const pollMs = 100;
 
 /**
  * If this daemon does not run under systemd, starts nothing and returns the command that starts the process by hand.
  */
-export async function startConsole(folder: string): Promise<string | undefined> {
+export async function startConsole(directory: string): Promise<string | undefined> {
   if (process.env['NOTIFY_SOCKET'] !== undefined) {
     // Does not wait, because during boot systemd may still be waiting for this daemon.
     await run('systemctl', ['start', '--no-block', unit], { timeout: startTimeoutMs });
     return undefined;
   }
-  const program = `systole-console --folder ${folder}`;
+  const program = `systole-console --folder ${directory}`;
   const isRoot = process.getuid?.() === 0;
   return isRoot ? `setpriv --reuid=${consoleUser} --regid=${consoleUser} --clear-groups ${program}` : program;
 }
@@ -59,8 +59,8 @@ function listenProblem({ host, port }: ListenAddress, error: unknown): string {
 }
 
 /** Whether the address accepts a connection before the timeout. */
-export async function isAnswering({ host, port }: ListenAddress, patienceMs: number): Promise<boolean> {
-  const end = performance.now() + patienceMs;
+export async function isAnswering({ host, port }: ListenAddress, timeoutMs: number): Promise<boolean> {
+  const end = performance.now() + timeoutMs;
   for (;;) {
     const socket = connect({ host: host ?? 'localhost', port, timeout: connectTimeoutMs });
     const outcome = await Promise.race(
@@ -69,6 +69,6 @@ export async function isAnswering({ host, port }: ListenAddress, patienceMs: num
     socket.destroy();
     if (outcome === 'connect') return true;
     if (performance.now() > end) return false;
-    await sleep(lookMs);
+    await sleep(pollMs);
   }
 }

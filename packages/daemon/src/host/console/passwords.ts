@@ -5,7 +5,7 @@ import { fail, ok, type Result } from '@systole/kernel';
 import type { Guest } from '../../http/passes/sign-in.ts';
 import { callC } from '@systole/linux/native/library';
 import { pamLibrary } from '@systole/linux/native/pam';
-import { endProtection } from '@systole/linux/processes/memory-killer';
+import { endProtection } from '@systole/linux/processes/oom-protection';
 import { clusterUser } from '@systole/linux/system/cluster-user';
 
 export interface PasswordQuestion {

@@ -65,7 +65,7 @@ export class CorosyncLink {
     const program = new URL('./corosync-process.ts', import.meta.url).pathname;
     const words = ['--single-threaded', program, group, ...(isRealtime ? ['realtime'] : [])];
     const child = spawn(process.execPath, words, { stdio: ['pipe', 'pipe', 'inherit'] });
-    const frames = new FrameReader((kind, body) => this.#hear(newsIn(kind, body)));
+    const frames = new FrameReader((kind, body) => this.#handle(newsIn(kind, body)));
     child.stdout.on('data', (bytes: Buffer) => frames.read(bytes));
     child.stdin.on('error', () => undefined); // handled on close
     child.on('error', (error) =>
@@ -86,7 +86,7 @@ export class CorosyncLink {
     return false;
   }
 
-  #hear(news: FromCorosync): void {
+  #handle(news: FromCorosync): void {
     if (news.type === 'problem') {
       this.#events.problem(`corosync: ${news.text}: this node is isolated until Corosync is running`);
       this.#answered();

@@ -23,7 +23,7 @@ const connectMs = 500;
 const sendAgainMs = 2;
 const readBytes = 256 * 1024;
 
-function tell(news: FromCorosync): void {
+function writeEvent(news: FromCorosync): void {
   const bytes = newsFrame(news);
   for (let written = 0; written < bytes.length;) written += writeSync(output, bytes, written);
 }
@@ -62,9 +62,9 @@ class Loop {
 
   #connect(): void {
     try {
-      const connection = this.#library.join(this.#group, tell);
+      const connection = this.#library.join(this.#group, writeEvent);
       if (connection === undefined) return this.#complain('it is not running on this machine');
-      tell({ type: 'joined', self: connection.self, facts: this.#library.facts() });
+      writeEvent({ type: 'joined', self: connection.self, facts: this.#library.facts() });
       this.#connection = connection;
       this.#problem = '';
     } catch (error) {
@@ -83,14 +83,14 @@ class Loop {
       while (this.#waiting.length > 0 && connection.send(this.#waiting[0] as Uint8Array)) this.#waiting.shift();
     } catch (error) {
       this.#connection = undefined;
-      tell({ type: 'ended' });
+      writeEvent({ type: 'ended' });
       this.#complain(errorText(error));
     }
   }
 
   /** Reports a problem unless it is the same as the last one. */
   #complain(text: string): void {
-    if (text !== this.#problem) tell({ type: 'problem', text });
+    if (text !== this.#problem) writeEvent({ type: 'problem', text });
     this.#problem = text;
   }
 }
@@ -98,7 +98,7 @@ class Loop {
 const [group = '', scheduling] = process.argv.slice(2);
 const { calls, problem } = await processGroupLibrary();
 if (calls === undefined) {
-  tell({ type: 'unusable', text: `its libraries (libcpg4, libcmap4) cannot be used: ${problem}` });
+  writeEvent({ type: 'unusable', text: `its libraries (libcpg4, libcmap4) cannot be used: ${problem}` });
   process.exitCode = 1;
 } else {
   calls.dieWithParent();

@@ -20,7 +20,7 @@ const margin = 1.25;
 
 /** `self` is this machine's Corosync node id. */
 export function disagreements(
-  { machines, ringStandsMs }: CorosyncFacts,
+  { machines, ringStallMs }: CorosyncFacts,
   self: number,
   { node, nodes, suspectMs }: OwnFile,
 ): Disagreements {
@@ -36,10 +36,10 @@ export function disagreements(
   const warnings: string[] = [];
   if (names.length > 0 && missing.length > 0)
     warnings.push(`it does not know ${missing.join(', ')}, and cannot deliver messages to unknown nodes: ${lists}`);
-  if (ringStandsMs >= suspectMs)
+  if (ringStallMs >= suspectMs)
     warnings.push(
-      `its ring may stall for ${ringStandsMs} ms (token plus consensus), which would make all nodes lose each other: ` +
-        `timing.suspect is ${suspectMs} ms; set it to ${Math.ceil((margin * ringStandsMs) / 1000)}s in every node's configuration file`,
+      `its ring may stall for ${ringStallMs} ms (token plus consensus), which would make all nodes lose each other: ` +
+        `timing.suspect is ${suspectMs} ms; set it to ${Math.ceil((margin * ringStallMs) / 1000)}s in every node's configuration file`,
     );
   return { warnings };
 }

@@ -43,7 +43,7 @@ export class DirectFile {
     const status = fstatSync(this.#file, { bigint: true });
     if (!status.isBlockDevice()) return 512;
     const device = `/sys/dev/block/${deviceNumber(status.rdev).join(':')}`;
-    const place = [`${device}/queue`, `${device}/../queue`].find((folder) => existsSync(folder));
+    const place = [`${device}/queue`, `${device}/../queue`].find((directory) => existsSync(directory));
     return place === undefined ? 512 : Number(readFileSync(`${place}/logical_block_size`, 'utf8'));
   }
 

@@ -69,7 +69,7 @@ export class DiskWatch {
         resourceLimits: { maxOldGenerationSizeMb: heapMegabytesMax },
       });
       const watched: Watched = { disk, worker };
-      worker.on('message', (message: FromWatchThread) => this.#heard(watched, message));
+      worker.on('message', (message: FromWatchThread) => this.#handle(watched, message));
       worker.on('error', (error) => events.died(error));
       return watched;
     });
@@ -98,7 +98,7 @@ export class DiskWatch {
     });
   }
 
-  #heard(watched: Watched, message: FromWatchThread): void {
+  #handle(watched: Watched, message: FromWatchThread): void {
     switch (message.type) {
       case 'ready':
         watched.header = message.header;

@@ -13,7 +13,7 @@ const isCloseFlag = 1;
 /** `EAGAIN`, `ENOENT`. */
 const [refused, unknown] = [-11, -2];
 /** Polling interval if kernel events are unavailable. */
-const lookMs = 5;
+const pollMs = 5;
 
 const kinds: readonly (FileRequest['what'] | undefined)[] = [undefined, 'lock', 'unlock', 'query', 'cancel'];
 
@@ -71,7 +71,7 @@ export class FileLockDevice {
   constructor(path: string, events: KernelEvents | undefined, asked: (question: DeviceQuestion) => void) {
     this.#file = openSync(path, 'r+');
     this.#asked = asked;
-    if (events === undefined) this.#timer = setInterval(() => this.#read(), lookMs).unref();
+    if (events === undefined) this.#timer = setInterval(() => this.#read(), pollMs).unref();
     else events.onReadable(this.#file, () => this.#read());
     this.#read();
   }

@@ -10,8 +10,8 @@ import { replaceUnflushed } from '@systole/linux/system/replace-file';
 export class FileLockNotes {
   readonly #path: string;
 
-  constructor(folder: string) {
-    this.#path = join(folder, 'file-locks');
+  constructor(directory: string) {
+    this.#path = join(directory, 'file-locks');
   }
 
   /** Appends an entry. A snapshot replaces all earlier entries. @throws if the file system is full. */

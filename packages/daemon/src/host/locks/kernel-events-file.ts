@@ -28,10 +28,10 @@ export class KernelEventsFile {
   #read = 0;
 
   /** `changed` is called when there may be more to read. @throws if the directory cannot be watched. */
-  constructor(folder: string, changed: () => void) {
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
-    this.#path = join(folder, 'events');
-    this.#watcher = watch(folder, (_, name) => (name === 'events' ? changed() : undefined));
+  constructor(directory: string, changed: () => void) {
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
+    this.#path = join(directory, 'events');
+    this.#watcher = watch(directory, (_, name) => (name === 'events' ? changed() : undefined));
     this.#watcher.unref();
   }
 

@@ -13,7 +13,7 @@ export interface KernelPeer {
   readonly isSelf: boolean;
 }
 
-const isThere = (path: string): Promise<boolean> =>
+const exists = (path: string): Promise<boolean> =>
   access(path).then(
     () => true,
     () => false,
@@ -21,7 +21,7 @@ const isThere = (path: string): Promise<boolean> =>
 
 /** Creates a configfs directory, which the kernel populates. Returns true if it did not exist. */
 async function made(path: string): Promise<boolean> {
-  if (await isThere(path)) return false;
+  if (await exists(path)) return false;
   await mkdir(path);
   return true;
 }
@@ -75,15 +75,15 @@ export class KernelFiles {
 
   /** The lockspaces that are active in the kernel or waiting to join. */
   async lockspaces(): Promise<readonly string[]> {
-    return (await isThere(this.#lockspaces)) ? readdir(this.#lockspaces) : [];
+    return (await exists(this.#lockspaces)) ? readdir(this.#lockspaces) : [];
   }
 
   async addPeer({ id, address, isSelf }: KernelPeer): Promise<void> {
-    const folder = join(this.#cluster, 'comms', String(id));
-    if (!(await made(folder))) return;
-    await writeFile(join(folder, 'nodeid'), String(id));
-    await writeFile(join(folder, 'addr'), socketAddress(address));
-    if (isSelf) await writeFile(join(folder, 'local'), '1');
+    const directory = join(this.#cluster, 'comms', String(id));
+    if (!(await made(directory))) return;
+    await writeFile(join(directory, 'nodeid'), String(id));
+    await writeFile(join(directory, 'addr'), socketAddress(address));
+    if (isSelf) await writeFile(join(directory, 'local'), '1');
   }
 
   /**
@@ -101,42 +101,42 @@ export class KernelFiles {
    * Sets a lockspace's members. Those in `anew` are removed and added again, because they have rebooted or been
    * replaced.
    */
-  async setMembers(space: string, ids: readonly number[], anew: readonly number[]): Promise<void> {
+  async setMembers(space: string, ids: readonly number[], rejoined: readonly number[]): Promise<void> {
     await made(join(this.#cluster, 'spaces', space));
-    const folder = this.#members(space);
-    const before = (await readdir(folder)).map(Number);
-    for (const id of before) if (!ids.includes(id) || anew.includes(id)) await removed(join(folder, String(id)));
+    const directory = this.#members(space);
+    const before = (await readdir(directory)).map(Number);
+    for (const id of before) if (!ids.includes(id) || rejoined.includes(id)) await removed(join(directory, String(id)));
     for (const id of ids) {
-      if (await made(join(folder, String(id)))) await writeFile(join(folder, String(id), 'nodeid'), String(id));
+      if (await made(join(directory, String(id)))) await writeFile(join(directory, String(id), 'nodeid'), String(id));
     }
   }
 
   async removeSpace(space: string): Promise<void> {
-    const folder = this.#members(space);
-    if (!(await isThere(folder))) return;
-    for (const id of await readdir(folder)) await removed(join(folder, id));
+    const directory = this.#members(space);
+    if (!(await exists(directory))) return;
+    for (const id of await readdir(directory)) await removed(join(directory, id));
     await removed(join(this.#cluster, 'spaces', space));
   }
 
   /** Sets the lockspace's id, which must be the same on all nodes. */
   setId(space: string, id: number): Promise<void> {
-    return this.#tell(space, 'id', id);
+    return this.#writeControl(space, 'id', id);
   }
 
   stop(space: string): Promise<void> {
-    return this.#tell(space, 'control', 0);
+    return this.#writeControl(space, 'control', 0);
   }
 
   start(space: string): Promise<void> {
-    return this.#tell(space, 'control', 1);
+    return this.#writeControl(space, 'control', 1);
   }
 
   /** Lets the waiting mount or unmount continue. */
   answer(space: string): Promise<void> {
-    return this.#tell(space, 'event_done', 0);
+    return this.#writeControl(space, 'event_done', 0);
   }
 
-  #tell(space: string, file: string, value: number): Promise<void> {
+  #writeControl(space: string, file: string, value: number): Promise<void> {
     return writeFile(join(this.#lockspaces, space, file), String(value));
   }
 }

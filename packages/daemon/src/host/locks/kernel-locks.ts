@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { nodeIdOf, unreachable } from '@systole/kernel';
-import type { KernelLocksEffect, LockspaceRecord, Sharer } from '@systole/dlm/contract';
+import type { KernelLocksEffect, LockspaceRecord, LockspaceMember } from '@systole/dlm/contract';
 import type { NodeInput, SavedLocks } from '@systole/node';
 import { replaceUnflushed } from '@systole/linux/system/replace-file';
 import { bootId } from '@systole/linux/system/boot';
@@ -23,7 +23,7 @@ interface KernelLocksParts {
   /** The cluster name with which the file systems were created. */
   readonly clusterName: string;
   readonly ownAddress: () => string;
-  readonly folder: string;
+  readonly directory: string;
   readonly files: KernelFiles;
   /** The device through which the kernel requests byte-range locks. */
   readonly device: string;
@@ -34,7 +34,7 @@ interface KernelLocksParts {
 }
 
 /** The state that must survive a daemon restart, but not a reboot. */
-interface Kept {
+interface SavedLockState {
   readonly boot: string;
   readonly spaces: Readonly<Record<string, LockspaceRecord>>;
   /** The lockspaces that are active in the kernel. */
@@ -43,12 +43,12 @@ interface Kept {
   readonly peers: Readonly<Record<string, string>>;
 }
 
-const nothing = (): Kept => ({ boot: bootId(), spaces: {}, started: [], peers: {} });
+const nothing = (): SavedLockState => ({ boot: bootId(), spaces: {}, started: [], peers: {} });
 
 export class KernelLocks {
   readonly #parts: KernelLocksParts;
   readonly #events: KernelEventsFile;
-  #kept: Kept;
+  #state: SavedLockState;
   #isServing = false;
   #device: FileLockDevice | undefined;
   #questions = 0;
@@ -57,19 +57,19 @@ export class KernelLocks {
 
   constructor(parts: KernelLocksParts) {
     this.#parts = parts;
-    this.#kept = read(parts.folder);
-    this.#notes = new FileLockNotes(parts.folder);
-    this.#events = new KernelEventsFile(parts.folder, () => this.#look());
+    this.#state = read(parts.directory);
+    this.#notes = new FileLockNotes(parts.directory);
+    this.#events = new KernelEventsFile(parts.directory, () => this.#readRequests());
   }
 
   /** The saved state, for creating the node. */
   get saved(): SavedLocks {
-    const { boot, spaces, started } = this.#kept;
+    const { boot, spaces, started } = this.#state;
     return { boot, has: started, spaces, fileLocks: started.length === 0 ? [] : this.#notes.read() };
   }
 
   begin(): void {
-    this.#look();
+    this.#readRequests();
   }
 
   close(): void {
@@ -80,7 +80,7 @@ export class KernelLocks {
   /**
    * Reads the kernel's new requests. Of those made while the daemon was down, only the last for each lockspace counts.
    */
-  #look(): void {
+  #readRequests(): void {
     const questions = this.#events.next();
     if (questions === undefined) {
       this.#isServing = false;
@@ -94,7 +94,7 @@ export class KernelLocks {
     this.#then("read the kernel's pending lockspace requests", async () => {
       const present = await this.#parts.files.lockspaces();
       for (const [space, want] of last) {
-        const isOpen = present.includes(space) && this.#kept.started.includes(space) === (want === 'leave');
+        const isOpen = present.includes(space) && this.#state.started.includes(space) === (want === 'leave');
         if (isOpen) this.#parts.give({ type: 'wanted', space, want });
       }
     });
@@ -112,7 +112,7 @@ export class KernelLocks {
    * by the daemon's next run.
    */
   #asked({ bytes, space: number, request }: DeviceQuestion): void {
-    const space = this.#kept.started.find((name) => crc32(name) === number);
+    const space = this.#state.started.find((name) => crc32(name) === number);
     if (space === undefined || request === undefined) {
       this.#parts.problem(`a program requested a lock in an unknown lockspace (${number}) and will block`);
       return;
@@ -136,7 +136,7 @@ export class KernelLocks {
     const { files, give } = this.#parts;
     switch (effect.type) {
       case 'saveLocks':
-        this.#keep({ spaces: effect.spaces });
+        this.#save({ spaces: effect.spaces });
         break;
       case 'answerFileLock':
         this.#answer(effect);
@@ -159,7 +159,7 @@ export class KernelLocks {
       case 'releaseLocks': {
         const { space } = effect;
         this.#then(`release lockspace ${space}`, async () => {
-          this.#keep({ started: this.#kept.started.filter((name) => name !== space) });
+          this.#save({ started: this.#state.started.filter((name) => name !== space) });
           await files.stop(space);
           await files.answer(space);
           await files.removeSpace(space);
@@ -173,41 +173,42 @@ export class KernelLocks {
 
   async #start({ space, members, died, isNew }: Extract<KernelLocksEffect, { type: 'startLocks' }>): Promise<void> {
     const { files } = this.#parts;
-    const anew: number[] = [];
+    const rejoined: number[] = [];
     for (const [node, boot] of Object.entries(died)) {
-      anew.push(nodeIdOf(node));
+      rejoined.push(nodeIdOf(node));
       // The node may already have returned and been configured with its new boot id for another lockspace.
-      if (this.#kept.peers[node] === boot) await this.#forget(node);
+      if (this.#state.peers[node] === boot) await this.#removePeer(node);
     }
-    for (const sharer of members) await this.#meet(sharer);
+    for (const member of members) await this.#addPeer(member);
     await files.setMembers(
       space,
       members.map(({ node }) => nodeIdOf(node)),
-      anew,
+      rejoined,
     );
     if (isNew) await files.setId(space, crc32(space));
     await files.start(space);
     if (!isNew) return;
-    this.#keep({ started: [...this.#kept.started, space] });
+    this.#save({ started: [...this.#state.started, space] });
     await files.answer(space);
   }
 
-  async #meet({ node, boot, address }: Sharer): Promise<void> {
+  async #addPeer({ node, boot, address }: LockspaceMember): Promise<void> {
     const isSelf = node === this.#parts.self;
-    if (!isSelf && this.#kept.peers[node] !== undefined && this.#kept.peers[node] !== boot) await this.#forget(node);
+    if (!isSelf && this.#state.peers[node] !== undefined && this.#state.peers[node] !== boot)
+      await this.#removePeer(node);
     await this.#parts.files.addPeer({ id: nodeIdOf(node), address, isSelf });
-    this.#keep({ peers: { ...this.#kept.peers, [node]: boot } });
+    this.#save({ peers: { ...this.#state.peers, [node]: boot } });
   }
 
-  async #forget(node: string): Promise<void> {
+  async #removePeer(node: string): Promise<void> {
     await this.#parts.files.removePeer(nodeIdOf(node));
-    const { [node]: _gone, ...peers } = this.#kept.peers;
-    this.#keep({ peers });
+    const { [node]: _gone, ...peers } = this.#state.peers;
+    this.#save({ peers });
   }
 
-  #keep(changed: Partial<Kept>): void {
-    this.#kept = { ...this.#kept, ...changed };
-    this.#write(() => replaceUnflushed(join(this.#parts.folder, 'known'), JSON.stringify(this.#kept)));
+  #save(changed: Partial<SavedLockState>): void {
+    this.#state = { ...this.#state, ...changed };
+    this.#write(() => replaceUnflushed(join(this.#parts.directory, 'known'), JSON.stringify(this.#state)));
   }
 
   /** Logs write errors and continues, since only the daemon's next run needs this state. */
@@ -226,10 +227,13 @@ export class KernelLocks {
   }
 }
 
-function read(folder: string): Kept {
+function read(directory: string): SavedLockState {
   try {
-    const kept = { ...nothing(), ...(JSON.parse(readFileSync(join(folder, 'known'), 'utf8')) as Partial<Kept>) };
-    return kept.boot === bootId() ? kept : nothing();
+    const state = {
+      ...nothing(),
+      ...(JSON.parse(readFileSync(join(directory, 'known'), 'utf8')) as Partial<SavedLockState>),
+    };
+    return state.boot === bootId() ? state : nothing();
   } catch {
     return nothing(); // the machine has rebooted, or the DLM has never been used
   }
@@ -240,14 +244,14 @@ export function openKernelLocks({
   agentState = '/run/resource-agents',
   log,
   ...parts
-}: Omit<KernelLocksParts, 'folder' | 'files' | 'device' | 'problem'> & {
+}: Omit<KernelLocksParts, 'directory' | 'files' | 'device' | 'problem'> & {
   readonly agentState: string | undefined;
   readonly log: Logger;
 }): KernelLocks | undefined {
   try {
     return new KernelLocks({
       ...parts,
-      folder: join(agentState, 'dlm'),
+      directory: join(agentState, 'dlm'),
       files: new KernelFiles(),
       device: '/dev/dlm_plock',
       problem: (text) => log.error({ event: 'locks.failed' }, text),

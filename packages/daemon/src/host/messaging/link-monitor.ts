@@ -3,7 +3,7 @@
  * missing, at startup or later, is down until it appears. Its sockets are then reopened and the multicast group is
  * joined again, because the kernel drops memberships together with the interface.
  *
- * Links are checked when a send fails and when the thread calls `lookIfNeeded`. The monitor has no timer of its own, to
+ * Links are checked when a send fails and when the thread calls `checkIfNeeded`. The monitor has no timer of its own, to
  * avoid waking the thread.
  */
 import { readFileSync } from 'node:fs';
@@ -28,10 +28,10 @@ interface MonitoredLink {
 
 export class LinkMonitor {
   readonly #events: LinkMonitorEvents;
-  readonly #kept = new Map<number, MonitoredLink>();
+  readonly #monitored = new Map<number, MonitoredLink>();
   #turn: Promise<void> = Promise.resolve();
   readonly #hasNetworkChanged: () => boolean;
-  #isLooking = false;
+  #isChecking = false;
 
   /** `hasNetworkChanged` reports changes since its last call. Without netlink it always returns true. */
   constructor(events: LinkMonitorEvents, hasNetworkChanged = (): boolean => true) {
@@ -48,67 +48,67 @@ export class LinkMonitor {
   /** Opens, changes and closes sockets to match `wanted`. Resolves once that has been attempted. */
   configure(wanted: readonly LinkSockets[]): Promise<void> {
     return this.#inTurn(async () => {
-      for (const [id, kept] of this.#kept) {
+      for (const [id, monitored] of this.#monitored) {
         const same = wanted.find(({ link }) => link === id);
-        if (same !== undefined && JSON.stringify(same) === JSON.stringify(kept.wanted)) continue;
-        kept.link?.close();
-        this.#kept.delete(id);
+        if (same !== undefined && JSON.stringify(same) === JSON.stringify(monitored.wanted)) continue;
+        monitored.link?.close();
+        this.#monitored.delete(id);
       }
       for (const one of wanted) {
-        if (this.#kept.has(one.link)) continue;
-        const kept = { wanted: one, link: undefined, address: undefined, problem: undefined, isUp: undefined };
-        this.#kept.set(one.link, kept);
-        await this.#tend(kept);
+        if (this.#monitored.has(one.link)) continue;
+        const monitored = { wanted: one, link: undefined, address: undefined, problem: undefined, isUp: undefined };
+        this.#monitored.set(one.link, monitored);
+        await this.#reconcile(monitored);
       }
     });
   }
 
   /** Why each unopened link is down, by link id. */
   get problems(): ReadonlyMap<number, string> {
-    return new Map([...this.#kept].flatMap(([id, { problem }]) => (problem === undefined ? [] : [[id, problem]])));
+    return new Map([...this.#monitored].flatMap(([id, { problem }]) => (problem === undefined ? [] : [[id, problem]])));
   }
 
   /** Whether the link's address or interface is missing. */
   isWaiting(link: number): boolean {
-    const wanted = this.#kept.get(link)?.wanted;
+    const wanted = this.#monitored.get(link)?.wanted;
     return wanted !== undefined && !isLocalAddress(wanted);
   }
 
   /** Checks whether addresses have disappeared or returned. */
   look(): void {
-    if (this.#isLooking) return;
-    this.#isLooking = true;
+    if (this.#isChecking) return;
+    this.#isChecking = true;
     void this.#inTurn(async () => {
-      this.#isLooking = false;
-      for (const kept of this.#kept.values()) await this.#tend(kept);
+      this.#isChecking = false;
+      for (const monitored of this.#monitored.values()) await this.#reconcile(monitored);
     });
   }
 
   /** Checks only if the network has changed or a link is down, because a check lists all interfaces of the machine. */
-  lookIfNeeded(): void {
-    if (this.#hasNetworkChanged() || this.#kept.values().some(({ link }) => link === undefined)) this.look();
+  checkIfNeeded(): void {
+    if (this.#hasNetworkChanged() || this.#monitored.values().some(({ link }) => link === undefined)) this.look();
   }
 
   /** Returns the non-urgent datagrams that have arrived since the last call. */
   readAside(): readonly Datagram[] {
     const datagrams: Datagram[] = [];
-    for (const { link } of this.#kept.values()) for (const one of link?.readAside() ?? []) datagrams.push(one);
+    for (const { link } of this.#monitored.values()) for (const one of link?.readAside() ?? []) datagrams.push(one);
     return datagrams;
   }
 
   /** Returns true if sending is complete, or false if the event loop has to finish it. */
   send(link: number, datagrams: readonly Outgoing[]): boolean {
-    return this.#kept.get(link)?.link?.send(datagrams) ?? true;
+    return this.#monitored.get(link)?.link?.send(datagrams) ?? true;
   }
 
   rejoin(link: number): void {
-    this.#kept.get(link)?.link?.rejoin();
+    this.#monitored.get(link)?.link?.rejoin();
   }
 
   async close(): Promise<void> {
     await this.#turn;
-    for (const { link } of this.#kept.values()) link?.close();
-    this.#kept.clear();
+    for (const { link } of this.#monitored.values()) link?.close();
+    this.#monitored.clear();
   }
 
   #inTurn(act: () => Promise<void>): Promise<void> {
@@ -116,34 +116,35 @@ export class LinkMonitor {
     return this.#turn;
   }
 
-  async #tend(kept: MonitoredLink): Promise<void> {
-    const { wanted } = kept;
+  async #reconcile(monitored: MonitoredLink): Promise<void> {
+    const { wanted } = monitored;
     const found = placeOf(wanted);
-    if (kept.link !== undefined && found?.address !== kept.address) {
-      kept.link.close();
-      kept.link = undefined;
-      kept.address = undefined;
+    if (monitored.link !== undefined && found?.address !== monitored.address) {
+      monitored.link.close();
+      monitored.link = undefined;
+      monitored.address = undefined;
     }
-    if (found === undefined) return this.#down(kept, `${wanted.interface ?? wanted.address} is not on this machine`);
-    if (kept.link === undefined) {
+    if (found === undefined)
+      return this.#down(monitored, `${wanted.interface ?? wanted.address} is not on this machine`);
+    if (monitored.link === undefined) {
       try {
-        kept.link = await Link.open({ ...wanted, address: found.address }, this.#events);
-        kept.address = found.address;
+        monitored.link = await Link.open({ ...wanted, address: found.address }, this.#events);
+        monitored.address = found.address;
       } catch (error) {
-        return this.#down(kept, `it cannot be opened on ${found.address}: ${(error as Error).message}`);
+        return this.#down(monitored, `it cannot be opened on ${found.address}: ${(error as Error).message}`);
       }
     }
-    kept.problem = undefined;
-    if (kept.isUp !== true) this.#events.changed(wanted.link, true, mtuOf(found.device));
-    kept.isUp = true;
+    monitored.problem = undefined;
+    if (monitored.isUp !== true) this.#events.changed(wanted.link, true, mtuOf(found.device));
+    monitored.isUp = true;
   }
 
-  #down(kept: MonitoredLink, problem: string): void {
-    const { link } = kept.wanted;
-    if (kept.problem !== problem) this.#events.problem(`link ${link} is down: ${problem}`);
-    kept.problem = problem;
-    if (kept.isUp !== false) this.#events.changed(link, false, 0);
-    kept.isUp = false;
+  #down(monitored: MonitoredLink, problem: string): void {
+    const { link } = monitored.wanted;
+    if (monitored.problem !== problem) this.#events.problem(`link ${link} is down: ${problem}`);
+    monitored.problem = problem;
+    if (monitored.isUp !== false) this.#events.changed(link, false, 0);
+    monitored.isUp = false;
   }
 }
 

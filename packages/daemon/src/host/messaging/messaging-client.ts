@@ -55,7 +55,12 @@ export class MessagingClient implements MessagingPort {
   static async start(
     setup: MessagingSetup,
     links: readonly LinkSockets[],
-    { folder, saved, isRealtime, corosync }: Pick<MessagingThreadData, 'folder' | 'saved' | 'isRealtime' | 'corosync'>,
+    {
+      directory,
+      saved,
+      isRealtime,
+      corosync,
+    }: Pick<MessagingThreadData, 'directory' | 'saved' | 'isRealtime' | 'corosync'>,
     events: RemoteEvents,
     device?: QuorumDeviceOptions,
   ): Promise<MessagingClient> {
@@ -65,7 +70,7 @@ export class MessagingClient implements MessagingPort {
       workerData: {
         setup,
         links,
-        folder,
+        directory,
         ...(saved === undefined ? {} : { saved }),
         ...(corosync === undefined ? {} : { corosync }),
         isRealtime,
@@ -137,7 +142,7 @@ export class MessagingClient implements MessagingPort {
 
   reconfigure(setup: MessagingSetup): readonly EngineEffect[] {
     this.#flush();
-    this.#tell({ type: 'reconfigure', setup });
+    this.#post({ type: 'reconfigure', setup });
     return [];
   }
 
@@ -153,7 +158,7 @@ export class MessagingClient implements MessagingPort {
   record(): Promise<string> {
     const id = this.#nextRecording++;
     const path = new Promise<string>((resolve, reject) => this.#recordings.set(id, { resolve, reject }));
-    this.#tell({ type: 'record', id });
+    this.#post({ type: 'record', id });
     return path;
   }
 
@@ -175,7 +180,7 @@ export class MessagingClient implements MessagingPort {
   useLinks(links: readonly LinkSockets[]): Promise<void> {
     const id = this.#nextOpening++;
     const open = new Promise<void>((resolve) => this.#opening.set(id, resolve));
-    this.#tell({ type: 'links', id, links });
+    this.#post({ type: 'links', id, links });
     return open;
   }
 
@@ -183,13 +188,13 @@ export class MessagingClient implements MessagingPort {
   #nextOpening = 1;
 
   useAddresses(addresses: AddressTable): void {
-    this.#tell({ type: 'addresses', addresses });
+    this.#post({ type: 'addresses', addresses });
   }
 
   /** Resolves once the last membership record is on disk or has failed. Never resolves if the disk hangs. */
   flushRecord(): Promise<void> {
     if (this.#worker.threadId < 0) return Promise.resolve(); // the thread has died
-    this.#tell({ type: 'flush' });
+    this.#post({ type: 'flush' });
     return new Promise((resolve) => {
       this.#worker.on('message', ({ type }: FromThread) => (type === 'flushed' ? resolve() : undefined));
     });
@@ -203,10 +208,10 @@ export class MessagingClient implements MessagingPort {
   #flush(): void {
     const inputs = this.#waiting;
     this.#waiting = [];
-    if (inputs.length > 0) this.#tell({ type: 'inputs', inputs });
+    if (inputs.length > 0) this.#post({ type: 'inputs', inputs });
   }
 
-  #tell(message: ToThread): void {
+  #post(message: ToThread): void {
     this.#worker.postMessage(message);
   }
 }

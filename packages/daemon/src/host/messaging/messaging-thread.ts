@@ -20,7 +20,7 @@ import { Alarm, SleepWatch, systemClock } from '@systole/linux/system/clock';
 import { strongRandom } from '@systole/linux/system/random';
 import type { QuorumDeviceTransport } from '../quorum-device/device-transport.ts';
 import { openDevice } from '../quorum-device/open-device.ts';
-import { aliveWord, noteLook, quorumWord, type Shared } from './shared-state.ts';
+import { aliveWord, recordTurn, quorumWord, type Shared } from './shared-state.ts';
 import type {
   FromThread,
   MessagingCounters,
@@ -32,7 +32,7 @@ import type {
 import { quickestSeal } from '@systole/linux/native/seal';
 import { collectIfQuick, freeMemory } from '@systole/linux/system/free-memory';
 import { type EventLoop, eventLoop } from '@systole/linux/native/event-loop';
-import { networkNews } from '@systole/linux/native/network-news';
+import { networkEvents } from '@systole/linux/native/network-events';
 import { nativeUdp } from '@systole/linux/native/udp';
 import { becomeRealtime } from '@systole/linux/native/realtime';
 import { writeLastRecording, writeRecording } from './recordings.ts';
@@ -54,7 +54,7 @@ const statusEveryMs = 500;
 /** How long a due status waits for a heartbeat's turn before the thread wakes just to send it. */
 const statusWaitsMs = 150;
 /** Interval for passing the wall clock to the engine and for reopening links that have returned. */
-const lookFurtherEveryMs = 1000;
+const slowChecksEveryMs = 1000;
 /** A recording of a node loss is written after this delay, to include the aftermath, and at most once a minute. */
 const recordAfterMs = 3000;
 const recordAgainMs = 60_000;
@@ -67,11 +67,11 @@ const collectEveryMs = 60_000;
 
 const port = parentPort;
 if (port === null) throw new Error('messaging must run as a worker thread of the daemon');
-const tell = (message: FromThread): void => port.postMessage(message);
+const post = (message: FromThread): void => port.postMessage(message);
 
 /** The transport: UDP sockets or Corosync. */
 type Carrier = Pick<LinkMonitor, 'configure' | 'readAside' | 'send' | 'rejoin'> &
-  Partial<Pick<LinkMonitor, 'lookIfNeeded'>>;
+  Partial<Pick<LinkMonitor, 'checkIfNeeded'>>;
 
 class MessagingLoop {
   readonly #engine: FlightRecorder;
@@ -99,8 +99,8 @@ class MessagingLoop {
   #reads = 0;
   #lastTurn: Instant = systemClock.now();
   readonly #sleep = new SleepWatch(systemClock);
-  #toldStatusAt = -Infinity;
-  #lookedFurtherAt = -Infinity;
+  #statusSentAt = -Infinity;
+  #slowChecksAt = -Infinity;
   /** The last value of the main thread's liveness counter. */
   #alive = -1;
   #outgoing: EngineEffect[] = [];
@@ -124,7 +124,7 @@ class MessagingLoop {
     this.#recordings = recordings;
     this.#writer = new MembershipWriter(record, {
       saved: (token) => this.give({ type: 'saved', token }),
-      problem: (text) => tell({ type: 'problem', text }),
+      problem: (text) => post({ type: 'problem', text }),
       counters: this.counters,
     });
     this.#alarm = new Alarm(() => this.#wake());
@@ -160,19 +160,19 @@ class MessagingLoop {
         this.#inbox.push(...message.inputs);
         break;
       case 'links':
-        void this.#links?.configure(message.links).then(() => tell({ type: 'linksOpen', id: message.id }));
+        void this.#links?.configure(message.links).then(() => post({ type: 'linksOpen', id: message.id }));
         break;
       case 'record':
         void this.record('requested by an operator').then(
-          (path) => tell({ type: 'recorded', id: message.id, path }),
-          (error: Error) => tell({ type: 'recorded', id: message.id, problem: error.message }),
+          (path) => post({ type: 'recorded', id: message.id, path }),
+          (error: Error) => post({ type: 'recorded', id: message.id, problem: error.message }),
         );
         break;
       case 'addresses':
         useAddresses(message.addresses);
         break;
       case 'flush':
-        void this.#writer.close().then(() => tell({ type: 'flushed' }));
+        void this.#writer.close().then(() => post({ type: 'flushed' }));
         break;
       case 'reconfigure':
         this.#effects.push(...this.#engine.reconfigure(message.setup, now));
@@ -216,10 +216,10 @@ class MessagingLoop {
     this.#alarm.set(this.#wakeAt - systemClock.now());
   }
 
-  tellStatus(): void {
-    this.#toldStatusAt = systemClock.now();
+  sendStatus(): void {
+    this.#statusSentAt = systemClock.now();
     const report: StatusReport = { status: this.#engine.status(systemClock.now()), counters: this.counters };
-    tell({ type: 'status', json: JSON.stringify(report) });
+    post({ type: 'status', json: JSON.stringify(report) });
   }
 
   #turn(): void {
@@ -232,24 +232,24 @@ class MessagingLoop {
     const wallAheadMs = this.#sleep.look();
     if (wallAheadMs > 0) this.#step({ input: { type: 'clockStepped', wallAheadMs } });
     this.#noteBacklog(begin);
-    if (inbox.length > 0 || !this.#engine.isHeartbeatPrepared(begin)) this.#lookAround(begin);
+    if (inbox.length > 0 || !this.#engine.isHeartbeatPrepared(begin)) this.#pollSources(begin);
     for (const one of inbox) this.#step(one);
     // Frames are sent on a tick, so tick until nothing is due. The engine bounds the work of each round.
     for (let round = 0; round < 8 && this.#engine.wakeAt() <= systemClock.now(); round++) {
       this.#step({ input: { type: 'tick' } });
     }
-    this.#carryOut();
+    this.#execute();
     this.#device?.look(this.#engine.status(systemClock.now()));
     const end = systemClock.now();
     this.#lastTurn = end;
     this.counters.turns += 1;
     this.counters.longestTurnMs = Math.max(this.counters.longestTurnMs, end - begin);
-    if (end - this.#toldStatusAt >= statusEveryMs) this.tellStatus();
-    this.#wakeAt = Math.min(this.#engine.wakeAt(), this.#toldStatusAt + statusEveryMs + statusWaitsMs);
+    if (end - this.#statusSentAt >= statusEveryMs) this.sendStatus();
+    this.#wakeAt = Math.min(this.#engine.wakeAt(), this.#statusSentAt + statusEveryMs + statusWaitsMs);
   }
 
   /** Polls the sources that do not wake this thread. */
-  #lookAround(now: Instant): void {
+  #pollSources(now: Instant): void {
     for (const datagram of this.#links?.readAside() ?? []) {
       this.counters.datagramsIn += 1;
       this.counters.bytesIn += datagram.bytes.length;
@@ -258,11 +258,11 @@ class MessagingLoop {
     const alive = Atomics.load(this.#shared.words, aliveWord);
     if (alive !== this.#alive) this.#step({ input: { type: 'applicationAlive' } });
     this.#alive = alive;
-    if (now - this.#lookedFurtherAt < lookFurtherEveryMs) return;
-    this.#lookedFurtherAt = now;
+    if (now - this.#slowChecksAt < slowChecksEveryMs) return;
+    this.#slowChecksAt = now;
     this.#isIdle = false;
     this.#step({ input: { type: 'wallClock', wall: systemClock.wall() } });
-    this.#links?.lookIfNeeded?.();
+    this.#links?.checkIfNeeded?.();
   }
 
   #step({ input, view }: ThreadInput): void {
@@ -286,7 +286,7 @@ class MessagingLoop {
       return this.#engine.step(input, systemClock.now());
     } catch (error) {
       const lines = this.#engine.lines(`internal error: ${String(error)}`);
-      tell({
+      post({
         type: 'problem',
         text: `internal error in messaging; recording: ${writeLastRecording(this.#recordings, lines, systemClock.wall())}`,
       });
@@ -303,7 +303,7 @@ class MessagingLoop {
     setTimeout(
       () =>
         void this.record(reason).catch((error: Error) =>
-          tell({ type: 'problem', text: `could not write the recording: ${error.message}` }),
+          post({ type: 'problem', text: `could not write the recording: ${error.message}` }),
         ),
       recordAfterMs,
     );
@@ -332,8 +332,8 @@ class MessagingLoop {
     if (isBacklogged) this.schedule();
   }
 
-  #carryOut(): void {
-    noteLook(this.#shared, Math.min(this.#engine.wakeAt() - systemClock.now(), statusEveryMs));
+  #execute(): void {
+    recordTurn(this.#shared, Math.min(this.#engine.wakeAt() - systemClock.now(), statusEveryMs));
     for (const effect of this.#effects) this.#do(effect);
     this.#effects = [];
     for (const [link, datagrams] of this.#datagrams)
@@ -342,8 +342,8 @@ class MessagingLoop {
     if (this.#outgoing.length === 0) return;
     const effects = this.#outgoing;
     this.#outgoing = [];
-    tell({ type: 'effects', effects });
-    if (effects.some(({ type }) => type === 'view' || type === 'quorum')) this.tellStatus();
+    post({ type: 'effects', effects });
+    if (effects.some(({ type }) => type === 'view' || type === 'quorum')) this.sendStatus();
   }
 
   #leaving(link: number): Outgoing[] {
@@ -393,16 +393,16 @@ async function openLinks(monitor: LinkMonitor, links: readonly LinkSockets[]): P
 }
 
 async function start(data: MessagingThreadData): Promise<void> {
-  const { setup, links, corosync, folder, saved, isRealtime, shared, device } = data;
-  const { record } = await SlotRecord.open(folder, 'membership');
+  const { setup, links, corosync, directory, saved, isRealtime, shared, device } = data;
+  const { record } = await SlotRecord.open(directory, 'membership');
   const { seal, problem } = await quickestSeal();
   const ports = { random: strongRandom, seal, wallClock: systemClock.wall };
   const engine = new FlightRecorder(setup, ports, saved, systemClock.now());
-  const loop = new MessagingLoop(engine, record, shared, join(folder, 'recordings'));
+  const loop = new MessagingLoop(engine, record, shared, join(directory, 'recordings'));
   // Buffer inputs until the engine begins.
   const before: EngineInput[] = [];
   let give = (input: EngineInput): void => void before.push(input);
-  const problemWith = (text: string): void => tell({ type: 'problem', text });
+  const problemWith = (text: string): void => post({ type: 'problem', text });
   const carrier =
     corosync === undefined
       ? new LinkMonitor(
@@ -412,16 +412,16 @@ async function start(data: MessagingThreadData): Promise<void> {
             changed: (link, up, mtu) => give({ type: 'linkChanged', link, up, mtu }),
             problem: problemWith,
           },
-          (await networkNews()).calls?.hasCome,
+          (await networkEvents()).calls?.drain,
         )
       : new CorosyncLink(corosync, {
           give: (input) => (input.type === 'datagram' ? loop.read([input]) : give(input)),
           problem: problemWith,
-          address: (address) => tell({ type: 'address', address }),
+          address: (address) => post({ type: 'address', address }),
         });
   const refusal = carrier instanceof CorosyncLink ? await carrier.open() : await openLinks(carrier, links);
   if (refusal !== undefined) {
-    tell({ type: 'failed', text: refusal });
+    post({ type: 'failed', text: refusal });
     return;
   }
   const scheduling = isRealtime ? await becomeRealtime() : 'ordinary, as configured';
@@ -437,8 +437,8 @@ async function start(data: MessagingThreadData): Promise<void> {
       device &&
       openDevice(device, engine.status(systemClock.now()).incarnation, strongRandom, {
         give: (input) => loop.give(input),
-        behind: (areBehind) => tell({ type: 'arbiters', areBehind }),
-        told: (vote, reason) => tell({ type: 'device', vote, reason }),
+        behind: (areBehind) => post({ type: 'arbiters', areBehind }),
+        voteChanged: (vote, reason) => post({ type: 'device', vote, reason }),
       });
     give = (input) => loop.give(input);
     loop.begin(carrier, toDevice, ownLoop.calls);
@@ -450,12 +450,12 @@ async function start(data: MessagingThreadData): Promise<void> {
   const slower = reason === undefined ? '' : `; using a slower path for datagrams: ${reason}`;
   freeMemory(); // no heartbeat is due yet
   setInterval(collectIfQuick, collectEveryMs).unref();
-  tell({ type: 'started', status: engine.status(systemClock.now()), scheduling: `${scheduling}${slower}` });
+  post({ type: 'started', status: engine.status(systemClock.now()), scheduling: `${scheduling}${slower}` });
 }
 
 try {
   await start(workerData as MessagingThreadData);
 } catch (error) {
   if (!(error instanceof SystoleError)) throw error;
-  tell({ type: 'failed', text: error.message }); // a SystoleError needs an operator; any other error is a bug
+  post({ type: 'failed', text: error.message }); // a SystoleError needs an operator; any other error is a bug
 }

@@ -17,26 +17,26 @@ const recordingsMax = 8;
 /** Number of lines serialized before yielding to the event loop; well under a millisecond of work. */
 const linesATurn = 50;
 /** After each part, sleep this many times as long as it took. */
-const restShare = 4;
+const pauseFactor = 4;
 const ending = '.jsonl.gz';
 
 /** The file names sort chronologically. */
-const pathOf = (folder: string, wall: number): string =>
-  join(folder, `messaging-${new Date(wall).toISOString().replaceAll(':', '-')}${ending}`);
+const pathOf = (directory: string, wall: number): string =>
+  join(directory, `messaging-${new Date(wall).toISOString().replaceAll(':', '-')}${ending}`);
 
 /** Writes a recording and returns its path. @throws if it cannot be written. */
-export async function writeRecording(folder: string, lines: Iterable<string>, wall: number): Promise<string> {
-  await mkdir(folder, { recursive: true, mode: 0o700 });
-  const path = pathOf(folder, wall);
+export async function writeRecording(directory: string, lines: Iterable<string>, wall: number): Promise<string> {
+  await mkdir(directory, { recursive: true, mode: 0o700 });
+  const path = pathOf(directory, wall);
   await pipeline(Readable.from(inParts(lines)), createGzip({ level: 1 }), createWriteStream(path, { mode: 0o600 }));
-  await removeOldest(folder);
+  await removeOldest(directory);
   return path;
 }
 
 /** Writes a recording synchronously, for a thread that is about to die. */
-export function writeLastRecording(folder: string, lines: Iterable<string>, wall: number): string {
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
-  const path = pathOf(folder, wall);
+export function writeLastRecording(directory: string, lines: Iterable<string>, wall: number): string {
+  mkdirSync(directory, { recursive: true, mode: 0o700 });
+  const path = pathOf(directory, wall);
   writeFileSync(path, gzipSync([...lines].join('\n'), { level: 1 }), { mode: 0o600 });
   return path;
 }
@@ -54,13 +54,13 @@ async function* inParts(lines: Iterable<string>): AsyncGenerator<string> {
     const tookMs = performance.now() - begin;
     yield `${part.join('\n')}\n`;
     part = [];
-    await sleep(restShare * tookMs);
+    await sleep(pauseFactor * tookMs);
     begin = performance.now();
   }
   yield part.join('\n');
 }
 
-async function removeOldest(folder: string): Promise<void> {
-  const names = (await readdir(folder)).filter((name) => name.endsWith(ending)).toSorted();
-  for (const name of names.slice(0, -recordingsMax)) await unlink(join(folder, name));
+async function removeOldest(directory: string): Promise<void> {
+  const names = (await readdir(directory)).filter((name) => name.endsWith(ending)).toSorted();
+  for (const name of names.slice(0, -recordingsMax)) await unlink(join(directory, name));
 }

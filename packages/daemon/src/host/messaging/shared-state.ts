@@ -34,7 +34,7 @@ export const makeShared = (): Shared => ({
 /**
  * Records that messaging has run and will run again within `restMs`, which is no later than its quorum lease expires.
  */
-export function noteLook({ due }: Shared, restMs: number, now = clocks()): void {
+export function recordTurn({ due }: Shared, restMs: number, now = clocks()): void {
   const rest = BigInt(Math.floor(restMs));
   Atomics.store(due, 0, now[0] + rest);
   Atomics.store(due, 1, now[1] + rest);

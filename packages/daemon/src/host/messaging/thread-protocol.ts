@@ -12,7 +12,7 @@ export interface MessagingThreadData {
   /** Set if Corosync is used instead of `links`. */
   readonly corosync?: CorosyncSettings;
   /** The directory of the membership record. */
-  readonly folder: string;
+  readonly directory: string;
   /** The membership record at startup. Absent if this node has never run. */
   readonly saved?: SavedRecord;
   /** Whether the thread requests real-time scheduling. */

@@ -32,7 +32,7 @@ const inputBytesMax = 64 * 1024 * 1024;
 const asideEnding = '.new';
 const namePattern = /^(\d{8})_(\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}Z)_(\d+)_(tr_[\w-]+)\.json\.gz$/;
 
-export const inputFolder = (state: string): string => join(state, 'policy-inputs');
+export const inputDirectory = (state: string): string => join(state, 'policy-inputs');
 
 /** The serial number comes first, so that names sort by age even if the clock was changed. */
 function nameOf({ serial, at, number, transition }: Omit<InputRow, 'bytes'>): string {
@@ -48,47 +48,47 @@ function readName(name: string): Omit<InputRow, 'bytes'> | undefined {
 }
 
 /** Lists the stored inputs, oldest first. Empty if the directory does not exist. @throws if it cannot be read. */
-export async function listInputs(folder: string): Promise<readonly InputRow[]> {
+export async function listInputs(directory: string): Promise<readonly InputRow[]> {
   const rows: InputRow[] = [];
-  for (const name of (await namesIn(folder)).toSorted()) {
+  for (const name of (await namesIn(directory)).toSorted()) {
     const row = readName(name);
-    const bytes = row === undefined ? undefined : await sizeOf(join(folder, name));
+    const bytes = row === undefined ? undefined : await sizeOf(join(directory, name));
     if (row !== undefined && bytes !== undefined) rows.push({ ...row, bytes });
   }
   return rows;
 }
 
 /** Returns undefined if the input is not stored. @throws SystoleError `failed` if the file is damaged. */
-export async function readInput(folder: string, transition: string): Promise<StoredInput | undefined> {
-  const text = await readInputText(folder, transition);
+export async function readInput(directory: string, transition: string): Promise<StoredInput | undefined> {
+  const text = await readInputText(directory, transition);
   return text === undefined ? undefined : (JSON.parse(text) as StoredInput);
 }
 
 /** Returns the input as JSON text. The main thread only forwards it, and parsing megabytes would block it. */
-export async function readInputText(folder: string, transition: string): Promise<string | undefined> {
-  const name = (await namesIn(folder)).toSorted().findLast((each) => readName(each)?.transition === transition);
+export async function readInputText(directory: string, transition: string): Promise<string | undefined> {
+  const name = (await namesIn(directory)).toSorted().findLast((each) => readName(each)?.transition === transition);
   if (name === undefined) return undefined;
   try {
-    const bytes = await decompress(await readFile(join(folder, name)), { maxOutputLength: inputBytesMax });
+    const bytes = await decompress(await readFile(join(directory, name)), { maxOutputLength: inputBytesMax });
     return bytes.toString('utf8');
   } catch (error) {
     if (isMissing(error)) return undefined; // deleted in the meantime
-    throw new SystoleError('failed', `${join(folder, name)} cannot be read: ${(error as Error).message}`, {
+    throw new SystoleError('failed', `${join(directory, name)} cannot be read: ${(error as Error).message}`, {
       cause: error,
     });
   }
 }
 
 export class InputStore {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #bounds: InputBounds;
   /** The stored inputs, oldest first. Read once from the directory, which nothing else writes to. */
   #rows: InputRow[] | undefined;
   #last: Promise<void> = Promise.resolve();
   #waiting = 0;
 
-  constructor(folder: string, bounds: InputBounds = inputBounds) {
-    this.#folder = folder;
+  constructor(directory: string, bounds: InputBounds = inputBounds) {
+    this.#directory = directory;
     this.#bounds = bounds;
   }
 
@@ -100,7 +100,7 @@ export class InputStore {
     if (this.#bounds.countMax === 0) return Promise.resolve();
     if (this.#waiting >= waitingMax)
       return Promise.reject(
-        new Error(`${waitingMax} other inputs are still waiting for the disk under ${this.#folder}`),
+        new Error(`${waitingMax} other inputs are still waiting for the disk under ${this.#directory}`),
       );
     this.#waiting += 1;
     const turn = this.#last.then(() => this.#write(input)).finally(() => (this.#waiting -= 1));
@@ -118,7 +118,7 @@ export class InputStore {
     const { at, number, transition } = input;
     const row = { serial: (rows.at(-1)?.serial ?? 0) + 1, at, number, transition, bytes: packed.length };
     await this.#removeOldest(rows, packed.length);
-    const path = join(this.#folder, nameOf(row));
+    const path = join(this.#directory, nameOf(row));
     const aside = `${path}${asideEnding}`;
     try {
       await writeFile(aside, packed, { mode: 0o600, flush: true });
@@ -137,25 +137,25 @@ export class InputStore {
     let sum = rows.reduce((total, row) => total + row.bytes, bytes);
     for (let row = rows[0]; row !== undefined; row = rows[0]) {
       if (rows.length < this.#bounds.countMax && sum <= this.#bounds.bytesMax) return;
-      await remove(join(this.#folder, nameOf(row)));
+      await remove(join(this.#directory, nameOf(row)));
       sum -= row.bytes;
       rows.shift();
     }
   }
 
   async #prepare(): Promise<InputRow[]> {
-    await mkdir(this.#folder, { recursive: true, mode: 0o700 });
-    for (const name of await namesIn(this.#folder))
-      if (name.endsWith(asideEnding)) await remove(join(this.#folder, name)); // left by a run that was interrupted while writing
-    return [...(await listInputs(this.#folder))];
+    await mkdir(this.#directory, { recursive: true, mode: 0o700 });
+    for (const name of await namesIn(this.#directory))
+      if (name.endsWith(asideEnding)) await remove(join(this.#directory, name)); // left by a run that was interrupted while writing
+    return [...(await listInputs(this.#directory))];
   }
 }
 
 const isMissing = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'ENOENT';
 
-async function namesIn(folder: string): Promise<readonly string[]> {
+async function namesIn(directory: string): Promise<readonly string[]> {
   try {
-    return await readdir(folder);
+    return await readdir(directory);
   } catch (error) {
     if (isMissing(error)) return [];
     throw error;

@@ -30,13 +30,13 @@ export interface PolicyAnswer {
 }
 
 /** An input could not be stored. Scheduling is not affected. */
-export interface NotKept {
+export interface InputNotStored {
   readonly type: 'notKept';
   readonly transitionId: string;
   readonly problem: string;
 }
 
-export type PolicyOutput = PolicyAnswer | NotKept;
+export type PolicyOutput = PolicyAnswer | InputNotStored;
 
 /** The thread's startup parameters. */
 export interface PolicySetup {
@@ -45,6 +45,6 @@ export interface PolicySetup {
   /** The time zone for dates in rules. */
   readonly timeZone: string;
   /** The directory for stored inputs. */
-  readonly folder: string;
+  readonly directory: string;
   readonly bounds: InputBounds;
 }

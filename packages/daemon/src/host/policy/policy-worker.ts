@@ -15,8 +15,8 @@ const warmingRounds = 20;
 
 const port = parentPort;
 if (port === null) throw new Error('the policy engine must run as a worker thread of the daemon');
-const { node, release, timeZone, folder, bounds } = workerData as PolicySetup;
-const store = new InputStore(folder, bounds);
+const { node, release, timeZone, directory, bounds } = workerData as PolicySetup;
+const store = new InputStore(directory, bounds);
 
 /** The last real request, with its transition or error message. */
 let last: { readonly question: Question; readonly decided: Transition | string } | undefined;
@@ -24,7 +24,7 @@ let last: { readonly question: Question; readonly decided: Transition | string }
 /** The CIB of the last request, including warm-ups. */
 let received: Cib | undefined;
 
-const tell = (output: PolicyOutput): void => port.postMessage(output);
+const post = (output: PolicyOutput): void => port.postMessage(output);
 
 port.on('message', (input: PolicyInput) => {
   if (input.type === 'keepInput') {
@@ -34,7 +34,7 @@ port.on('message', (input: PolicyInput) => {
   const { scheduleId, delta, at } = input;
   const cib = (received = withDelta(received, delta) as Cib);
   if (scheduleId === warming) warm(cib, at);
-  tell({ type: 'answer', scheduleId, outcome: outcomeOf({ type: 'ask', scheduleId, cib, at }) });
+  post({ type: 'answer', scheduleId, outcome: outcomeOf({ type: 'ask', scheduleId, cib, at }) });
 });
 
 /** Runs the engine repeatedly, so that V8 has compiled it before the first real request. */
@@ -77,6 +77,6 @@ async function keep({ scheduleId, transitionId, number, cause }: KeepInput): Pro
     };
     await store.keep(input);
   } catch (error) {
-    tell({ type: 'notKept', transitionId, problem: error instanceof Error ? error.message : String(error) });
+    post({ type: 'notKept', transitionId, problem: error instanceof Error ? error.message : String(error) });
   }
 }

@@ -17,7 +17,7 @@ import { setFlagsFromString } from 'node:v8';
 import { Worker } from 'node:worker_threads';
 import { deltaOf } from './delta.ts';
 import {
-  type NotKept,
+  type InputNotStored,
   type PolicyAnswer,
   type PolicyOutput,
   type PolicySetup,
@@ -41,7 +41,7 @@ const deadlineSteps = 30;
 
 interface PolicyParts {
   readonly answered: (answer: PolicyAnswer) => void;
-  readonly notKept: (notKept: NotKept) => void;
+  readonly notKept: (notKept: InputNotStored) => void;
   readonly setup: PolicySetup;
   /** The thread's entry point. */
   readonly program?: URL;

@@ -97,8 +97,8 @@ export class ArbiterService {
   #queue(step: () => readonly ArbiterEffect[]): void {
     this.#turn = this.#turn.then(async () => {
       try {
-        if (this.#unsaved !== undefined) await this.#carryOut(this.#unsaved);
-        for (const effect of step()) await this.#carryOut(effect);
+        if (this.#unsaved !== undefined) await this.#execute(this.#unsaved);
+        for (const effect of step()) await this.#execute(effect);
       } catch (error) {
         // The grant is not on disk, so it was not announced. The members will ask again.
         this.#parts.log('arbiter.notSaved', `cannot save the grant: ${String(error)}`, {
@@ -111,7 +111,7 @@ export class ArbiterService {
     });
   }
 
-  async #carryOut(effect: ArbiterEffect): Promise<void> {
+  async #execute(effect: ArbiterEffect): Promise<void> {
     const { cluster, store, log, send } = this.#parts;
     if (effect.type === 'save') {
       this.#unsaved = effect;

@@ -38,7 +38,7 @@ export class ArbiterTransport implements QuorumDeviceTransport {
   /** When each arbiter last replied. `#silent` has those reported as unresponsive. */
   readonly #heardAt: number[];
   readonly #silent = new Set<number>();
-  readonly #alarm = new Alarm(() => this.#carryOut(this.#voter.tick(systemClock.now())));
+  readonly #alarm = new Alarm(() => this.#execute(this.#voter.tick(systemClock.now())));
 
   constructor(options: ArbiterTransportOptions, incarnation: number, random: Random, events: QuorumDeviceEvents) {
     const { arbiters, heuristics } = options;
@@ -57,7 +57,7 @@ export class ArbiterTransport implements QuorumDeviceTransport {
       socket.on('message', (datagram) => {
         const effects = this.#voter.received(arbiter, datagram, systemClock.now());
         if (effects.length > 0) this.#heardAt[arbiter] = systemClock.now();
-        this.#carryOut(effects);
+        this.#execute(effects);
       });
       socket.on('error', () => undefined); // an unreachable arbiter gives no vote; the next report retries
       return socket;
@@ -74,10 +74,10 @@ export class ArbiterTransport implements QuorumDeviceTransport {
   /** Switches to a new set of cluster keys. */
   useKeys(keys: readonly ClusterKey[]): void {
     this.#voter.useKeys(keys);
-    this.#tellWhetherBehind();
+    this.#reportKeyState();
   }
 
-  #tellOfSilence(): void {
+  #reportUnresponsive(): void {
     for (const [arbiter, { host }] of this.#options.arbiters.entries()) {
       const isSilent = systemClock.now() - (this.#heardAt[arbiter] ?? 0) > silentMs;
       if (isSilent === this.#silent.has(arbiter)) continue;
@@ -85,15 +85,15 @@ export class ArbiterTransport implements QuorumDeviceTransport {
         this.#silent.add(arbiter);
         const problem =
           knownAddress(host, familyOf(host)) === undefined ? 'has no known IP address' : 'does not answer';
-        this.#events.told('wait', `the arbiter at ${host} ${problem}: its vote will be missing if it is needed`);
+        this.#events.voteChanged('wait', `the arbiter at ${host} ${problem}: its vote will be missing if it is needed`);
       } else {
         this.#silent.delete(arbiter);
-        this.#events.told('grant', `the arbiter at ${host} answers again`);
+        this.#events.voteChanged('grant', `the arbiter at ${host} answers again`);
       }
     }
   }
 
-  #tellWhetherBehind(): void {
+  #reportKeyState(): void {
     const { areBehind } = this.#voter;
     if (areBehind !== this.#areBehind) this.#events.behind(areBehind);
     this.#areBehind = areBehind;
@@ -103,11 +103,11 @@ export class ArbiterTransport implements QuorumDeviceTransport {
   look(status: EngineStatus): void {
     const effects = this.#voter.look(status, systemClock.now());
     if (effects === undefined) return;
-    this.#carryOut(effects);
+    this.#execute(effects);
     if (this.#options.heuristics.length > 0) void this.#judge();
   }
 
-  #carryOut(effects: readonly ArbiterConnectionEffect[]): void {
+  #execute(effects: readonly ArbiterConnectionEffect[]): void {
     for (const effect of effects) {
       if (effect.type !== 'datagram') {
         this.#events.give(effect);
@@ -119,15 +119,15 @@ export class ArbiterTransport implements QuorumDeviceTransport {
       if (address !== undefined)
         this.#sockets[effect.arbiter]?.send(effect.datagram, to?.port, address, () => undefined);
     }
-    this.#tellWhetherBehind();
-    this.#tellOfSilence();
+    this.#reportKeyState();
+    this.#reportUnresponsive();
     const wakeAt = this.#voter.wakeAt();
     if (wakeAt !== undefined) this.#alarm.set(wakeAt - systemClock.now());
   }
 
   async #judge(): Promise<void> {
     const results = await Promise.all(this.#options.heuristics.map(succeeds));
-    this.#carryOut(this.#voter.heuristics(results.every(Boolean) ? 'pass' : 'fail', systemClock.now()));
+    this.#execute(this.#voter.heuristics(results.every(Boolean) ? 'pass' : 'fail', systemClock.now()));
   }
 }
 

@@ -14,5 +14,5 @@ export interface QuorumDeviceEvents {
   /** Reports whether any arbiter replies with a key other than the cluster's primary key. */
   readonly behind: (areBehind: boolean) => void;
   /** The device's vote has changed. */
-  readonly told: (vote: 'grant' | 'deny' | 'wait', reason: string) => void;
+  readonly voteChanged: (vote: 'grant' | 'deny' | 'wait', reason: string) => void;
 }

@@ -7,7 +7,7 @@ import type { QuorumDeviceTransport, QuorumDeviceEvents } from './device-transpo
 export abstract class WitnessTransport<Request extends object, Answer> implements QuorumDeviceTransport {
   readonly #voter: WitnessConnection<Request, Answer>;
   readonly #events: QuorumDeviceEvents;
-  readonly #alarm = new Alarm(() => this.#carryOut(this.#voter.tick(systemClock.now())));
+  readonly #alarm = new Alarm(() => this.#execute(this.#voter.tick(systemClock.now())));
   #isClosed = false;
 
   constructor(core: WitnessCore<Request, Answer>, events: QuorumDeviceEvents) {
@@ -19,12 +19,12 @@ export abstract class WitnessTransport<Request extends object, Answer> implement
   protected abstract ask(request: Request): void;
 
   protected answered(answer: Answer): void {
-    if (!this.#isClosed) this.#carryOut(this.#voter.answered(answer, systemClock.now()));
+    if (!this.#isClosed) this.#execute(this.#voter.answered(answer, systemClock.now()));
   }
 
   look(status: EngineStatus): void {
     const effects = this.#voter.look(status, systemClock.now());
-    if (effects !== undefined) this.#carryOut(effects);
+    if (effects !== undefined) this.#execute(effects);
   }
 
   useKeys(_keys: readonly ClusterKey[]): void {
@@ -36,10 +36,10 @@ export abstract class WitnessTransport<Request extends object, Answer> implement
     this.#alarm.clear();
   }
 
-  #carryOut(effects: readonly WitnessConnectionEffect<Request>[]): void {
+  #execute(effects: readonly WitnessConnectionEffect<Request>[]): void {
     for (const effect of effects) {
       if (effect.type === 'ask') this.ask(effect.request);
-      else if (effect.type === 'told') this.#events.told(effect.vote, effect.reason);
+      else if (effect.type === 'told') this.#events.voteChanged(effect.vote, effect.reason);
       else this.#events.give(effect);
     }
     const wakeAt = this.#voter.wakeAt();

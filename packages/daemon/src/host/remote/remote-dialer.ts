@@ -30,7 +30,7 @@ export class RemoteDialer {
   readonly #lookup: LookupFunction | undefined;
   readonly #links = new Map<number, Link>();
   #keys: readonly ClusterKey[];
-  #looks = 0;
+  #probeCount = 0;
   /** The key that last worked for each node. A node that was offline during a rotation has only an older one. */
   readonly #keyOf = new Map<string, number>();
 
@@ -52,7 +52,7 @@ export class RemoteDialer {
   /** Switches to a new set of cluster keys, and sends connected nodes their derived keys immediately. */
   useKeys(keys: readonly ClusterKey[]): void {
     this.#keys = keys;
-    for (const { socket, node, hasKey } of this.#links.values()) if (hasKey) this.#tellKeys(socket, node);
+    for (const { socket, node, hasKey } of this.#links.values()) if (hasKey) this.#sendKeys(socket, node);
   }
 
   do(effect: Exclude<RemoteLinkEffect, { type: 'remoteAsks' }>): void {
@@ -77,8 +77,8 @@ export class RemoteDialer {
     readonly port: number;
   }): Promise<RemoteReach> {
     const began = performance.now();
-    this.#looks += 1;
-    const link = -this.#looks;
+    this.#probeCount += 1;
+    const link = -this.#probeCount;
     const answer = await new Promise<RemoteLinkInput>((resolve) => {
       this.#dial({ type: 'dialRemote', link, node, server, port }, (input) => {
         if (input.type === 'remoteOpened')
@@ -116,12 +116,12 @@ export class RemoteDialer {
     const { socket } = held;
     this.#links.set(link, held);
     const over = (reason: string, isRefused = false): void => {
-      clearTimeout(patience);
+      clearTimeout(timeout);
       socket.destroy();
       if (this.#links.delete(link)) give({ type: 'remoteClosed', link, reason, isRefused });
     };
-    const patience = setTimeout(() => over(`${where} does not answer`), dialMs);
-    socket.once('data', () => clearTimeout(patience));
+    const timeout = setTimeout(() => over(`${where} does not answer`), dialMs);
+    socket.once('data', () => clearTimeout(timeout));
     readFrames(socket, (message) => give({ type: 'remoteReceived', link, message }), over);
     socket.on('close', () => over('the link was closed'));
     return over;
@@ -147,7 +147,7 @@ export class RemoteDialer {
     socket.on('secureConnect', () => {
       held.hasKey = true;
       this.#keyOf.set(node, id);
-      this.#tellKeys(socket, node);
+      this.#sendKeys(socket, node);
       give({ type: 'remoteOpened', link });
     });
     socket.on('error', (error: NodeJS.ErrnoException) => {
@@ -164,7 +164,7 @@ export class RemoteDialer {
     return keyLines(this.#keys.map((key) => remoteKey(key, this.#cluster, node)));
   }
 
-  #tellKeys(socket: Socket, node: string): void {
+  #sendKeys(socket: Socket, node: string): void {
     const keys = this.#keys.map((one) => {
       const { id, key, primary } = remoteKey(one, this.#cluster, node);
       return { id, primary, key: Buffer.from(key).toString('hex') };

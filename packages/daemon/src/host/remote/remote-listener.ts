@@ -19,8 +19,8 @@ export async function listenForMembers(
    * Stores the keys sent after a cluster key rotation. Old and new are both accepted until the member withdraws the old
    * one.
    */
-  const takeKeys = async (told: Keys['keys']): Promise<void> => {
-    const next = told.map(({ id, primary, key }): ClusterKey => ({ id, primary, key: Buffer.from(key, 'hex') }));
+  const storeKeys = async (received: Keys['keys']): Promise<void> => {
+    const next = received.map(({ id, primary, key }): ClusterKey => ({ id, primary, key: Buffer.from(key, 'hex') }));
     if (next.length === 0 || keyLines(next).join() === keyLines(keys).join()) return;
     try {
       await writeKeyRing(keyFile, { keys: next });
@@ -32,7 +32,7 @@ export async function listenForMembers(
   };
   const intercept = (message: unknown): boolean => {
     if (!isKeys(message)) return false;
-    void takeKeys(message.keys);
+    void storeKeys(message.keys);
     return true;
   };
   const pskCallback = (_socket: TLSSocket, identity: string): Uint8Array | null =>

@@ -10,7 +10,7 @@ export const nodeInside = join(runtimeInside, 'node');
 export const sharedInside = '/run/systole';
 
 /** The same directory on the host. */
-export const sharedFolder = (sockets: string, node: string): string => join(sockets, encodeURIComponent(node));
+export const sharedDirectory = (sockets: string, node: string): string => join(sockets, encodeURIComponent(node));
 
 /** The executor's socket in that directory. */
 export const linkSocket = 'link.sock';

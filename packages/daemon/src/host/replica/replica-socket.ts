@@ -2,7 +2,7 @@
 import { closeSync, constants, fstatSync, openSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { join } from 'node:path';
-import { linkSocket, sharedFolder } from './layout.ts';
+import { linkSocket, sharedDirectory } from './layout.ts';
 
 /** Linux's `O_PATH`: opens a descriptor that only identifies the file. */
 const onlyName = 0o10_000_000;
@@ -12,7 +12,7 @@ const onlyName = 0o10_000_000;
  * could point to any socket on the host. Failures are reported as the socket's `error` event.
  */
 export function connectToReplica(sockets: string, node: string): Socket {
-  const path = join(sharedFolder(sockets, node), linkSocket);
+  const path = join(sharedDirectory(sockets, node), linkSocket);
   const socket = new Socket();
   try {
     const file = openSync(path, onlyName | constants.O_NOFOLLOW);

@@ -14,7 +14,7 @@ const foreignExecutors = ['/usr/sbin/pacemaker-remoted', '/usr/sbin/pacemaker_re
  * `shared` is the replica's directory on the host. @throws SystoleError for a path that the container agent cannot pass
  * on.
  */
-export function runOptions(planned: string, node: string, shared: string, { folder, mounted }: Runtime): string {
+export function runOptions(planned: string, node: string, shared: string, { directory, mounted }: Runtime): string {
   const port = /-e PCMK_remote_port=(\d+)/u.exec(planned)?.[1] ?? '';
   const kept = planned
     .replace(' -v /etc/pacemaker/authkey:/etc/pacemaker/authkey', '')
@@ -23,9 +23,9 @@ export function runOptions(planned: string, node: string, shared: string, { fold
     .replaceAll(/ --hosts-entry=\S+/gu, '');
   // `z` relabels the mount so that containers can use it under SELinux.
   const mounts = [
-    mount(folder, runtimeInside, 'ro,z'),
+    mount(directory, runtimeInside, 'ro,z'),
     ...[...mounted].map(([place, source]) => mount(source, `${runtimeInside}/${place}`, 'ro')),
-    ...foreignExecutors.map((path) => mount(`${folder}/init`, path, 'ro')),
+    ...foreignExecutors.map((path) => mount(`${directory}/init`, path, 'ro')),
     mount(shared, sharedInside, 'z'),
   ];
   // The helper programs need both variables, including when an operator runs them with `podman exec`.

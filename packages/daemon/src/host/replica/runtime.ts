@@ -26,7 +26,7 @@ import { bootId } from '@systole/linux/system/boot';
 type Sources = ReadonlyMap<string, string>;
 
 export interface Runtime {
-  readonly folder: string;
+  readonly directory: string;
   /** Paths that are mounted instead of copied, when running from a source checkout. */
   readonly mounted: Sources;
 }
@@ -46,11 +46,11 @@ export function provideRuntime(runtimes: string, packages: string): Runtime {
     ...['init', 'node'].map((name) => [name, join(packages, 'daemon/container', name)] as const),
     ...below(isBuilt ? ['package.json', 'packages', 'node_modules/koffi', 'node_modules/@koromix'] : []),
   ]);
-  const folder = join(runtimes, nameFor(copied));
+  const directory = join(runtimes, nameFor(copied));
   mkdirSync(runtimes, { recursive: true, mode: 0o700 });
-  removeUnused(runtimes, basename(folder));
-  if (!existsSync(folder)) assemble(folder, copied, mounted);
-  return { folder, mounted };
+  removeUnused(runtimes, basename(directory));
+  if (!existsSync(directory)) assemble(directory, copied, mounted);
+  return { directory, mounted };
 }
 
 function nodeFiles(): Sources {
@@ -73,18 +73,18 @@ function nameFor(sources: Sources): string {
 }
 
 /** Creates the runtime atomically. */
-function assemble(folder: string, copied: Sources, mounted: Sources): void {
-  const draft = mkdtempSync(`${folder}.`);
+function assemble(directory: string, copied: Sources, mounted: Sources): void {
+  const draft = mkdtempSync(`${directory}.`);
   try {
     const how = { recursive: true, verbatimSymlinks: true, mode: constants.COPYFILE_FICLONE };
     for (const [place, source] of copied) cpSync(realpathSync(source), join(draft, place), how);
     for (const place of mounted.keys()) mkdirSync(join(draft, place));
     chmodSync(draft, 0o755);
-    renameSync(draft, folder);
+    renameSync(draft, directory);
   } catch (error) {
     rmSync(draft, { recursive: true, force: true });
     // Another replica may have created it concurrently.
-    if (!existsSync(folder)) throw error;
+    if (!existsSync(directory)) throw error;
   }
 }
 

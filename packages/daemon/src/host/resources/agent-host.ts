@@ -40,11 +40,11 @@ type AgentEffect =
   | { readonly type: 'saveResource'; readonly resource: string; readonly saved?: SavedResource };
 
 /** The agent-related inputs for the node. */
-export type AgentNews = ProcessEnded | ProcessGone | SecretsRead | Hint;
+export type AgentEvent = ProcessEnded | ProcessGone | SecretsRead | Hint;
 
 export class AgentHost {
   readonly #parts: AgentHostParts;
-  readonly #give: (news: AgentNews) => void;
+  readonly #give: (news: AgentEvent) => void;
   readonly #counters: { processesStarted: number; savesFailed: number };
   readonly #runner: ProcessRunner;
   readonly #watch: ResourceWatch;
@@ -52,7 +52,7 @@ export class AgentHost {
   /** `counters` is updated in place, for metrics. */
   constructor(
     parts: AgentHostParts,
-    give: (news: AgentNews) => void,
+    give: (news: AgentEvent) => void,
     counters = { processesStarted: 0, savesFailed: 0 },
   ) {
     this.#parts = parts;
@@ -77,7 +77,7 @@ export class AgentHost {
     this.#watch = new ResourceWatch({
       events,
       serviceManager: new ServiceManager(launch),
-      tell: (resource, what) => {
+      onLoss: (resource, what) => {
         log.debug({ event: 'resource.hint', resource }, `${resource}: ${what}`);
         give({ type: 'hint', resource, what });
       },

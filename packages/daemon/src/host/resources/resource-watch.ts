@@ -10,17 +10,17 @@ import type { WatchResource } from '@systole/lrm';
 import { beginOf, mainProcesses, markedProcesses } from '@systole/linux/processes/process-mark';
 import { isOver, type ProcessStat, statOf } from '@systole/linux/processes/process-stat';
 import type { ServiceManager } from './service-manager.ts';
-import { ThingWatch, type ThingWatchParts } from './thing-watch.ts';
+import { TargetWatcher, type TargetWatcherParts } from './target-watcher.ts';
 
 /** Polling interval without kernel events. */
-const lookEveryMs = 500;
+const pollIntervalMs = 500;
 
 type WatchedProcess = ProcessStat & { readonly pid: number };
 
 /** Pause after a scan, per process scanned. This limits scanning to a twentieth of a core. */
-const restMsAProcess = 0.2;
+const pauseMsPerProcess = 0.2;
 
-export interface ResourceWatchParts extends ThingWatchParts {
+export interface ResourceWatchParts extends TargetWatcherParts {
   readonly serviceManager: ServiceManager;
 }
 
@@ -31,28 +31,29 @@ export class ResourceWatch {
   #isSearching = false;
   /** The watched processes, by pid and start time. */
   readonly #processes = new Map<string, { readonly resource: string; readonly process: WatchedProcess }>();
-  readonly #things: ThingWatch;
+  readonly #targets: TargetWatcher;
   /** Used only without kernel events. */
-  #lookTimer: NodeJS.Timeout | undefined;
+  #pollTimer: NodeJS.Timeout | undefined;
   #isClosed = false;
 
   constructor(parts: ResourceWatchParts) {
     this.#parts = parts;
-    this.#things = new ThingWatch(parts);
+    this.#targets = new TargetWatcher(parts);
   }
 
   /** Starts watching a resource. Never fails, since the resource's monitor runs regardless. */
   watch(wanted: WatchResource): void {
-    this.#things.watch(wanted);
-    if (this.#parts.events === undefined) this.#lookTimer ??= setInterval(() => this.#lookAtAll(), lookEveryMs).unref();
+    this.#targets.watch(wanted);
+    if (this.#parts.events === undefined)
+      this.#pollTimer ??= setInterval(() => this.#pollAll(), pollIntervalMs).unref();
     this.#wanted.set(wanted.resource, { ...wanted, begin: beginOf(wanted.mark) });
     if (!this.#isSearching) void this.#search();
   }
 
   close(): void {
     this.#isClosed = true;
-    clearInterval(this.#lookTimer);
-    this.#things.close();
+    clearInterval(this.#pollTimer);
+    this.#targets.close();
     this.#parts.events?.close();
   }
 
@@ -65,14 +66,14 @@ export class ResourceWatch {
       while (this.#wanted.size > 0 && !this.#isClosed) {
         const wanted = [...this.#wanted.values()];
         this.#wanted = new Map();
-        const { marked, lookedAt } = await markedProcesses(new Map(wanted.map(({ mark, begin }) => [mark, begin])));
+        const { marked, scannedCount } = await markedProcesses(new Map(wanted.map(({ mark, begin }) => [mark, begin])));
         for (const { resource, mark, program, unit } of wanted) {
           const own = mainProcesses(marked.get(mark) ?? [], { daemon: process.pid, program });
           const managed =
             unit === undefined || own.length > 0 ? undefined : await this.#parts.serviceManager.mainProcessOf(unit);
           for (const one of managed === undefined ? own : [managed]) this.#watchProcess(resource, one);
         }
-        await sleep(lookedAt * restMsAProcess, undefined, { ref: false });
+        await sleep(scannedCount * pauseMsPerProcess, undefined, { ref: false });
       }
     } catch (error) {
       this.#parts.problem(`cannot find the processes of resources: ${String(error)}`);
@@ -87,7 +88,7 @@ export class ResourceWatch {
     this.#processes.set(key, { resource, process: one });
     const ended = (): void => {
       if (!this.#processes.delete(key) || this.#isClosed) return;
-      this.#parts.tell(resource, `process ${one.name} (${one.pid}) ended`);
+      this.#parts.onLoss(resource, `process ${one.name} (${one.pid}) ended`);
     };
     const { events } = this.#parts;
     // The process may have exited since it was found.
@@ -95,12 +96,12 @@ export class ResourceWatch {
       ended();
   }
 
-  #lookAtAll(): void {
-    this.#things.look();
+  #pollAll(): void {
+    this.#targets.check();
     for (const [key, { resource, process: one }] of this.#processes) {
       if (!isOver(one.pid, one.startTicks)) continue;
       this.#processes.delete(key);
-      this.#parts.tell(resource, `process ${one.name} (${one.pid}) ended`);
+      this.#parts.onLoss(resource, `process ${one.name} (${one.pid}) ended`);
     }
   }
 }

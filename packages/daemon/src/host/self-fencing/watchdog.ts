@@ -50,12 +50,12 @@ export class Watchdog {
 
 function countdownInSysfs(file: number): number | undefined {
   try {
-    const text = readFileSync(`${folderOf(deviceNumber(fstatSync(file, { bigint: true }).rdev))}/timeout`, 'utf8');
+    const text = readFileSync(`${sysfsPathOf(deviceNumber(fstatSync(file, { bigint: true }).rdev))}/timeout`, 'utf8');
     return Number(text) > 0 ? Number(text) : undefined;
   } catch {
     return undefined; // the kernel does not expose it
   }
 }
 
-const folderOf = ([major, minor]: readonly [number, number]): string =>
+const sysfsPathOf = ([major, minor]: readonly [number, number]): string =>
   major === legacyMajor && minor === legacyMinor ? '/sys/class/watchdog/watchdog0' : `/sys/dev/char/${major}:${minor}`;

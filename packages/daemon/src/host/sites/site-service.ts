@@ -40,7 +40,7 @@ interface SiteServiceOptions {
 /** The range of request numbers per view. A later DC has a later view, so its numbers are always higher. */
 const numbersPerView = 1_000_000;
 const attemptsMax = 5;
-const pinPatienceMs = 5000;
+const pinTimeoutMs = 5000;
 const pinPollMs = 50;
 
 export class SiteService {
@@ -115,7 +115,7 @@ export class SiteService {
   /** Resolves when every ticket of this site that needs a pin has one, or after a few seconds with a warning. */
   async whenPinned(): Promise<void> {
     const { clock, record } = this.#parts;
-    const deadline = clock.now() + pinPatienceMs;
+    const deadline = clock.now() + pinTimeoutMs;
     const unpinned = (): readonly SiteTicket[] =>
       this.#ticketsNow().filter(
         ({ isGranted, term, needsPin, isPinned }) =>
@@ -166,7 +166,7 @@ export class SiteService {
     const view = { isActing, tickets, ...ticketTimes(cib), wall };
     const effects = [...machine.step({ type: 'observe', view }, now)];
     if (input !== undefined) effects.push(...machine.step(input, now));
-    for (const effect of effects) this.#carryOut(effect, machine);
+    for (const effect of effects) this.#execute(effect, machine);
     const wakeAt = machine.wakeAt(now);
     if (wakeAt !== undefined) this.#alarm.set(wakeAt - now);
   }
@@ -178,7 +178,7 @@ export class SiteService {
     this.#give({ type: 'message', message });
   }
 
-  #carryOut(effect: SiteEffect, machine: SiteTickets): void {
+  #execute(effect: SiteEffect, machine: SiteTickets): void {
     if (effect.type === 'send') this.#send(effect.to, effect.message);
     else void this.#change(effect, machine);
   }

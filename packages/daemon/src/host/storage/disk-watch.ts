@@ -12,20 +12,20 @@ import { errorText } from '@systole/linux/system/error-text';
 const spareBytes = 256 * 1024;
 
 /** Whether the next CIB would fit. All its copies are written as temporary files while the old ones still exist. */
-async function hasRoom(folder: string): Promise<boolean> {
-  const { bsize, bfree, bavail } = await statfs(folder);
+async function hasRoom(directory: string): Promise<boolean> {
+  const { bsize, bfree, bavail } = await statfs(directory);
   let needed = spareBytes;
-  for (const name of await readdir(folder)) {
+  for (const name of await readdir(directory)) {
     if (name === 'cib' || name.startsWith('cib.'))
-      needed += (await stat(join(folder, name)).catch(() => undefined))?.size ?? 0;
+      needed += (await stat(join(directory, name)).catch(() => undefined))?.size ?? 0;
   }
   return (process.getuid?.() === 0 ? bfree : bavail) * bsize >= needed;
 }
 
 /** Overwrites one block in place. Returns how long the write and its flush took. */
-async function timeWrite(folder: string): Promise<number> {
+async function timeWrite(directory: string): Promise<number> {
   const begin = systemClock.now();
-  const file = await open(join(folder, 'disk-probe'), constants.O_WRONLY | constants.O_CREAT, 0o600);
+  const file = await open(join(directory, 'disk-probe'), constants.O_WRONLY | constants.O_CREAT, 0o600);
   try {
     await file.write(`${systemClock.wall()}\n`, 0);
     await file.datasync();
@@ -35,11 +35,11 @@ async function timeWrite(folder: string): Promise<number> {
   }
 }
 
-export async function probeDisk(folder: string): Promise<DiskProbe> {
+export async function probeDisk(directory: string): Promise<DiskProbe> {
   try {
     // The write comes first: a read-only file system may well be full too, and freeing space would not help.
-    const tookMs = await timeWrite(folder);
-    return (await hasRoom(folder)) ? { type: 'written', tookMs } : { type: 'full' };
+    const tookMs = await timeWrite(directory);
+    return (await hasRoom(directory)) ? { type: 'written', tookMs } : { type: 'full' };
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === 'ENOSPC' || code === 'EDQUOT') return { type: 'full' };
@@ -48,11 +48,11 @@ export async function probeDisk(folder: string): Promise<DiskProbe> {
 }
 
 interface DiskWatchParts {
-  readonly folder: string;
+  readonly directory: string;
   /** The error of the last attempt to save a record, or undefined if it succeeded. */
   readonly saveProblem: () => string | undefined;
   /** Default: `probeDisk`. */
-  readonly probe?: (folder: string) => Promise<DiskProbe>;
+  readonly probe?: (directory: string) => Promise<DiskProbe>;
 }
 
 export class DiskWatch {
@@ -63,7 +63,7 @@ export class DiskWatch {
 
   constructor(parts: DiskWatchParts) {
     this.#parts = parts;
-    this.#verdict = new DiskVerdict(parts.folder);
+    this.#verdict = new DiskVerdict(parts.directory);
   }
 
   /** Undefined: the disk is healthy. */
@@ -78,11 +78,11 @@ export class DiskWatch {
 
   /** Starts a probe, unless the previous one is still running. Resolves once `health` is up to date. */
   async check(): Promise<void> {
-    const { folder, saveProblem, probe = probeDisk } = this.#parts;
+    const { directory, saveProblem, probe = probeDisk } = this.#parts;
     if (this.#probingSince !== undefined)
       return this.#verdict.take({ type: 'waiting', forMs: systemClock.now() - this.#probingSince });
     this.#probingSince = systemClock.now();
-    const result = await probe(folder);
+    const result = await probe(directory);
     this.#probingSince = undefined;
     if (result.type === 'written') this.#lastFlushMs = result.tookMs;
     const error = result.type === 'written' ? saveProblem() : undefined;

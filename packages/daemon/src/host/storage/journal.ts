@@ -24,7 +24,7 @@ const waitingBytesMax = 4 * 1024 * 1024;
 const names = ['journal.1.jsonl', 'journal.jsonl'] as const;
 
 export class Journal {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #problem: (error: Error) => void;
   readonly #fileBytes: number;
   /** Lines whose write has not begun. */
@@ -37,11 +37,11 @@ export class Journal {
   #isTouching = false;
 
   /** `problem` is called when lines cannot be written. Those events are lost, with no other effect. */
-  constructor(folder: string, problem: (error: Error) => void, fileBytes = journalFileBytes) {
-    this.#folder = folder;
+  constructor(directory: string, problem: (error: Error) => void, fileBytes = journalFileBytes) {
+    this.#directory = directory;
     this.#problem = problem;
     this.#fileBytes = fileBytes;
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
   }
 
   append(row: EventRow): void {
@@ -57,7 +57,7 @@ export class Journal {
   async read(since: number, max: number): Promise<readonly EventRow[]> {
     const lines: string[] = [];
     for (const name of names) {
-      for await (const line of linesOf(join(this.#folder, name))) {
+      for await (const line of linesOf(join(this.#directory, name))) {
         lines.push(line);
         // Trim in large steps, so that the array is not copied for every line.
         if (lines.length > 2 * max) lines.splice(0, lines.length - max);
@@ -75,7 +75,7 @@ export class Journal {
     this.#isTouching = true;
     const now = new Date();
     try {
-      await utimes(join(this.#folder, names[1]), now, now);
+      await utimes(join(this.#directory, names[1]), now, now);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') this.#failed(error as Error);
     } finally {
@@ -88,7 +88,7 @@ export class Journal {
    */
   lastAlive(): number | undefined {
     try {
-      return statSync(join(this.#folder, names[1])).mtimeMs;
+      return statSync(join(this.#directory, names[1])).mtimeMs;
     } catch {
       return undefined; // the first run
     }
@@ -116,13 +116,13 @@ export class Journal {
   }
 
   async #write(lines: readonly string[]): Promise<void> {
-    const path = join(this.#folder, names[1]);
+    const path = join(this.#directory, names[1]);
     let bytes = this.#bytes ?? (await stat(path).catch(() => undefined))?.size ?? 0;
     let text = '';
     for (const line of lines) {
       if (bytes + Buffer.byteLength(line) > this.#fileBytes) {
         await appendFile(path, text, { mode: 0o600 });
-        await rename(path, join(this.#folder, names[0]));
+        await rename(path, join(this.#directory, names[0]));
         [bytes, text] = [0, ''];
       }
       bytes += Buffer.byteLength(line);

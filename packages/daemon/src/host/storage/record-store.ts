@@ -11,7 +11,7 @@ import { SystoleError } from '@systole/kernel';
 import { decodeRecord, encodeRecord, laterRecordFormat, newestRecord, recordFormat } from '@systole/node';
 import { refuseLater } from './format.ts';
 import { readDisk } from './read-disk.ts';
-import { flushFolder } from '@systole/linux/system/replace-file';
+import { flushDirectory } from '@systole/linux/system/replace-file';
 
 export type Loaded =
   | { readonly type: 'present'; readonly content: string }
@@ -21,7 +21,7 @@ export type Loaded =
   | { readonly type: 'damaged'; readonly message: string; readonly previous?: string };
 
 /** The format of the directory as a whole. Increase it when an earlier release could not interpret the contents. */
-const folderFormat = 'systole-state/1';
+const directoryFormat = 'systole-state/1';
 const formatFile = 'format';
 const aside = '.new';
 
@@ -29,7 +29,7 @@ const aside = '.new';
  * Named records in one directory. Saves of the same name are serialized, and a waiting save is replaced by a newer one.
  */
 export class RecordStore {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #complain: (text: string) => void;
   readonly #last = new Map<string, Promise<void>>();
   /** The content of the waiting save, by name. */
@@ -40,8 +40,8 @@ export class RecordStore {
   readonly #harmed = new Set<string>();
   #prepared: Promise<void> | undefined;
 
-  private constructor(folder: string, complain: (text: string) => void) {
-    this.#folder = folder;
+  private constructor(directory: string, complain: (text: string) => void) {
+    this.#directory = directory;
     this.#complain = complain;
   }
 
@@ -50,16 +50,16 @@ export class RecordStore {
    * `complain` is called for damage that has not lost any data. @throws SystoleError if the directory cannot be
    * created, read or written, or if a later release wrote it.
    */
-  static async open(folder: string, complain: (text: string) => void): Promise<RecordStore> {
+  static async open(directory: string, complain: (text: string) => void): Promise<RecordStore> {
     try {
-      await mkdir(folder, { recursive: true, mode: 0o700 });
-      await access(folder, constants.W_OK);
-      const format = await readDisk(join(folder, formatFile));
-      if (format !== undefined) refuseLater(new TextDecoder().decode(format).trim(), folderFormat, folder);
+      await mkdir(directory, { recursive: true, mode: 0o700 });
+      await access(directory, constants.W_OK);
+      const format = await readDisk(join(directory, formatFile));
+      if (format !== undefined) refuseLater(new TextDecoder().decode(format).trim(), directoryFormat, directory);
     } catch (error) {
-      throw error instanceof SystoleError ? error : notKept(folder, error as Error);
+      throw error instanceof SystoleError ? error : notKept(directory, error as Error);
     }
-    return new RecordStore(folder, complain);
+    return new RecordStore(directory, complain);
   }
 
   /**
@@ -142,27 +142,27 @@ export class RecordStore {
     // previous version.
     if (!this.#harmed.delete(name)) await rename(path, `${path}${previous}`).catch(unlessMissing);
     for (const one of paths) await rename(`${one}${aside}`, one);
-    await flushFolder(this.#folder);
+    await flushDirectory(this.#directory);
     this.#serials.set(name, serial);
   }
 
   /** Writes the directory's format file and removes the previous run's temporary files. */
   async #prepare(): Promise<void> {
-    for (const name of await readdir(this.#folder))
-      if (name.endsWith(aside)) await unlink(join(this.#folder, name)).catch(unlessMissing);
-    await write(join(this.#folder, formatFile), Buffer.from(`${folderFormat}\n`));
+    for (const name of await readdir(this.#directory))
+      if (name.endsWith(aside)) await unlink(join(this.#directory, name)).catch(unlessMissing);
+    await write(join(this.#directory, formatFile), Buffer.from(`${directoryFormat}\n`));
   }
 
   #paths(name: string): readonly [string, string] {
-    return [join(this.#folder, name), join(this.#folder, `${name}.copy`)];
+    return [join(this.#directory, name), join(this.#directory, `${name}.copy`)];
   }
 }
 
 /** The error for a caller that cannot start without durable storage. */
-export const notKept = (folder: string, error: Error): SystoleError =>
+export const notKept = (directory: string, error: Error): SystoleError =>
   new SystoleError(
     'failed',
-    `cannot store state in ${folder}: ${error.message}. Free some space there, or repair its disk`,
+    `cannot store state in ${directory}: ${error.message}. Free some space there, or repair its disk`,
     { cause: error },
   );
 

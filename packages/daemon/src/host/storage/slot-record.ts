@@ -28,18 +28,18 @@ export class SlotRecord {
   }
 
   /** Reads `NAME.0` and `NAME.1` without modifying them. */
-  static async read(folder: string, name: string): Promise<SlotsRead> {
-    const slots = [0, 1].map(async (index) => decodeSlot((await readDisk(pathOf(folder, name, index))) ?? nothing));
+  static async read(directory: string, name: string): Promise<SlotsRead> {
+    const slots = [0, 1].map(async (index) => decodeSlot((await readDisk(pathOf(directory, name, index))) ?? nothing));
     return newestSlot(await Promise.all(slots));
   }
 
   /** Opens `NAME.0` and `NAME.1`, preallocates their space, and returns their content. */
-  static async open(folder: string, name: string): Promise<SlotsRead & { readonly record: SlotRecord }> {
-    await mkdir(folder, { recursive: true, mode: 0o700 });
-    const found = await SlotRecord.read(folder, name);
+  static async open(directory: string, name: string): Promise<SlotsRead & { readonly record: SlotRecord }> {
+    await mkdir(directory, { recursive: true, mode: 0o700 });
+    const found = await SlotRecord.read(directory, name);
     const handles: FileHandle[] = [];
     for (const index of [0, 1]) {
-      const handle = await open(pathOf(folder, name, index), constants.O_RDWR | constants.O_CREAT, 0o600);
+      const handle = await open(pathOf(directory, name, index), constants.O_RDWR | constants.O_CREAT, 0o600);
       const { size } = await handle.stat();
       if (size < slotBytes) {
         await writeWhole(handle, Buffer.alloc(slotBytes - size), size);
@@ -85,7 +85,7 @@ export class SlotRecord {
 
 const nothing = new Uint8Array();
 
-const pathOf = (folder: string, name: string, index: number): string => join(folder, `${name}.${index}`);
+const pathOf = (directory: string, name: string, index: number): string => join(directory, `${name}.${index}`);
 
 async function writeSlot(slot: FileHandle, bytes: Uint8Array): Promise<void> {
   await writeWhole(slot, bytes, 0);

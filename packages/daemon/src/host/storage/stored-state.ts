@@ -24,7 +24,7 @@ const numbersAhead = 1000;
 type StoredState = KnownAtStart & Required<Pick<SavedNode, 'fencing'>>;
 
 interface StoredStateOptions {
-  readonly folder: string;
+  readonly directory: string;
   readonly store: RecordStore;
   readonly note: MemberNote;
   /** Called for damage that has not lost any data. */
@@ -32,9 +32,9 @@ interface StoredStateOptions {
 }
 
 /** @throws SystoleError if a later release wrote any of the state. */
-export async function readStoredState({ folder, store, note, complain }: StoredStateOptions): Promise<StoredState> {
+export async function readStoredState({ directory, store, note, complain }: StoredStateOptions): Promise<StoredState> {
   const cib = await loadCib(store, complain);
-  const membership = await loadMembership(folder, complain);
+  const membership = await loadMembership(directory, complain);
   const fencing = await loadFencing(store, complain);
   return { ...knownAtStart({ cib, membership, ...(await note.read()) }), fencing };
 }
@@ -44,12 +44,12 @@ export async function readStoredState({ folder, store, note, complain }: StoredS
  * SystoleError if it cannot be written.
  */
 export async function beginCib(
-  { folder, store }: Pick<StoredStateOptions, 'folder' | 'store'>,
+  { directory, store }: Pick<StoredStateOptions, 'directory' | 'store'>,
   { cib, hasLostCib }: KnownAtStart,
 ): Promise<void> {
   if (cib !== undefined || hasLostCib === true) return;
   await store.save('cib', JSON.stringify(firstCibRecord)).catch((error: Error) => {
-    throw notKept(folder, error);
+    throw notKept(directory, error);
   });
 }
 
@@ -64,8 +64,8 @@ async function loadCib(store: RecordStore, complain: (text: string) => void): Pr
   return { type: 'damaged', ...(content === undefined ? {} : { previous: content }) };
 }
 
-async function loadMembership(folder: string, complain: (text: string) => void): Promise<Found<StateRecord>> {
-  const { content, isDamaged, mayBeOld } = await SlotRecord.read(folder, 'membership');
+async function loadMembership(directory: string, complain: (text: string) => void): Promise<Found<StateRecord>> {
+  const { content, isDamaged, mayBeOld } = await SlotRecord.read(directory, 'membership');
   if (content === undefined) return { type: isDamaged ? 'damaged' : 'missing' };
   if (isDamaged) complain('a copy of the membership record is damaged or missing; using another one. Check the disk');
   const { format, ...record } = JSON.parse(content) as StateRecord & { readonly format?: string };

@@ -33,12 +33,12 @@ const outputBytes = 256 * 1024 * 1024;
 const atBoot = [...oldUnits, 'sbd', 'dlm'];
 
 /** systemd's directories for persistent and for runtime drop-ins. */
-export interface UnitFolders {
+export interface UnitDirectories {
   readonly lasting: string;
   readonly untilBoot: string;
 }
 
-const systemFolders: UnitFolders = { lasting: '/etc/systemd/system', untilBoot: '/run/systemd/system' };
+const systemDirectories: UnitDirectories = { lasting: '/etc/systemd/system', untilBoot: '/run/systemd/system' };
 
 /**
  * The drop-in names of Systole and Pacemaker. `ra/drivers/systemd-unit` writes the first for each unit that the cluster
@@ -86,12 +86,12 @@ export interface StandIns {
 type SelfFencing = NonNullable<TakeoverFacts['selfFencing']>;
 
 export class Takeover {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #configuration: string;
   readonly #selfFencing: SelfFencing;
   readonly #standIns: StandIns;
-  readonly #folders: UnitFolders;
-  readonly #directory: WatchedEntry;
+  readonly #directories: UnitDirectories;
+  readonly #entry: WatchedEntry;
 
   /**
    * `state` is the daemon's state directory. `configuration` is the configuration file, whose existence prevents
@@ -102,19 +102,19 @@ export class Takeover {
     configuration: string,
     selfFencing: SelfFencing,
     standIns: StandIns,
-    folders = systemFolders,
+    directories = systemDirectories,
   ) {
-    this.#folder = join(state, 'takeover');
-    this.#directory = new WatchedEntry(this.#folder);
+    this.#directory = join(state, 'takeover');
+    this.#entry = new WatchedEntry(this.#directory);
     this.#configuration = configuration;
     this.#selfFencing = selfFencing;
     this.#standIns = standIns;
-    this.#folders = folders;
+    this.#directories = directories;
   }
 
   /** The drop-in that prevents Pacemaker from starting. */
   get #guard(): string {
-    return join(this.#folders.lasting, 'pacemaker.service.d', ours);
+    return join(this.#directories.lasting, 'pacemaker.service.d', ours);
   }
 
   get #switchDropIn(): string {
@@ -122,7 +122,7 @@ export class Takeover {
   }
 
   get #refusalDropIn(): string {
-    return join(this.#folders.untilBoot, 'pacemaker.service.d', '50-systole-refuse.conf');
+    return join(this.#directories.untilBoot, 'pacemaker.service.d', '50-systole-refuse.conf');
   }
 
   /** After a switch, redirects Pacemaker's commands and locks its unit. Neither survives a reboot, so the daemon calls this at startup. */
@@ -130,9 +130,9 @@ export class Takeover {
     if (!existsSync(this.#guard)) return;
     try {
       // Creating /run/systemd/system would make init scripts believe that systemd is running.
-      const hasSystemd = existsSync(this.#folders.untilBoot);
+      const hasSystemd = existsSync(this.#directories.untilBoot);
       if (hasSystemd && !existsSync(this.#refusalDropIn)) await addDropIn(this.#refusalDropIn, refusalDropIn);
-      if (existsSync(this.#folder)) await this.#standIns.commands.apply();
+      if (existsSync(this.#directory)) await this.#standIns.commands.apply();
     } catch (error) {
       this.#standIns.onProblem(`could not redirect Pacemaker's commands to this cluster: ${messageOf(error)}`);
     }
@@ -154,13 +154,13 @@ export class Takeover {
    */
   get isBeside(): boolean {
     // Every configuration change asks this. Outside a takeover, the answer must not depend on a disk that may hang.
-    return this.#directory.exists() && existsSync(join(this.#folder, 'beside'));
+    return this.#entry.exists() && existsSync(join(this.#directory, 'beside'));
   }
 
   /** Runs the steps in order until one fails, and returns the machine's resulting state. */
   async carryOut(acts: readonly TakeoverAct[]): Promise<TakeoverFacts> {
     let problem: string | undefined;
-    const isOpen = existsSync(this.#folder);
+    const isOpen = existsSync(this.#directory);
     if (acts.length > 0 && !isOpen) problem = 'no takeover is in progress on this machine: run systole takeover begin';
     for (const act of acts) {
       if (problem !== undefined) break;
@@ -170,7 +170,7 @@ export class Takeover {
         problem = `${act.type}: ${messageOf(error)}`;
       }
     }
-    return { ...(await this.#look()), ...(problem === undefined ? {} : { problem }) };
+    return { ...(await this.#inspect()), ...(problem === undefined ? {} : { problem }) };
   }
 
   async #do(act: TakeoverAct): Promise<void> {
@@ -188,10 +188,10 @@ export class Takeover {
         return act.manager === 'systole' ? await this.#bootSystole() : await this.#bootPacemaker();
       case 'close':
         await this.#removeSwitchDropIn();
-        return await rm(join(this.#folder, 'saved.json'), { force: true });
+        return await rm(join(this.#directory, 'saved.json'), { force: true });
       case 'forget':
         await this.#standIns.commands.withdraw();
-        await rm(this.#folder, { recursive: true, force: true });
+        await rm(this.#directory, { recursive: true, force: true });
     }
   }
 
@@ -199,10 +199,10 @@ export class Takeover {
     const problem = (await stateOf('sbd')) === 'stopped' ? undefined : sbdStopProblem(textOf);
     if (problem !== undefined) throw new Error(`${problem.text}; ${problem.cure}`);
     const { stdout } = await runFile('cibadmin', ['--query'], { timeout: programMs, maxBuffer: outputBytes });
-    const file = join(this.#folder, 'cib.xml');
+    const file = join(this.#directory, 'cib.xml');
     await writeFile(file, stdout, { mode: 0o600, flush: true });
     for (const path of ['/etc/corosync/corosync.conf', ...sbdSettingsFiles])
-      if (existsSync(path)) await copyFile(path, join(this.#folder, path.slice(1).replaceAll('/', '-')));
+      if (existsSync(path)) await copyFile(path, join(this.#directory, path.slice(1).replaceAll('/', '-')));
     const saved: SavedCluster = {
       run,
       at: Date.now(),
@@ -219,7 +219,7 @@ export class Takeover {
       throw error;
     }
     // Written last, so that its existence implies that everything else was saved.
-    await writeFile(join(this.#folder, 'saved.json'), JSON.stringify(saved), { mode: 0o600, flush: true });
+    await writeFile(join(this.#directory, 'saved.json'), JSON.stringify(saved), { mode: 0o600, flush: true });
   }
 
   async #removeSwitchDropIn(): Promise<void> {
@@ -229,7 +229,7 @@ export class Takeover {
   }
 
   get #saved(): SavedCluster | undefined {
-    const path = join(this.#folder, 'saved.json');
+    const path = join(this.#directory, 'saved.json');
     return existsSync(path) ? (JSON.parse(readFileSync(path, 'utf8')) as SavedCluster) : undefined;
   }
 
@@ -243,13 +243,13 @@ export class Takeover {
     await addDropIn(this.#guard, text);
     await this.#removeSwitchDropIn();
     await systemctl('enable', 'systoled');
-    await rm(join(this.#folder, 'beside'), { force: true });
+    await rm(join(this.#directory, 'beside'), { force: true });
     await this.standIn();
   }
 
   async #bootPacemaker(): Promise<void> {
     await this.#standIns.commands.withdraw();
-    await writeFile(join(this.#folder, 'beside'), '');
+    await writeFile(join(this.#directory, 'beside'), '');
     await rm(this.#refusalDropIn, { force: true });
     await rm(this.#guard, { force: true });
     await this.#handBackUnits();
@@ -262,22 +262,22 @@ export class Takeover {
    * Converts the units' drop-ins to Pacemaker's, so that at shutdown systemd lets the manager that owns them stop them.
    */
   async #handBackUnits(): Promise<void> {
-    const { untilBoot } = this.#folders;
-    const folders = existsSync(untilBoot) ? (await readdir(untilBoot)).filter((name) => name.endsWith('.d')) : [];
-    for (const folder of folders.map((name) => join(untilBoot, name))) {
-      if (!existsSync(join(folder, ours))) continue;
-      const text = await readFile(join(folder, ours), 'utf8');
+    const { untilBoot } = this.#directories;
+    const directories = existsSync(untilBoot) ? (await readdir(untilBoot)).filter((name) => name.endsWith('.d')) : [];
+    for (const directory of directories.map((name) => join(untilBoot, name))) {
+      if (!existsSync(join(directory, ours))) continue;
+      const text = await readFile(join(directory, ours), 'utf8');
       const before = 'pacemaker.service pacemaker_remote.service';
-      await writeFile(join(folder, theirs), text.replace(/(?<=^Before=).*/mu, before));
-      await rm(join(folder, ours));
+      await writeFile(join(directory, theirs), text.replace(/(?<=^Before=).*/mu, before));
+      await rm(join(directory, ours));
     }
   }
 
-  async #look(): Promise<TakeoverFacts> {
+  async #inspect(): Promise<TakeoverFacts> {
     const states = await Promise.all(oldUnits.map(async (unit) => [unit, await stateOf(unit)] as const));
     const saved = this.#saved;
     return {
-      isOpen: existsSync(this.#folder),
+      isOpen: existsSync(this.#directory),
       units: Object.fromEntries(states) as Record<OldUnit, TakeoverFacts['units'][OldUnit]>,
       boot: existsSync(this.#guard) ? 'systole' : 'pacemaker',
       selfFencing: this.#selfFencing,

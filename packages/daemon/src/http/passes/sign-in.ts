@@ -11,7 +11,7 @@ import { isRevoked, lastEnd } from './revocations.ts';
 
 const day = 86_400_000;
 /** The lifetime of a session, unless its link sets another, as for a wall display. */
-const lookMs = 30 * day;
+const pollMs = 30 * day;
 const handoverMs = 10 * 60_000;
 
 const signedOut = 'you were signed out; sign in again';
@@ -71,7 +71,7 @@ export class SignIn {
     if ('code' in request) {
       const guest = this.#links.use(request.code, from, at);
       if (!guest.ok) return guest;
-      const { forMs = lookMs, ...who } = guest.value;
+      const { forMs = pollMs, ...who } = guest.value;
       return await this.#give({ id: random(), ...who, provedAt: at, doneAt: at, until: at + forMs });
     }
     if ('pass' in request) {
@@ -88,7 +88,7 @@ export class SignIn {
       ...this.#dated(guest.value),
       provedAt: at,
       doneAt: at,
-      until: at + lookMs,
+      until: at + pollMs,
     });
   }
 

@@ -13,7 +13,7 @@ import type { Answer } from '@systole/crm';
 import type { Answers } from '../../host/answers/answers.ts';
 import type { NodeRequest } from '@systole/node';
 import type { SignIn } from '../passes/sign-in.ts';
-import type { EventSource } from '@systole/status/beginnings';
+import type { EventSource } from '@systole/status/change-times';
 import type { SharedStatus } from '@systole/status/shared-status';
 import type { StatusSources } from '@systole/status/status-sources';
 
@@ -29,7 +29,7 @@ export interface Caller {
 
 export interface Backend extends StatusSources {
   /** Runs explanations, plans and history queries in a separate process. */
-  readonly answers: Pick<Answers, 'ask' | 'askStory'>;
+  readonly answers: Pick<Answers, 'ask' | 'askHistory'>;
   /** The status cache that all clients share. */
   readonly status: SharedStatus;
   readonly request: (request: NodeRequest) => Promise<Answer>;

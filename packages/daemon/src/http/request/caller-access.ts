@@ -158,7 +158,7 @@ export class CallerAccess {
     const { user } = this.caller;
     const answer = await this.#request(attributed(asked, user));
     if (!answer.ok && (answer.code === 'refused' || answer.code === 'invalid'))
-      this.recordRefusal(`${wordsOf(asked)}: ${withoutSecrets(answer.message, secretsIn(asked))}`);
+      this.recordRefusal(`${describeRequest(asked)}: ${withoutSecrets(answer.message, secretsIn(asked))}`);
     return answer;
   }
 
@@ -176,7 +176,7 @@ export class CallerAccess {
     if (refused !== undefined) return refused;
     if (isLogged(request)) {
       const { user } = this.caller;
-      this.#backend.record('info', 'access.used', `${user}: ${wordsOf(request)}`, { user });
+      this.#backend.record('info', 'access.used', `${user}: ${describeRequest(request)}`, { user });
     }
     const lost = request.type === 'change' ? changesRefused(this.#backend) : undefined;
     if (lost !== undefined)
@@ -209,12 +209,12 @@ export class CallerAccess {
       }
       case 'gather':
         if (request.question.what === 'takeover' || request.question.what === 'console')
-          return { type: 'all', right: 'write', what: wordsOf(request) };
-        return { type: 'all', right: 'read', what: wordsOf(request) };
+          return { type: 'all', right: 'write', what: describeRequest(request) };
+        return { type: 'all', right: 'read', what: describeRequest(request) };
       case 'findDevices':
-        return { type: 'all', right: 'read', what: wordsOf(request) };
+        return { type: 'all', right: 'read', what: describeRequest(request) };
       default:
-        return { type: 'all', right: 'write', what: wordsOf(request) };
+        return { type: 'all', right: 'write', what: describeRequest(request) };
     }
   }
 }
@@ -260,7 +260,7 @@ function attributed(request: NodeRequest, user: string): NodeRequest {
   return { ...request, user, command: withoutValues(command, secrets) };
 }
 
-const gatheredInWords: Readonly<Record<ClusterQuery['what'], string>> = {
+const queryDescriptions: Readonly<Record<ClusterQuery['what'], string>> = {
   events: 'read the events of all nodes',
   files: 'read the files of all nodes',
   inputs: 'list the stored policy engine inputs of all nodes',
@@ -272,12 +272,12 @@ const gatheredInWords: Readonly<Record<ClusterQuery['what'], string>> = {
   takeover: 'take over the cluster from Pacemaker',
 };
 
-function changeInWords(change: NetworkChange): string {
+function describeChange(change: NetworkChange): string {
   if (change.type === 'rename') return `rename the cluster to ${change.name}`;
   return change.type === 'removeNode' ? `remove ${change.name} from the cluster` : 'change the links of the cluster';
 }
 
-function wordsOf(request: NodeRequest): string {
+function describeRequest(request: NodeRequest): string {
   switch (request.type) {
     case 'change':
       return 'change the configuration';
@@ -298,7 +298,7 @@ function wordsOf(request: NodeRequest): string {
     case 'findDevices':
       return `list the devices that can fence ${request.target}`;
     case 'gather':
-      return gatheredInWords[request.question.what];
+      return queryDescriptions[request.question.what];
     case 'testAlerts':
       return `send a test to the recipients of ${request.alert ?? 'all alerts'}`;
     case 'cleanFencingHistory':
@@ -308,7 +308,7 @@ function wordsOf(request: NodeRequest): string {
     case 'quorumForce':
       return 'let this partition act without the absent nodes';
     case 'changeNetwork':
-      return changeInWords(request.change);
+      return describeChange(request.change);
     case 'rotateKey':
       return `change the cluster key${request.without.length === 0 ? '' : ` without ${request.without.join(', ')}`}`;
   }

@@ -11,9 +11,9 @@ import { peerUid, type ReadUid } from '@systole/linux/native/socket-peer';
 import type { Caller } from './backend.ts';
 
 /** How long names and groups are cached, and so the longest delay before a new group membership takes effect. */
-const namesKeptMs = 30_000;
+const namesCacheMs = 30_000;
 /** A much shorter cache for console sessions, which unlike shell commands can outlive a change of groups. */
-const groupsKeptMs = 1000;
+const groupsCacheMs = 1000;
 const idTimeoutMs = 5000;
 
 const run = promisify(execFile);
@@ -83,10 +83,10 @@ export class Identity {
     const now = this.#options.now();
     const known = this.#groups.get(user);
     if (known !== undefined && known.until > now && !isFresh) return known.groups;
-    const groups = await (this.#options.groupsOf ?? askGroups)(user);
+    const groups = await (this.#options.groupsOf ?? lookUpGroups)(user);
     // Do not cache an unknown user, who may be created at any moment.
     if (groups === undefined) this.#groups.delete(user);
-    else this.#groups.set(user, { groups, until: now + groupsKeptMs });
+    else this.#groups.set(user, { groups, until: now + groupsCacheMs });
     return groups;
   }
 
@@ -107,14 +107,14 @@ export class Identity {
     const now = this.#options.now();
     const known = this.#names.get(uid);
     if (known !== undefined && known.until > now) return known.names;
-    const names = (this.#options.namesOf ?? askSystem)(uid);
-    this.#names.set(uid, { names, until: now + namesKeptMs });
+    const names = (this.#options.namesOf ?? lookUpNames)(uid);
+    this.#names.set(uid, { names, until: now + namesCacheMs });
     return names;
   }
 }
 
 /** Returns undefined if the user does not exist. */
-async function askGroups(user: string): Promise<Groups | undefined> {
+async function lookUpGroups(user: string): Promise<Groups | undefined> {
   try {
     const { stdout } = await run('id', ['-Gnz', '--', user], { timeout: idTimeoutMs });
     return stdout.split('\0').filter((name) => name !== '');
@@ -125,7 +125,7 @@ async function askGroups(user: string): Promise<Groups | undefined> {
 }
 
 /** Resolves a user id. An id without a name has no groups, and so no permissions. */
-async function askSystem(uid: number): Promise<Names> {
+async function lookUpNames(uid: number): Promise<Names> {
   try {
     const ask = async (...flags: readonly string[]): Promise<string> =>
       (await run('id', [...flags, `+${uid}`], { timeout: idTimeoutMs })).stdout;

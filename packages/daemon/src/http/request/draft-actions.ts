@@ -23,7 +23,7 @@ const deviceTimeoutMs = 60_000;
 const doneMax = 1000;
 
 /** What the caller's session allows. */
-export interface DraftRights {
+export interface DraftPermissions {
   readonly may: ConsoleCeiling;
   /**
    * Set if the user must sign in again before acting, because the session is read-only or the authentication is too
@@ -48,13 +48,13 @@ export class DraftActions {
     this.#backend = backend;
   }
 
-  async plan(draft: Draft, access: CallerAccess, rights: DraftRights): Promise<Answer> {
+  async plan(draft: Draft, access: CallerAccess, rights: DraftPermissions): Promise<Answer> {
     const planned = await this.#plan(draft, access, rights);
     return planned.ok ? { ok: true, value: planned.plan } : planned;
   }
 
   /** Applies a draft if its plan still matches the one shown. Each `shown` value is applied at most once. */
-  do(request: DoRequest, access: CallerAccess, rights: DraftRights): Promise<Answer> {
+  do(request: DoRequest, access: CallerAccess, rights: DraftPermissions): Promise<Answer> {
     const { shown } = request;
     const key = `${access.caller.user} ${shown}`;
     const before = this.#done.get(key);
@@ -69,7 +69,7 @@ export class DraftActions {
     return answered;
   }
 
-  async #act({ draft, shown, again }: DoRequest, access: CallerAccess, rights: DraftRights): Promise<Answer> {
+  async #act({ draft, shown, again }: DoRequest, access: CallerAccess, rights: DraftPermissions): Promise<Answer> {
     if (rights.refusal !== undefined) {
       access.recordRefusal(rights.refusal.message);
       return rights.refusal;
@@ -94,7 +94,7 @@ export class DraftActions {
       access.recordRefusal(`${historyText(plan.command)}: ${plan.refusal}`);
       return { ok: false, code: 'refused', message: plan.refusal };
     }
-    if ('act' in draft) return await this.#carryOut(requestOf(draft, access.caller.user), access);
+    if ('act' in draft) return await this.#execute(requestOf(draft, access.caller.user), access);
     const { change } = planned.planned;
     if (change === undefined) return { ok: true, value: { version: this.#version } satisfies Done };
     const { user } = access.caller;
@@ -125,7 +125,7 @@ export class DraftActions {
     return formatVersion(this.#backend.node.cib.version);
   }
 
-  async #carryOut(request: NodeRequest, access: CallerAccess): Promise<Answer> {
+  async #execute(request: NodeRequest, access: CallerAccess): Promise<Answer> {
     const answered = access.request(request);
     if (request.type !== 'fence') {
       const answer = await answered;
@@ -141,7 +141,7 @@ export class DraftActions {
     ]);
   }
 
-  async #plan(draft: Draft, access: CallerAccess, { may }: DraftRights): Promise<Planned> {
+  async #plan(draft: Draft, access: CallerAccess, { may }: DraftPermissions): Promise<Planned> {
     const { answers, node, status } = this.#backend;
     const { cib, present } = presentOf(this.#backend);
     const earlier = 'undo' in draft ? node.controller.replica.configurationAt(draft.undo) : undefined;

@@ -3,24 +3,24 @@ import type { QuestionOutcome } from '@systole/diagnostics/questions/answer-ques
 import type { StoryAnswerTo, StoryQuestion } from '@systole/diagnostics/questions/answer-story';
 import type { EventRow } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
-import type { PackedStory } from '../../host/answers/messages.ts';
+import type { PackedHistory } from '../../host/answers/messages.ts';
 import type { Backend } from './backend.ts';
 
 /** How long the members' replies are cached. */
-const keptMs = 10_000;
+const cacheMs = 10_000;
 
-interface Asked {
+interface Gathering {
   readonly at: number;
   /** The number of this node's last event before the members were queried. */
   readonly number: number;
-  readonly told: Promise<PackedStory>;
+  readonly history: Promise<PackedHistory>;
   /** Cached results, shared by identical queries until a new event occurs. */
   readonly answers: Map<string, Promise<QuestionOutcome>>;
 }
 
 export class SharedTimeline {
   readonly #backend: Backend;
-  #asked: Asked | undefined;
+  #gathering: Gathering | undefined;
 
   constructor(backend: Backend) {
     this.#backend = backend;
@@ -28,47 +28,47 @@ export class SharedTimeline {
 
   /** @throws SystoleError if the members cannot be queried or the query is too expensive. */
   async answer<Question extends StoryQuestion>(question: Question, shell: string): Promise<StoryAnswerTo<Question>> {
-    const asked = this.#gather();
-    const told = await asked.told;
-    const heard = this.#backend.events.from(asked.number + 1).filter(({ level }) => level !== 'debug');
-    const key = JSON.stringify([question, heard.at(-1)?.number]);
-    const known = asked.answers.get(key);
+    const gathering = this.#gather();
+    const history = await gathering.history;
+    const newer = this.#backend.events.from(gathering.number + 1).filter(({ level }) => level !== 'debug');
+    const key = JSON.stringify([question, newer.at(-1)?.number]);
+    const known = gathering.answers.get(key);
     if (known !== undefined) return valueOf(await known);
-    const answer = this.#answerAnew(question, told, heard, shell);
-    asked.answers.set(key, answer);
-    const forget = (): boolean => asked.answers.delete(key);
+    const answer = this.#compute(question, history, newer, shell);
+    gathering.answers.set(key, answer);
+    const forget = (): boolean => gathering.answers.delete(key);
     answer.then(({ ok }) => ok || forget(), forget);
     return valueOf(await answer);
   }
 
-  async #answerAnew(
+  async #compute(
     question: StoryQuestion,
-    told: PackedStory,
-    heard: readonly EventRow[],
+    history: PackedHistory,
+    newer: readonly EventRow[],
     shell: string,
   ): Promise<QuestionOutcome> {
     const { answers, node, status, wall } = this.#backend;
     const resources = [...new Set((await status.current()).resources.map(({ id }) => id))];
-    return await answers.askStory(question, told, { self: node.self, heard, now: wall(), resources }, shell);
+    return await answers.askHistory(question, history, { self: node.self, newer, now: wall(), resources }, shell);
   }
 
-  #gather(): Asked {
+  #gather(): Gathering {
     const now = this.#backend.now();
-    if (this.#asked === undefined || now - this.#asked.at > keptMs) {
+    if (this.#gathering === undefined || now - this.#gathering.at > cacheMs) {
       const number = this.#backend.events.from(0).at(-1)?.number ?? 0;
-      const asked: Asked = { at: now, number, told: this.#ask(), answers: new Map() };
-      this.#asked = asked;
+      const gathering: Gathering = { at: now, number, history: this.#ask(), answers: new Map() };
+      this.#gathering = gathering;
       // Do not cache a failure.
-      asked.told.catch(() => {
-        if (this.#asked === asked) this.#asked = undefined;
+      gathering.history.catch(() => {
+        if (this.#gathering === gathering) this.#gathering = undefined;
       });
     }
-    return this.#asked;
+    return this.#gathering;
   }
 
-  async #ask(): Promise<PackedStory> {
+  async #ask(): Promise<PackedHistory> {
     const answer = await this.#backend.request({ type: 'gather', question: { what: 'events', since: 0 } });
-    if (answer.ok) return answer.value as PackedStory;
+    if (answer.ok) return answer.value as PackedHistory;
     throw new SystoleError(answer.code, answer.message);
   }
 }

@@ -40,7 +40,7 @@ export class StatusStream {
   readonly #audiences = new Map<string, Audience>();
   #ends: readonly (() => void)[] = [];
   #waiting: NodeJS.Timeout | undefined;
-  #restUntil = 0;
+  #throttledUntil = 0;
 
   constructor(backend: Backend) {
     this.#backend = backend;
@@ -113,7 +113,7 @@ export class StatusStream {
 
   #soon(): void {
     if (this.#waiting !== undefined || this.#audiences.size === 0) return;
-    const wait = Math.max(0, this.#restUntil - this.#backend.now());
+    const wait = Math.max(0, this.#throttledUntil - this.#backend.now());
     this.#waiting = setTimeout(() => {
       void this.#backend.status.ready().then(() => {
         this.#waiting = undefined;
@@ -134,7 +134,7 @@ export class StatusStream {
     }
     const cost = performance.now() - begin;
     // An update for a joining client is cheap, and must not shorten the pause after a full update.
-    this.#restUntil = Math.max(this.#restUntil, this.#backend.now() + Math.max(pauseMs, pauseShare * cost));
+    this.#throttledUntil = Math.max(this.#throttledUntil, this.#backend.now() + Math.max(pauseMs, pauseShare * cost));
   }
 }
 

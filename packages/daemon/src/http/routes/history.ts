@@ -22,9 +22,9 @@ export function historyRoutes(app: App, { node, events }: Backend): void {
     readers('read events', (context) => {
       const last = Number(context.req.header('last-event-id') ?? Number.NaN);
       return eventStream((send) => {
-        const tell = (row: EventRow): void => send({ event: row.event, id: row.number, data: row });
-        if (Number.isSafeInteger(last)) for (const row of events.from(last + 1)) tell(row);
-        return events.listen(tell);
+        const sendRow = (row: EventRow): void => send({ event: row.event, id: row.number, data: row });
+        if (Number.isSafeInteger(last)) for (const row of events.from(last + 1)) sendRow(row);
+        return events.listen(sendRow);
       });
     }),
   );

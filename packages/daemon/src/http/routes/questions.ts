@@ -3,7 +3,7 @@ import { baseOf } from '@systole/diagnostics/troubles/names';
 import { type ConfigurationText, consoleRoutes, type LinkFacts, type NodeFacts } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import type { Backend } from '../request/backend.ts';
-import { membersUnlike } from '../request/members-unlike.ts';
+import { memberDifferences } from '../request/member-differences.ts';
 import { type App, readers, refuse } from '../request/respond.ts';
 import { visibleNames, withoutHistories } from '../request/visible-names.ts';
 import { withoutNames } from '../request/without-names.ts';
@@ -50,7 +50,7 @@ export function questionRoutes(app: App, backend: Backend): void {
       const name = context.req.query('name') ?? node.self;
       if (!(await status.current()).nodes.some((row) => row.name === name))
         throw new SystoleError('notFound', `there is no node "${name}"`);
-      const answer: NodeFacts = { links: linksOf(backend, name), unlike: await membersUnlike(backend, name) };
+      const answer: NodeFacts = { links: linksOf(backend, name), unlike: await memberDifferences(backend, name) };
       return context.json(answer);
     }),
   );

@@ -9,7 +9,7 @@ import {
 } from '@systole/api';
 import { fail, ok, type Result } from '@systole/kernel';
 import type { Pass } from '../passes/pass.ts';
-import type { DraftRights } from '../request/draft-actions.ts';
+import type { DraftPermissions } from '../request/draft-actions.ts';
 import type { Backend } from '../request/backend.ts';
 import { CallerAccess } from '../request/caller-access.ts';
 import { type App, type AppContext, refuse, withJson } from '../request/respond.ts';
@@ -147,12 +147,12 @@ export function signInRoutes(app: App, backend: Backend, facts: ConsoleFacts): v
 }
 
 /** The changes that the caller's session allows. */
-export const draftRights =
+export const draftPermissions =
   ({ signIn }: Backend, { may }: ConsoleFacts) =>
-  ({ var: { pass } }: AppContext): DraftRights => {
+  ({ var: { pass } }: AppContext): DraftPermissions => {
     if (pass !== undefined && signIn.doUntil(pass) !== undefined) return { may: may() };
     const why = pass?.mayDo === true ? 'too much time has passed since you signed in' : 'this session is read-only';
-    const refusal: DraftRights['refusal'] = {
+    const refusal: DraftPermissions['refusal'] = {
       ok: false,
       code: 'signIn',
       message: `${why}; sign in again to make changes`,

@@ -109,19 +109,19 @@ describe.skipIf(network.areMissing)(`the daemon announces for its agents${networ
   const neighbour = `${here}-2`;
   const run = (namespace: string, ...argv: readonly string[]): string =>
     execFileSync('ip', ['netns', 'exec', namespace, ...argv], { encoding: 'utf8' }).trim();
-  const source = join(import.meta.dirname, '../../../src/host/announcer/announcement-folder.ts');
+  const source = join(import.meta.dirname, '../../../src/host/announcer/announcement-directory.ts');
   const daemon = (): string => `
     const { serveAnnouncements } = await import(${JSON.stringify(source)});
     const tell = ({ event }, text) => console.log(event, text);
-    console.log(await serveAnnouncements(${JSON.stringify(folder)}, { info: tell, warn: tell, error: tell }));
+    console.log(await serveAnnouncements(${JSON.stringify(directory)}, { info: tell, warn: tell, error: tell }));
     setInterval(() => undefined, 1000);
   `;
-  let folder = '';
+  let directory = '';
   let served: ChildProcessWithoutNullStreams;
   let said = '';
 
   beforeAll(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'systole-announcer-'));
+    directory = mkdtempSync(join(tmpdir(), 'systole-announcer-'));
     for (const namespace of [here, neighbour]) execFileSync('ip', ['netns', 'add', namespace]);
     execFileSync('ip', ['-n', here, 'link', 'add', 'eth0', 'type', 'veth', 'peer', 'name', 'eth0', 'netns', neighbour]);
     for (const [namespace, last] of [
@@ -140,14 +140,14 @@ describe.skipIf(network.areMissing)(`the daemon announces for its agents${networ
     served.kill();
     await once(served, 'exit');
     for (const namespace of [here, neighbour]) execFileSync('ip', ['netns', 'delete', namespace]);
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   });
 
   test.for(['10.77.7.100', 'fd77::100'])('%s: a neighbour learns where it is now', async (address) => {
     const is = run(here, 'cat', '/sys/class/net/eth0/address');
     run(neighbour, 'ip', 'neigh', 'replace', address, 'lladdr', '02:00:00:00:00:99', 'dev', 'eth0', 'nud', 'stale');
     run(here, 'ip', 'address', 'add', address, 'dev', 'eth0', ...(address.includes(':') ? ['nodad'] : []));
-    writeFileSync(join(folder, address), `daemon eth0 ${address} 1 200 0 never 17\n`);
+    writeFileSync(join(directory, address), `daemon eth0 ${address} 1 200 0 never 17\n`);
     await expect.poll(() => run(neighbour, 'ip', 'neigh', 'show', address), { timeout: 8000 }).toContain(is);
   });
 
@@ -156,17 +156,19 @@ describe.skipIf(network.areMissing)(`the daemon announces for its agents${networ
     for (const namespace of [here, neighbour]) {
       run(namespace, 'ip', 'address', 'add', address, 'dev', 'eth0', ...(address.includes(':') ? ['nodad'] : []));
     }
-    writeFileSync(join(folder, address), `daemon eth0 ${address} 1 200 0 after 17\n`);
+    writeFileSync(join(directory, address), `daemon eth0 ${address} 1 200 0 after 17\n`);
     const finding = `another host answers for ${address}, too: ${other}\n`;
-    await expect.poll(() => readFileSync(join(folder, `${address}.finding`), 'utf8'), { timeout: 8000 }).toBe(finding);
+    await expect
+      .poll(() => readFileSync(join(directory, `${address}.finding`), 'utf8'), { timeout: 8000 })
+      .toBe(finding);
     await expect.poll(() => said).toContain(`address.problem ${finding}`);
   });
 
   test('and says so if it cannot', async () => {
     run(here, 'ip', 'address', 'add', '10.77.7.102', 'dev', 'eth0');
-    writeFileSync(join(folder, 'lost'), 'daemon gone0 10.77.7.102 1 200 0 never 17\n');
+    writeFileSync(join(directory, 'lost'), 'daemon gone0 10.77.7.102 1 200 0 never 17\n');
     await expect
-      .poll(() => readFileSync(join(folder, 'lost.finding'), 'utf8'), { timeout: 8000 })
+      .poll(() => readFileSync(join(directory, 'lost.finding'), 'utf8'), { timeout: 8000 })
       .toMatch(/^10\.77\.7\.102 could not be announced on gone0: /u);
   });
 });

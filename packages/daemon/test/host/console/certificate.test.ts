@@ -12,15 +12,15 @@ const clusterKey = (byte: number) => ({ id: 0, key: new Uint8Array(32).fill(byte
 const holder = { cluster: 'shop', node: 'n1', names: ['n1', '10.0.0.1', 'fd00::1'] };
 const day = 86_400_000;
 
-let folder = '';
+let directory = '';
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'systole-certificate-test-'));
+  directory = mkdtempSync(join(tmpdir(), 'systole-certificate-test-'));
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 const made = (node: string, more: Partial<typeof holder> = {}, byte = 1, now?: number) =>
   keptCertificate(
-    join(folder, node),
+    join(directory, node),
     { ...holder, node, ...more },
     () => Promise.resolve(authorityKey(clusterKey(byte))),
     now,
@@ -62,8 +62,8 @@ describe.skipIf(areMissing)(`the certificate of a node${note}`, () => {
   test('is rejected, naming the file, if it is supplied externally and is invalid', async () => {
     const [one, two] = [await made('n1'), await made('n2')];
     const file = (name: string, text: string): string => {
-      writeFileSync(join(folder, name), text);
-      return join(folder, name);
+      writeFileSync(join(directory, name), text);
+      return join(directory, name);
     };
     const paths = { certificate: file('c.pem', one.certificate), key: file('k.pem', one.key) };
     expect(await readCertificateFiles(paths)).toEqual({ certificate: one.certificate, key: one.key });
@@ -73,7 +73,7 @@ describe.skipIf(areMissing)(`the certificate of a node${note}`, () => {
     expect(await refusal({ key: file('text.pem', 'secret') })).toContain(
       'text.pem contains no unencrypted private key',
     );
-    expect(await refusal({ certificate: join(folder, 'missing.pem') })).toContain('cannot read');
+    expect(await refusal({ certificate: join(directory, 'missing.pem') })).toContain('cannot read');
     expect(await refusal({}, Date.now() + 400 * day)).toContain('c.pem expired on');
   });
 });

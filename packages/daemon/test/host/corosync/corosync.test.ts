@@ -10,11 +10,11 @@ const file = { node: 'n1', nodes: ['n1', 'n2'], suspectMs: 15_000 };
 
 describe('a node over Corosync', () => {
   test('takes part where both files say the same', () => {
-    expect(disagreements({ machines, ringStandsMs: 8030 }, 1, file)).toEqual({ warnings: [] });
+    expect(disagreements({ machines, ringStallMs: 8030 }, 1, file)).toEqual({ warnings: [] });
   });
 
   test('takes no part where Corosync has another name for it, and says both lists', () => {
-    const { refusal } = disagreements({ machines, ringStandsMs: 8030 }, 2, file);
+    const { refusal } = disagreements({ machines, ringStallMs: 8030 }, 2, file);
 
     expect(refusal).toMatch(
       /this machine is n2 in corosync.conf, but n1 in its configuration file.*has n1, n2; .*has n1, n2/,
@@ -22,14 +22,14 @@ describe('a node over Corosync', () => {
   });
 
   test('says whom Corosync does not know', () => {
-    const { refusal, warnings } = disagreements({ machines, ringStandsMs: 8030 }, 1, { ...file, nodes: ['n1', 'n3'] });
+    const { refusal, warnings } = disagreements({ machines, ringStallMs: 8030 }, 1, { ...file, nodes: ['n1', 'n3'] });
 
     expect(refusal).toBeUndefined();
     expect(warnings).toEqual([expect.stringMatching(/does not know n3.*corosync.conf has n1, n2/)]);
   });
 
   test('says which time to set where a ring may stand for longer than a node may be silent', () => {
-    const { warnings } = disagreements({ machines, ringStandsMs: 20_000 }, 1, file);
+    const { warnings } = disagreements({ machines, ringStallMs: 20_000 }, 1, file);
 
     expect(warnings).toEqual([expect.stringMatching(/set it to 25s in every node's configuration file/)]);
   });

@@ -5,16 +5,16 @@ import { diskFolder, newDiskFile } from '../../../../../test/support/disk-folder
 import { runOnDisks } from '../../../src/host/disk/run-disk-command.ts';
 
 const program = new URL('../../../src/host/disk/disk-command-process.ts', import.meta.url);
-const folder = diskFolder('disk-commands');
+const directory = diskFolder('disk-commands');
 afterAll(() => {
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
 test(
   'disks are worked on side by side; one that takes too long, or is none, does not delay the others',
   { timeout: 60_000 },
   async () => {
-    const disks = [newDiskFile(folder, 'good'), newDiskFile(folder, 'slow'), join(folder, 'missing')];
+    const disks = [newDiskFile(directory, 'good'), newDiskFile(directory, 'slow'), join(directory, 'missing')];
     const [good = '', slow = ''] = disks;
     const made = await runOnDisks(program, disks, (disk) => ({
       type: 'create',

@@ -20,13 +20,13 @@ import { DiskWatch } from '../../../src/host/disk/watch.ts';
 
 const quick: DiskTimes = { watchdogS: 2, allocateS: 0, loopS: 0, msgwaitS: 4 };
 
-const folder = diskFolder('disk');
-const trigger = join(folder, 'trigger');
+const directory = diskFolder('disk');
+const trigger = join(directory, 'trigger');
 const open: DiskWatch[] = [];
 let count = 0;
 
 afterAll(() => {
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 afterEach(async () => {
   await Promise.all(open.splice(0).map((watch) => watch.close()));
@@ -34,7 +34,7 @@ afterEach(async () => {
 });
 
 function newDisk(): string {
-  const path = newDiskFile(folder, `disk${count++}`);
+  const path = newDiskFile(directory, `disk${count++}`);
   onDisk(path, (sectors) => sectors.run(createSlots(quick, { sectorBytes: 512, uuid: '01'.repeat(16) })));
   return path;
 }
@@ -121,19 +121,19 @@ describe('a watcher of a disk', () => {
   });
 
   test('goes on with two of three disks, and with one of two', async () => {
-    const three = await watch([newDisk(), newDisk(), join(folder, 'none')]);
-    const two = await watch([newDisk(), join(folder, 'none')]);
-    const one = await watch([newDisk(), join(folder, 'none'), join(folder, 'none2')]);
+    const three = await watch([newDisk(), newDisk(), join(directory, 'none')]);
+    const two = await watch([newDisk(), join(directory, 'none')]);
+    const one = await watch([newDisk(), join(directory, 'none'), join(directory, 'none2')]);
     await vi.waitFor(() => expect(three.watch.isReachable()).toBe(true), 20_000);
     await vi.waitFor(() => expect(two.watch.isReachable()).toBe(true), 20_000);
     expect(one.watch.isReachable()).toBe(false);
   });
 
   test('keeps to the time that its note was made of, also when a disk that it reads later allows a longer one', async () => {
-    const disk = join(folder, 'late');
+    const disk = join(directory, 'late');
     const { watch: one } = await watch([disk]);
     expect(one.reachS).toBe(5);
-    newDiskFile(folder, 'late');
+    newDiskFile(directory, 'late');
     onDisk(disk, (sectors) =>
       sectors.run(createSlots({ ...quick, watchdogS: 60 }, { sectorBytes: 512, uuid: '03'.repeat(16) })),
     );

@@ -80,7 +80,7 @@ describe('the kernel', () => {
       self: 'n1',
       clusterName: 'web',
       ownAddress: () => '10.0.0.1',
-      folder: join(root, 'run'),
+      directory: join(root, 'run'),
       files: new KernelFiles(join(root, 'sys')),
       events: undefined,
       device: join(root, 'dlm_plock'),
@@ -97,8 +97,8 @@ describe('the kernel', () => {
   beforeEach(() => {
     root = mkdtempSync(join(tmpdir(), 'systole-locks-'));
     [given, problems] = [[], []];
-    for (const folder of ['comms', 'spaces/fs/nodes'])
-      mkdirSync(sys(`config/dlm/cluster/${folder}`), { recursive: true });
+    for (const directory of ['comms', 'spaces/fs/nodes'])
+      mkdirSync(sys(`config/dlm/cluster/${directory}`), { recursive: true });
     mkdirSync(sys('dlm'), { recursive: true });
     writeFileSync(join(root, 'dlm_plock'), '');
     locks = open();
@@ -150,9 +150,9 @@ describe('the kernel', () => {
     expect(new Set(peers())).toEqual(new Set([n1, n2]));
     expect(locks.saved.has).toEqual(['fs']);
     // The kernel's own files in these folders go with them; here they have to be taken away.
-    for (const folder of [`comms/${n2}`, `spaces/fs/nodes/${n2}`])
-      for (const file of readdirSync(sys(`config/dlm/cluster/${folder}`)))
-        rmSync(sys(`config/dlm/cluster/${folder}/${file}`));
+    for (const directory of [`comms/${n2}`, `spaces/fs/nodes/${n2}`])
+      for (const file of readdirSync(sys(`config/dlm/cluster/${directory}`)))
+        rmSync(sys(`config/dlm/cluster/${directory}/${file}`));
     locks.do({ ...start, isNew: false, members: [member('n1', 'a')], died: { n2: 'b' } });
     await vi.waitFor(() => expect(peers()).toEqual([n1]));
     await vi.waitFor(() => expect(readdirSync(sys('config/dlm/cluster/spaces/fs/nodes'))).toEqual([n1]));

@@ -67,7 +67,7 @@ describe('the sockets of the links', () => {
     expect(kept.isWaiting(0)).toBe(false);
     other.close();
     await once(other, 'close');
-    kept.lookIfNeeded();
+    kept.checkIfNeeded();
     await vi.waitFor(() => expect(changes).toEqual(['0 down', '0 up']), 3000);
   });
 
@@ -77,7 +77,7 @@ describe('the sockets of the links', () => {
       const { linkMonitor: kept } = keeper(hasNetworkChanged);
       await kept.configure([link(0)]);
       const look = vi.spyOn(kept, 'look');
-      kept.lookIfNeeded();
+      kept.checkIfNeeded();
       looks.push(look.mock.calls.length);
     }
     expect(looks).toEqual([0, 1, 1]);

@@ -7,7 +7,7 @@ import { schedule, transitionDigest } from '@systole/pe';
 import { expect, test, vi } from 'vitest';
 import { Policy } from '../../../src/host/policy/policy.ts';
 import { inputBounds, listInputs, readInput } from '../../../src/host/policy/policy-inputs.ts';
-import type { NotKept, PolicyAnswer } from '../../../src/host/policy/policy-protocol.ts';
+import type { InputNotStored, PolicyAnswer } from '../../../src/host/policy/policy-protocol.ts';
 
 const at = epoch(1_767_225_600_000);
 
@@ -17,13 +17,13 @@ function policyRunning(code: string): { readonly policy: Policy; readonly answer
   return policyWith('/nowhere', program);
 }
 
-function policyWith(folder: string, program?: URL) {
+function policyWith(directory: string, program?: URL) {
   const answers: PolicyAnswer[] = [];
-  const lost: NotKept[] = [];
+  const lost: InputNotStored[] = [];
   const policy = new Policy({
     answered: (answer) => answers.push(answer),
     notKept: (notKept) => lost.push(notKept),
-    setup: { node: 'n1', release: '1.2.3', timeZone: 'UTC', folder, bounds: inputBounds },
+    setup: { node: 'n1', release: '1.2.3', timeZone: 'UTC', directory, bounds: inputBounds },
     ...(program === undefined ? {} : { program }),
   });
   return { policy, answers, lost };
@@ -118,17 +118,17 @@ const keep = (scheduleId: number, transitionId: string) =>
 
 test('the input of what is carried out is kept, and decides the same again', async () => {
   const parent = mkdtempSync(join(tmpdir(), 'systole-policy-'));
-  const folder = join(parent, 'policy-inputs');
-  const { policy, answers, lost } = policyWith(folder);
+  const directory = join(parent, 'policy-inputs');
+  const { policy, answers, lost } = policyWith(directory);
   try {
     const cib = cibWithWork();
     policy.ask({ type: 'ask', scheduleId: 3, cib, at });
     await expect.poll(() => answers.length, { timeout: 25_000 }).toBe(1);
     policy.warm(emptyCib, at); // takes nobody's place
     policy.keep(keep(3, 'tr_kept'));
-    await expect.poll(() => listInputs(folder), { timeout: 25_000 }).toHaveLength(1);
+    await expect.poll(() => listInputs(directory), { timeout: 25_000 }).toHaveLength(1);
 
-    const kept = await readInput(folder, 'tr_kept');
+    const kept = await readInput(directory, 'tr_kept');
     expect(kept).toMatchObject({ transition: 'tr_kept', number: 4, node: 'n1', at, cause: 'a test', release: '1.2.3' });
     if (kept === undefined) throw new Error('not kept');
     const { transition, recheck } = schedule(kept.cib, { now: kept.at });
@@ -147,8 +147,8 @@ test('the input of what is carried out is kept, and decides the same again', asy
 
 test('the input that the engine fails on is kept with what it failed with', async () => {
   const parent = mkdtempSync(join(tmpdir(), 'systole-policy-'));
-  const folder = join(parent, 'policy-inputs');
-  const { policy, answers } = policyWith(folder);
+  const directory = join(parent, 'policy-inputs');
+  const { policy, answers } = policyWith(directory);
   try {
     const { configuration, ...rest } = cibWithWork();
     const cib = { ...rest, configuration: { ...configuration, resources: [{ kind: 'nonsense' }] } } as unknown as Cib;
@@ -156,8 +156,8 @@ test('the input that the engine fails on is kept with what it failed with', asyn
     await expect.poll(() => answers.length, { timeout: 25_000 }).toBe(1);
     expect(answers[0]?.outcome.type).toBe('failed');
     policy.keep({ ...keep(3, 'tr_failed'), number: 0 });
-    await expect.poll(() => listInputs(folder), { timeout: 25_000 }).toHaveLength(1);
-    const kept = await readInput(folder, 'tr_failed');
+    await expect.poll(() => listInputs(directory), { timeout: 25_000 }).toHaveLength(1);
+    const kept = await readInput(directory, 'tr_failed');
     expect(kept).toMatchObject({ number: 0, cib: { configuration: { resources: [{ kind: 'nonsense' }] } } });
     expect(answers[0]?.outcome).toMatchObject({ message: kept?.failure });
     expect(kept?.decision).toBeUndefined();
@@ -169,9 +169,9 @@ test('the input that the engine fails on is kept with what it failed with', asyn
 
 test('an input that cannot be kept is told, and the engine goes on', async () => {
   const parent = mkdtempSync(join(tmpdir(), 'systole-policy-'));
-  const folder = join(parent, 'policy-inputs');
-  writeFileSync(folder, 'not a folder');
-  const { policy, answers, lost } = policyWith(folder);
+  const directory = join(parent, 'policy-inputs');
+  writeFileSync(directory, 'not a folder');
+  const { policy, answers, lost } = policyWith(directory);
   try {
     policy.ask({ type: 'ask', scheduleId: 1, cib: cibWithWork(), at });
     await expect.poll(() => answers.length, { timeout: 25_000 }).toBe(1);
@@ -202,7 +202,7 @@ test('a thread that misses the deadline is replaced, and the new one answers the
   const policy = new Policy({
     answered: (answer) => answers.push(answer),
     notKept: () => undefined,
-    setup: { node: 'n1', release: '1.2.3', timeZone: 'UTC', folder: '/nowhere', bounds: inputBounds },
+    setup: { node: 'n1', release: '1.2.3', timeZone: 'UTC', directory: '/nowhere', bounds: inputBounds },
     program: new URL(`data:text/javascript,${encodeURIComponent(code)}`),
     deadlineMs: 3000,
   });

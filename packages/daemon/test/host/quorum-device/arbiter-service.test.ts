@@ -29,13 +29,13 @@ const report = (node: number, more: Partial<ArbiterReport> = {}): ArbiterReport 
 });
 
 describe('the arbiter of a cluster', () => {
-  let folder = '';
+  let directory = '';
   let store: RecordStore;
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'systole-arbiter-'));
-    store = await RecordStore.open(folder, () => undefined);
+    directory = await mkdtemp(join(tmpdir(), 'systole-arbiter-'));
+    store = await RecordStore.open(directory, () => undefined);
   });
-  afterEach(() => rm(folder, { recursive: true, force: true }));
+  afterEach(() => rm(directory, { recursive: true, force: true }));
 
   const open = async (verdicts: ArbiterVerdict[], member: ArbiterChannel): Promise<ArbiterService> =>
     ArbiterService.open({
@@ -149,7 +149,7 @@ describe('the arbiter of a cluster', () => {
   test('refuses to start over a damaged record of its last grant', async () => {
     const name = `grant-${Buffer.from('demo').toString('hex')}`;
     await store.save(name, '{}');
-    for (const file of [name, `${name}.copy`]) await writeFile(join(folder, file), 'x');
+    for (const file of [name, `${name}.copy`]) await writeFile(join(directory, file), 'x');
     await expect(open([], memberOf(1))).rejects.toThrow('damaged');
   });
 });

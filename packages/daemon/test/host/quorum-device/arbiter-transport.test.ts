@@ -83,7 +83,7 @@ describe('the way to the arbiters', () => {
       {
         give: (input) => input.type === 'deviceVerdict' && grants.push(input.vote),
         behind: (areBehind) => behind.push(areBehind),
-        told: () => undefined,
+        voteChanged: () => undefined,
       },
     );
     open.push(link, arbiter.socket);
@@ -111,8 +111,8 @@ describe('the way to the arbiters', () => {
   });
 
   test('reports what the heuristics say: all commands must succeed, and in time', async () => {
-    const folder = await mkdtemp(join(tmpdir(), 'systole-heuristics-'));
-    const script = join(folder, 'check');
+    const directory = await mkdtemp(join(tmpdir(), 'systole-heuristics-'));
+    const script = join(directory, 'check');
     await writeFile(script, '#!/bin/sh\nexit "$1"\n');
     await chmod(script, 0o755);
     const say = async (...commands: readonly (readonly string[])[]): Promise<string> => {
@@ -126,9 +126,9 @@ describe('the way to the arbiters', () => {
       expect(await say([script, '0'], ['true'])).toBe('pass');
       expect(await say([script, '0'], [script, '1'])).toBe('fail');
       expect(await say(['sleep', '5'])).toBe('fail');
-      expect(await say([join(folder, 'missing')])).toBe('fail');
+      expect(await say([join(directory, 'missing')])).toBe('fail');
     } finally {
-      await rm(folder, { recursive: true });
+      await rm(directory, { recursive: true });
     }
   });
 });

@@ -31,14 +31,14 @@ const device = (kind: 'disk' | 'http'): DeviceOptions => ({
   tieBreaker: 'lowest',
 });
 
-let folder = '';
+let directory = '';
 const open: QuorumDeviceTransport[] = [];
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'systole-witness-'));
+  directory = await mkdtemp(join(tmpdir(), 'systole-witness-'));
 });
 afterEach(async () => {
   for (const link of open.splice(0)) link.close();
-  await rm(folder, { recursive: true });
+  await rm(directory, { recursive: true });
 });
 
 interface Heard {
@@ -55,7 +55,7 @@ const listener = (): Heard & { readonly events: ConstructorParameters<typeof Dis
     events: {
       give: (input: EngineInput) => input.type === 'deviceVerdict' && votes.push(input.vote),
       behind: () => undefined,
-      told: (_vote, reason) => reasons.push(reason),
+      voteChanged: (_vote, reason) => reasons.push(reason),
     },
   };
 };
@@ -70,7 +70,7 @@ describe('a witness on a disk', () => {
     }
   };
   const disk = (name = 'disk'): string => {
-    const path = join(folder, name);
+    const path = join(directory, name);
     writeFileSync(path, '');
     truncateSync(path, AREA_OFFSET + AREA_BYTES);
     return path;
@@ -121,7 +121,7 @@ describe('a witness on a disk', () => {
     ['foreign', 'cluster other'],
     ['strange', 'no slot'],
   ] as const)('that is %s gives no vote and says why', async ([what, problem]) => {
-    const path = what === 'missing' ? join(folder, 'missing') : disk();
+    const path = what === 'missing' ? join(directory, 'missing') : disk();
     if (what === 'foreign') make(path, 'other');
     if (what === 'strange') make(path, 'demo', [5]);
     const heard = link(path, 1);
@@ -146,7 +146,7 @@ describe('a witness on a disk', () => {
   });
 
   test('too small for a witness is refused', () => {
-    const path = join(folder, 'small');
+    const path = join(directory, 'small');
     writeFileSync(path, 'x');
     expect(() => WitnessArea.open(path)).toThrow(/a witness needs/);
   });
@@ -228,7 +228,7 @@ describe('a witness behind HTTP', () => {
   };
 
   test('gives its vote to one of two halves, and to whoever has the token', async () => {
-    const tokenFile = join(folder, 'token');
+    const tokenFile = join(directory, 'token');
     writeFileSync(tokenFile, 'secret\n');
     const [one, two] = [link(1, tokenFile), link(2, tokenFile)];
     open[0]?.look(status(7, [1]));

@@ -7,8 +7,8 @@ import { expect, test } from 'vitest';
 import { serveAgents } from '../../../src/host/remote/agent-socket.ts';
 
 test('a call of an agent is answered by whoever holds the node; one that is too large is refused whole', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'systole-agents-'));
-  const socketPath = join(folder, 'run', 'socket');
+  const directory = mkdtempSync(join(tmpdir(), 'systole-agents-'));
+  const socketPath = join(directory, 'run', 'socket');
   const asked: string[] = [];
   const server = await serveAgents(socketPath, (body) => {
     asked.push(body);
@@ -29,6 +29,6 @@ test('a call of an agent is answered by whoever holds the node; one that is too 
     expect(asked).toEqual(['9:crm_node,,']);
   } finally {
     server.close();
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 });

@@ -4,21 +4,21 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { readRemoteFile } from '../../../src/host/remote/remote-file.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'systole-remote-file-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(join(tmpdir(), 'systole-remote-file-'));
+afterAll(() => rmSync(directory, { recursive: true }));
 
 const read = (text: string) => {
-  const path = join(folder, 'remote.yaml');
+  const path = join(directory, 'remote.yaml');
   writeFileSync(path, text);
   const result = readRemoteFile(path);
-  return result.ok ? result.value : result.error.map((problem) => problem.replace(`${folder}/`, ''));
+  return result.ok ? result.value : result.error.map((problem) => problem.replace(`${directory}/`, ''));
 };
 
 test('a file of two lines is enough', () => {
   expect(read('cluster: web\nnode: r1\n')).toMatchObject({
     cluster: 'web',
     node: 'r1',
-    key: join(folder, 'remote-key'),
+    key: join(directory, 'remote-key'),
     port: 5417,
     onLost: 'keep',
     lostAfterMs: 60_000,
@@ -27,7 +27,7 @@ test('a file of two lines is enough', () => {
 
 test('folders with agents are found from the file, as all that it names', () => {
   expect(read('cluster: web\nagents: [agents, /opt/agents]\n')).toMatchObject({
-    agents: [join(folder, 'agents'), '/opt/agents'],
+    agents: [join(directory, 'agents'), '/opt/agents'],
   });
 });
 

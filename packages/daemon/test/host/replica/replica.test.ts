@@ -12,15 +12,15 @@ import { runOptions } from '../../../src/host/replica/run-options.ts';
 import { provideRuntime } from '../../../src/host/replica/runtime.ts';
 
 function scratch(): string {
-  const folder = mkdtempSync(join(tmpdir(), 'systole-replica-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  return folder;
+  const directory = mkdtempSync(join(tmpdir(), 'systole-replica-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  return directory;
 }
 
 test('our executor takes the place of pacemaker-remoted, its key and its port', () => {
   const planned =
     ' -e PCMK_remote_port=3121 -v /etc/pacemaker/authkey:/etc/pacemaker/authkey -p 3121:31210 -p 192.0.2.9:3121:3121 --user=root ';
-  const runtime = { folder: '/state/1', mounted: new Map<string, string>() };
+  const runtime = { directory: '/state/1', mounted: new Map<string, string>() };
 
   expect(runOptions(planned, 'web-0', '/run/web-0', runtime).split(/ (?=-)/)).toEqual([
     '-e PCMK_remote_port=3121',
@@ -42,12 +42,12 @@ test('the runtime is made once, runs Node whatever the image sets, and replaces 
   mkdirSync(join(runtimes, 'of-an-earlier-release'));
   utimesSync(join(runtimes, 'of-an-earlier-release'), 0, 0);
 
-  const { folder } = provideRuntime(runtimes, packages);
+  const { directory } = provideRuntime(runtimes, packages);
 
-  expect(provideRuntime(runtimes, packages).folder).toBe(folder);
-  expect(readdirSync(runtimes)).toEqual([basename(folder)]);
+  expect(provideRuntime(runtimes, packages).directory).toBe(directory);
+  expect(readdirSync(runtimes)).toEqual([basename(directory)]);
   const env = { NODE_OPTIONS: '--require=/of/the/image.js' };
-  expect(execFileSync(join(folder, 'node'), ['-p', '6 * 7'], { env, encoding: 'utf8' })).toBe('42\n');
+  expect(execFileSync(join(directory, 'node'), ['-p', '6 * 7'], { env, encoding: 'utf8' })).toBe('42\n');
 });
 
 test('a replica is reached by its own socket, and by no link to another', async () => {

@@ -5,7 +5,7 @@ import type { StartProcess } from '@systole/kernel';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { launchByFork } from '../../../../linux/src/processes/launch.ts';
 import { PreviousRun } from '../../../../linux/src/processes/previous-run.ts';
-import { AgentHost, type AgentNews, changesResource } from '../../../src/host/resources/agent-host.ts';
+import { AgentHost, type AgentEvent, changesResource } from '../../../src/host/resources/agent-host.ts';
 import { createLogger } from '../../../../linux/src/system/log.ts';
 
 let run: string;
@@ -26,7 +26,10 @@ const agent = (operation: string, script: string): StartProcess => ({
 });
 
 /** Fulfilled with the first that is told of what `act` asks for. */
-const news = (act: (host: AgentHost) => void, counters = { processesStarted: 0, savesFailed: 0 }): Promise<AgentNews> =>
+const news = (
+  act: (host: AgentHost) => void,
+  counters = { processesStarted: 0, savesFailed: 0 },
+): Promise<AgentEvent> =>
   new Promise((resolve) => {
     const parts = {
       log: createLogger('fatal', 'n1', 'web'),

@@ -24,12 +24,12 @@ import type { Logger } from '../../../../linux/src/system/log.ts';
 import { SelfFencing } from '../../../src/host/self-fencing/self-fencing.ts';
 
 const quick: DiskTimes = { watchdogS: 2, allocateS: 0, loopS: 0, msgwaitS: 4 };
-const folder = diskFolder('notes');
+const directory = diskFolder('notes');
 const runs: SelfFencing[] = [];
 let count = 0;
 
 afterAll(() => {
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 afterEach(async () => {
   for (const run of runs.splice(0)) await run.end(false);
@@ -50,7 +50,7 @@ function makeSlots(path: string): void {
 }
 
 function newDisk(): string {
-  const path = newDiskFile(folder, `disk${count}`);
+  const path = newDiskFile(directory, `disk${count}`);
   makeSlots(path);
   return path;
 }
@@ -60,7 +60,7 @@ const noteOn = (path: string) => slotsOn(path).find(({ node }) => node === 'n1')
 
 /** A machine: its state folder, and one run of the daemon after the other. */
 class Machine {
-  readonly state = mkdtempSync(join(folder, 'state-'));
+  readonly state = mkdtempSync(join(directory, 'state-'));
   readonly trigger = join(this.state, 'trigger');
   readonly said: string[] = [];
   disarmed = 0;
@@ -237,7 +237,7 @@ describe('the next run after one that broke off', () => {
     await machine.breakOff(disk);
     rmSync(disk);
     await machine.start({ disks: [disk], countdownS: 3 });
-    newDiskFile(folder, disk.slice(folder.length + 1));
+    newDiskFile(directory, disk.slice(directory.length + 1));
     makeSlots(disk);
     await vi.waitFor(() => expect(machine.said.join()).toContain('leaves: the disk at'), 20_000);
   });

@@ -11,13 +11,13 @@ import { type DiskProbe, DiskVerdict } from '../../../../node/src/storage/disk-v
 afterEach(() => vi.useRealTimers());
 
 test('a probe writes to the disk, and reports the error if it cannot', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'probe-'));
+  const directory = mkdtempSync(join(tmpdir(), 'probe-'));
   try {
-    expect(await probeDisk(folder)).toMatchObject({ type: 'written' });
+    expect(await probeDisk(directory)).toMatchObject({ type: 'written' });
   } finally {
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
-  expect(await probeDisk(folder)).toEqual({ type: 'failed', error: 'ENOENT: no such file or directory' });
+  expect(await probeDisk(directory)).toEqual({ type: 'failed', error: 'ENOENT: no such file or directory' });
 });
 
 describe('the verdict', () => {
@@ -46,7 +46,7 @@ describe('the verdict', () => {
 
 test('a failed save of a record counts even if the probe succeeds', async () => {
   const probe = (): Promise<DiskProbe> => Promise.resolve({ type: 'written', tookMs: 1 });
-  const watch = new DiskWatch({ folder: '/state', saveProblem: () => 'EIO: i/o error', probe });
+  const watch = new DiskWatch({ directory: '/state', saveProblem: () => 'EIO: i/o error', probe });
   await watch.check();
   expect(watch.health).toEqual({
     state: 'failed',
@@ -62,7 +62,7 @@ test('a problem is logged once, and published until the members know it', async 
   const published: unknown[] = [];
   const reporter = new HealthReporter({
     self: 'n1',
-    disk: new DiskWatch({ folder: '/state', saveProblem: () => undefined, probe: () => Promise.resolve(probed) }),
+    disk: new DiskWatch({ directory: '/state', saveProblem: () => undefined, probe: () => Promise.resolve(probed) }),
     nameProblems: () => names,
     cib: () => emptyCib,
     setAttributes: (values) => Promise.resolve(published.push(values)),

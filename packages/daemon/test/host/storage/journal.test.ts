@@ -5,15 +5,15 @@ import { afterEach, expect, test } from 'vitest';
 import { EventLog } from '../../../src/host/storage/event-log.ts';
 import { Journal } from '../../../src/host/storage/journal.ts';
 
-const folders: string[] = [];
+const directories: string[] = [];
 afterEach(() => {
-  for (const folder of folders.splice(0)) rmSync(folder, { recursive: true, force: true });
+  for (const directory of directories.splice(0)) rmSync(directory, { recursive: true, force: true });
 });
 
 function newFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), 'systole-journal-'));
-  folders.push(folder);
-  return folder;
+  const directory = mkdtempSync(join(tmpdir(), 'systole-journal-'));
+  directories.push(directory);
+  return directory;
 }
 
 const event = (at: number, text = 'something') =>
@@ -24,14 +24,14 @@ const fail = (error: Error): never => {
 };
 
 test('the next run goes on with the numbers and the events of the previous one', async () => {
-  const folder = newFolder();
-  const first = new Journal(folder, fail);
+  const directory = newFolder();
+  const first = new Journal(directory, fail);
   const before = await EventLog.open(first);
   before.add(event(1));
   before.add(event(2));
   await first.close();
 
-  const second = new Journal(folder, fail);
+  const second = new Journal(directory, fail);
   const after = await EventLog.open(second);
   after.add(event(3));
   await second.close();
@@ -43,44 +43,44 @@ test('the next run goes on with the numbers and the events of the previous one',
 });
 
 test('two files of bounded size are kept, with the newest events', async () => {
-  const folder = newFolder();
-  const journal = new Journal(folder, fail, 2000);
+  const directory = newFolder();
+  const journal = new Journal(directory, fail, 2000);
   for (let number = 1; number <= 100; number += 1) journal.append({ ...event(number), number });
   await journal.close();
 
-  const names = readdirSync(folder);
+  const names = readdirSync(directory);
   expect(names.toSorted()).toEqual(['journal.1.jsonl', 'journal.jsonl']);
-  for (const name of names) expect(statSync(join(folder, name)).size).toBeLessThanOrEqual(2000);
-  const kept = await new Journal(folder, fail).read(0, 1000);
+  for (const name of names) expect(statSync(join(directory, name)).size).toBeLessThanOrEqual(2000);
+  const kept = await new Journal(directory, fail).read(0, 1000);
   expect(kept.at(-1)?.number).toBe(100);
   expect(kept.length).toBeGreaterThan(10);
   expect(kept.length).toBeLessThan(100);
 });
 
 test('a line that a power cut has torn is left out', async () => {
-  const folder = newFolder();
-  const journal = new Journal(folder, fail);
+  const directory = newFolder();
+  const journal = new Journal(directory, fail);
   journal.append({ ...event(1), number: 1 });
   await journal.close();
-  appendFileSync(join(folder, 'journal.jsonl'), '{"at":2,"numb');
-  expect((await new Journal(folder, fail).read(0, 10)).map(({ at }) => at)).toEqual([1]);
+  appendFileSync(join(directory, 'journal.jsonl'), '{"at":2,"numb');
+  expect((await new Journal(directory, fail).read(0, 10)).map(({ at }) => at)).toEqual([1]);
 });
 
 test('what lies before the events in memory is read from the disk', async () => {
-  const folder = newFolder();
-  const journal = new Journal(folder, fail);
+  const directory = newFolder();
+  const journal = new Journal(directory, fail);
   for (let number = 1; number <= 20; number += 1) journal.append({ ...event(number * 100), number });
   await journal.close();
-  const log = new EventLog(new Journal(folder, fail), [{ ...event(2000), number: 20 }]);
+  const log = new EventLog(new Journal(directory, fail), [{ ...event(2000), number: 20 }]);
   expect((await log.since(1000, 100)).map(({ at }) => at)[0]).toBe(1000);
   expect((await log.since(0, 3)).map(({ number }) => number)).toEqual([18, 19, 20]);
 });
 
 test('a folder that cannot be written costs events, and is told', async () => {
   const problems: string[] = [];
-  const folder = newFolder();
-  const journal = new Journal(folder, ({ message }) => problems.push(message));
-  rmSync(folder, { recursive: true });
+  const directory = newFolder();
+  const journal = new Journal(directory, ({ message }) => problems.push(message));
+  rmSync(directory, { recursive: true });
   journal.append({ ...event(1), number: 1 });
   await new Promise((resolve) => setTimeout(resolve, 50));
   expect(problems[0]).toMatch(/ENOENT/);

@@ -4,38 +4,38 @@ import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { RecordStore } from '../../../src/host/storage/record-store.ts';
-import { shortOfRoom } from './short-of-room.ts';
+import { shortOfRoom } from './full-disk.ts';
 
 describe('the record store', () => {
-  let folder = '';
+  let directory = '';
   let store: RecordStore;
   const complaints: string[] = [];
   const complain = (text: string): void => void complaints.push(text);
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'systole-test-'));
-    store = await RecordStore.open(join(folder, 'state'), complain);
+    directory = await mkdtemp(join(tmpdir(), 'systole-test-'));
+    store = await RecordStore.open(join(directory, 'state'), complain);
     complaints.length = 0;
   });
-  afterEach(() => rm(folder, { recursive: true, force: true }));
+  afterEach(() => rm(directory, { recursive: true, force: true }));
 
   test('gives back what was saved last', async () => {
     expect(await store.load('cib')).toEqual({ type: 'missing' });
     await store.save('cib', 'one');
     await Promise.all([store.save('cib', 'two'), store.save('cib', 'dreißig')]);
     expect(await store.load('cib')).toEqual({ type: 'present', content: 'dreißig' });
-    expect(await readdir(join(folder, 'state'))).toEqual(['cib', 'cib.copy', 'cib.previous', 'format']);
+    expect(await readdir(join(directory, 'state'))).toEqual(['cib', 'cib.copy', 'cib.previous', 'format']);
   });
 
   test('writes only the newest of the saves that wait, and is idle after it', async () => {
     await store.save('cib', 'first');
     for (const content of ['skipped', 'skipped too', 'newest']) void store.save('cib', content);
     await store.idle();
-    expect(await readFile(join(folder, 'state', 'cib.previous'), 'utf8')).toMatch(/first$/);
+    expect(await readFile(join(directory, 'state', 'cib.previous'), 'utf8')).toMatch(/first$/);
     expect(await store.load('cib')).toEqual({ type: 'present', content: 'newest' });
   });
 
   test('does not blame the disk for a save that was interrupted between its two renames', async () => {
-    const path = join(folder, 'state', 'cib');
+    const path = join(directory, 'state', 'cib');
     await store.save('cib', 'old');
     await store.save('cib', 'new');
     await copyFile(`${path}.copy`, `${path}.copy.new`);
@@ -48,7 +48,7 @@ describe('the record store', () => {
     await store.save('cib', 'old');
     const printed = await shortOfRoom(`
       import { RecordStore } from ${JSON.stringify(import.meta.resolve('../../../src/host/storage/record-store.ts'))};
-      const store = await RecordStore.open(${JSON.stringify(join(folder, 'state'))}, console.log);
+      const store = await RecordStore.open(${JSON.stringify(join(directory, 'state'))}, console.log);
       await store.save('cib', 'x'.repeat(5000)).then(() => console.log('saved'), ({ code }) => console.log(code));
     `);
     expect(printed).toBe('EFBIG\n');
@@ -64,7 +64,7 @@ describe('the record store', () => {
       bytes[bytes.length - 1] = (bytes.at(-1) ?? 0) ^ 1;
       await writeFile(path, bytes);
     },
-    'is an old one again': async (path: string) => copyFile(join(folder, 'state', 'cib.previous'), path),
+    'is an old one again': async (path: string) => copyFile(join(directory, 'state', 'cib.previous'), path),
   };
 
   test.for(['cib', 'cib.copy'].flatMap((file) => Object.keys(harms).map((harm) => [file, harm] as const)))(
@@ -72,8 +72,8 @@ describe('the record store', () => {
     async ([file, harm]) => {
       await store.save('cib', 'old');
       await store.save('cib', 'new');
-      await harms[harm as keyof typeof harms](join(folder, 'state', file));
-      store = await RecordStore.open(join(folder, 'state'), complain);
+      await harms[harm as keyof typeof harms](join(directory, 'state', file));
+      store = await RecordStore.open(join(directory, 'state'), complain);
       expect(await store.load('cib')).toEqual({ type: 'present', content: 'new' });
       expect(complaints.join()).toContain('Check the disk');
       await store.save('cib', 'newer');
@@ -86,21 +86,21 @@ describe('the record store', () => {
   test('knows that a record is lost, and still has the one before it', async () => {
     await store.save('cib', 'old');
     await store.save('cib', 'new');
-    for (const file of ['cib', 'cib.copy']) await writeFile(join(folder, 'state', file), '');
+    for (const file of ['cib', 'cib.copy']) await writeFile(join(directory, 'state', file), '');
     expect(await store.load('cib')).toMatchObject({ type: 'damaged', previous: 'old' });
-    for (const file of ['cib', 'cib.copy']) await rm(join(folder, 'state', file));
+    for (const file of ['cib', 'cib.copy']) await rm(join(directory, 'state', file));
     expect(await store.load('cib')).toMatchObject({ type: 'damaged', previous: 'old' });
-    expect(await readFile(join(folder, 'state', 'cib.previous'), 'utf8')).toContain('old');
+    expect(await readFile(join(directory, 'state', 'cib.previous'), 'utf8')).toContain('old');
     await store.save('cib', 'newer');
     expect(await store.load('cib')).toEqual({ type: 'present', content: 'newer' });
-    expect(await readFile(join(folder, 'state', 'cib.previous'), 'utf8')).toContain('old');
+    expect(await readFile(join(directory, 'state', 'cib.previous'), 'utf8')).toContain('old');
   });
 
   test('reads what an earlier release wrote twice into one file, though half of it is lost', async () => {
     const text = '{"a":1}';
     const once = `systole-record-1 ${text.length} ${crc32(text).toString(16)}\n${text}`;
-    await mkdir(join(folder, 'state'), { recursive: true });
-    const path = join(folder, 'state', 'cib');
+    await mkdir(join(directory, 'state'), { recursive: true });
+    const path = join(directory, 'state', 'cib');
     for (const content of [once + once, once, once + once.slice(0, 9), `x${once.slice(1)}${once}`]) {
       await writeFile(path, content);
       expect(await store.load('cib')).toEqual({ type: 'present', content: text });
@@ -109,29 +109,29 @@ describe('the record store', () => {
 
   test('leaves alone what a later release wrote, and says which', async () => {
     await store.save('cib', 'content');
-    const path = join(folder, 'state', 'cib');
+    const path = join(directory, 'state', 'cib');
     await writeFile(path, 'systole-record-2 of another kind');
     await expect(store.load('cib')).rejects.toThrow(
       /systole-record-2, but this release supports only systole-record-1/,
     );
-    await writeFile(join(folder, 'state', 'format'), 'systole-state/2\n');
-    await expect(RecordStore.open(join(folder, 'state'), complain)).rejects.toThrow(
+    await writeFile(join(directory, 'state', 'format'), 'systole-state/2\n');
+    await expect(RecordStore.open(join(directory, 'state'), complain)).rejects.toThrow(
       /systole-state\/2.*systole-state\/1/,
     );
     expect(await readFile(path, 'utf8')).toBe('systole-record-2 of another kind');
   });
 
   test('takes away what a previous run began to write', async () => {
-    await writeFile(join(folder, 'state', 'cib.new'), 'half');
+    await writeFile(join(directory, 'state', 'cib.new'), 'half');
     await store.save('cib', 'one');
-    expect(await readdir(join(folder, 'state'))).not.toContain('cib.new');
+    expect(await readdir(join(directory, 'state'))).not.toContain('cib.new');
   });
 
   test('keeps the old record, and goes on, when a new one cannot be written', async () => {
     await store.save('cib', 'old');
-    await rm(join(folder, 'state'), { recursive: true });
+    await rm(join(directory, 'state'), { recursive: true });
     await expect(store.save('cib', 'new')).rejects.toMatchObject({ code: 'ENOENT' });
-    store = await RecordStore.open(join(folder, 'state'), complain);
+    store = await RecordStore.open(join(directory, 'state'), complain);
     await store.save('cib', 'newer');
     expect(await store.load('cib')).toEqual({ type: 'present', content: 'newer' });
   });

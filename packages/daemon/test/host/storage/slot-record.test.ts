@@ -3,26 +3,26 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { SlotRecord } from '../../../src/host/storage/slot-record.ts';
-import { shortOfRoom } from './short-of-room.ts';
+import { shortOfRoom } from './full-disk.ts';
 
-let folder: string;
+let directory: string;
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'slots-'));
+  directory = await mkdtemp(join(tmpdir(), 'slots-'));
 });
-afterEach(() => rm(folder, { recursive: true }));
+afterEach(() => rm(directory, { recursive: true }));
 
 const copyBytes = 16 * 1024;
 
 /** Spoils what stands there, in each copy that begins at one of these places. */
 async function spoil(slot: string, ...copies: readonly number[]): Promise<void> {
-  const path = join(folder, slot);
+  const path = join(directory, slot);
   const bytes = await readFile(path);
   for (const at of copies) bytes.fill(0xff, at + 8, at + 400);
   await writeFile(path, bytes);
 }
 
 async function saved(...contents: readonly string[]): Promise<void> {
-  const { record } = await SlotRecord.open(folder, 'record');
+  const { record } = await SlotRecord.open(directory, 'record');
   for (const content of contents) await record.save(content);
   await record.close();
 }
@@ -31,13 +31,13 @@ describe('a record in two slots', () => {
   test('gives back what was saved last', async () => {
     await saved('one', 'two', 'three');
     await saved('four');
-    const { content, record } = await SlotRecord.open(folder, 'record');
+    const { content, record } = await SlotRecord.open(directory, 'record');
     expect(content).toBe('four');
     await record.close();
   });
 
   test('is nothing before the first save', async () => {
-    const { content, isDamaged, record } = await SlotRecord.open(folder, 'record');
+    const { content, isDamaged, record } = await SlotRecord.open(directory, 'record');
     expect([content, isDamaged]).toEqual([undefined, false]);
     await record.close();
   });
@@ -46,12 +46,12 @@ describe('a record in two slots', () => {
     await saved('one', 'two');
     const printed = await shortOfRoom(`
       import { SlotRecord } from ${JSON.stringify(import.meta.resolve('../../../src/host/storage/slot-record.ts'))};
-      const { record } = await SlotRecord.open(${JSON.stringify(folder)}, 'record');
+      const { record } = await SlotRecord.open(${JSON.stringify(directory)}, 'record');
       const attempt = () => record.save('x'.repeat(5000)).then(() => 'saved', ({ code }) => code);
       console.log(await attempt(), await attempt());
     `);
     expect(printed).toBe('EFBIG EFBIG\n');
-    const { content, record } = await SlotRecord.open(folder, 'record');
+    const { content, record } = await SlotRecord.open(directory, 'record');
     expect(content).toBe('two');
     await record.close();
   });
@@ -59,33 +59,33 @@ describe('a record in two slots', () => {
   test('of which the slot that was written last is lost gives back the one before, and says so', async () => {
     await saved('one', 'two');
     await spoil('record.0', 0, copyBytes); // the second save went to slot 0
-    const { content, mayBeOld, record } = await SlotRecord.open(folder, 'record');
+    const { content, mayBeOld, record } = await SlotRecord.open(directory, 'record');
     expect([content, mayBeOld]).toEqual(['one', true]);
     await record.close();
   });
 
   test.for(['record.0', 'record.1'])('is in both at rest: without %s nothing is missing', async (lost) => {
-    const { record } = await SlotRecord.open(folder, 'record');
+    const { record } = await SlotRecord.open(directory, 'record');
     await record.save('one');
     await record.save('two');
-    await vi.waitFor(async () => expect(await readFile(join(folder, 'record.1'), 'utf8')).toContain('two'));
+    await vi.waitFor(async () => expect(await readFile(join(directory, 'record.1'), 'utf8')).toContain('two'));
     await record.close();
-    await truncate(join(folder, lost), 0);
-    expect(await SlotRecord.read(folder, 'record')).toMatchObject({ content: 'two', mayBeOld: true });
+    await truncate(join(directory, lost), 0);
+    expect(await SlotRecord.read(directory, 'record')).toMatchObject({ content: 'two', mayBeOld: true });
   });
 
   test.for([0, copyBytes])('of which a sector has rotted, at %i, is still the newest, and says so', async (at) => {
     await saved('one', 'two');
     await spoil('record.0', at);
-    const { content, isDamaged, record } = await SlotRecord.open(folder, 'record');
+    const { content, isDamaged, record } = await SlotRecord.open(directory, 'record');
     expect([content, isDamaged]).toEqual(['two', true]);
     await record.close();
   });
 
   test('as an older release left it, once a slot, is read', async () => {
     await saved('one', 'two');
-    await truncate(join(folder, 'record.0'), copyBytes);
-    const { content, isDamaged, record } = await SlotRecord.open(folder, 'record');
+    await truncate(join(directory, 'record.0'), copyBytes);
+    const { content, isDamaged, record } = await SlotRecord.open(directory, 'record');
     expect([content, isDamaged]).toEqual(['two', false]);
     await record.close();
   });
@@ -93,16 +93,16 @@ describe('a record in two slots', () => {
   test('of which nothing is whole is known to be lost, and can be written anew', async () => {
     await saved('one', 'two');
     for (const slot of ['record.0', 'record.1']) await spoil(slot, 0, copyBytes);
-    const { content, isDamaged, record } = await SlotRecord.open(folder, 'record');
+    const { content, isDamaged, record } = await SlotRecord.open(directory, 'record');
     expect([content, isDamaged]).toEqual([undefined, true]);
     await record.save('three');
     await record.close();
-    expect(await SlotRecord.read(folder, 'record')).toMatchObject({ content: 'three' });
+    expect(await SlotRecord.read(directory, 'record')).toMatchObject({ content: 'three' });
   });
 
   test('has its room on the disk from the start, and refuses what is larger', async () => {
     await saved('x');
-    expect((await readFile(join(folder, 'record.1'))).length).toBe(2 * copyBytes);
+    expect((await readFile(join(directory, 'record.1'))).length).toBe(2 * copyBytes);
     await expect(saved('y'.repeat(20_000))).rejects.toThrow(/does not fit/);
   });
 });

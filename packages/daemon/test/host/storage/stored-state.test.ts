@@ -11,7 +11,7 @@ import { SlotRecord } from '../../../src/host/storage/slot-record.ts';
 import { beginCib, readStoredState } from '../../../src/host/storage/stored-state.ts';
 
 let base: string;
-let folder: string;
+let directory: string;
 const complaints: string[] = [];
 const complain = (text: string): void => void complaints.push(text);
 const noteOf = (node = 'n1', machine?: string): MemberNote =>
@@ -21,17 +21,17 @@ const fail = (error: Error): void => {
 };
 
 async function start(node?: string, machine?: string) {
-  const store = await RecordStore.open(folder, complain);
-  return { store, known: await readStoredState({ folder, store, note: noteOf(node, machine), complain }) };
+  const store = await RecordStore.open(directory, complain);
+  return { store, known: await readStoredState({ directory, store, note: noteOf(node, machine), complain }) };
 }
 
 const quorum = { lineage: 7, base: { generation: 0, revision: 0, voters: [], deviceVotes: 0 } };
 
 /** Of a node that has been in quorate view 7. */
 async function saveAll(more: object = {}, membership: object = {}): Promise<void> {
-  const store = await RecordStore.open(folder, complain);
+  const store = await RecordStore.open(directory, complain);
   await store.save('cib', JSON.stringify({ ...firstCibRecord, lineage: 7, ...more }));
-  const { record } = await SlotRecord.open(folder, 'membership');
+  const { record } = await SlotRecord.open(directory, 'membership');
   await record.save(JSON.stringify({ incarnation: 1, highestNumber: 9, quorum, ...membership }));
   await record.close();
   await noteOf().write();
@@ -39,11 +39,13 @@ async function saveAll(more: object = {}, membership: object = {}): Promise<void
 
 /** What is in the folder, to the byte. */
 const contents = async (): Promise<readonly string[]> =>
-  Promise.all((await readdir(folder)).map(async (name) => `${name} ${await readFile(join(folder, name), 'latin1')}`));
+  Promise.all(
+    (await readdir(directory)).map(async (name) => `${name} ${await readFile(join(directory, name), 'latin1')}`),
+  );
 
 beforeEach(async () => {
   base = await mkdtemp(join(tmpdir(), 'stored-'));
-  folder = join(base, 'state');
+  directory = join(base, 'state');
   complaints.length = 0;
 });
 afterEach(() => rm(base, { recursive: true }));
@@ -52,7 +54,7 @@ describe('a state folder', () => {
   test('that is new has lost nothing, now or when the node stops before it has met another', async () => {
     const { store, known } = await start();
     expect(known).toEqual({ losses: [], fencing: [] });
-    await beginCib({ folder, store }, known);
+    await beginCib({ directory, store }, known);
     expect((await start()).known).toMatchObject({ cib: { lineage: 0 }, losses: [] });
   });
 
@@ -65,7 +67,7 @@ describe('a state folder', () => {
 
   test('that is gone has been there, says the note beside the node’s file, unless that is another node now', async () => {
     await saveAll();
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
     expect((await start()).known).toMatchObject({ hasLostCib: true, membership: { hasForgotten: true } });
     expect((await start('n2')).known).toEqual({ losses: [], fencing: [] });
   });
@@ -112,7 +114,7 @@ describe('a state folder', () => {
     ['the membership record', ['membership.0', 'membership.1'], false],
   ] as const)('of which %s is empty has lost it', async ([, files, hasLostCib]) => {
     await saveAll();
-    for (const file of files) await writeFile(join(folder, file), '');
+    for (const file of files) await writeFile(join(directory, file), '');
     const { known } = await start();
     expect(known).toMatchObject({ losses: [expect.any(String)], membership: { hasForgotten: true } });
     expect(known.hasLostCib ?? false).toBe(hasLostCib);
@@ -138,8 +140,10 @@ describe('a state folder', () => {
 
   test('that cannot be written keeps a new node from starting, with what to do', async () => {
     const { store, known } = await start();
-    await rm(folder, { recursive: true });
-    await expect(beginCib({ folder, store }, known)).rejects.toThrow(/cannot store state in .*ENOENT.*Free some space/);
+    await rm(directory, { recursive: true });
+    await expect(beginCib({ directory, store }, known)).rejects.toThrow(
+      /cannot store state in .*ENOENT.*Free some space/,
+    );
   });
 
   test('with a record that is whole and makes no sense is taken for damaged', async () => {

@@ -69,8 +69,8 @@ describe('who asks', () => {
   });
 
   test('is known of a real socket', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'systole-'));
-    const path = join(folder, 'socket');
+    const directory = mkdtempSync(join(tmpdir(), 'systole-'));
+    const path = join(directory, 'socket');
     const server = createServer();
     const accepted = new Promise<Socket>((resolve) => server.once('connection', resolve));
     await new Promise<void>((resolve) => server.listen(path, resolve));
@@ -80,7 +80,7 @@ describe('who asks', () => {
     const caller = await identity.callerOf(await accepted, 'me');
     client.destroy();
     server.close();
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
     expect(identity.isSure).toBe(true);
     expect(caller).toEqual({ user: 'me', groups: [], isPrivileged: true });
   });

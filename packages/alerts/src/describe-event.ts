@@ -2,9 +2,9 @@
 import { diskHealthAttribute, parseDiskHealth, resilienceAttribute } from '@systole/crm';
 import { describeOutcome } from '@systole/kernel';
 import { maskValue } from '@systole/cib';
-import type { TellableEvent } from './tellable-event.ts';
+import type { NotifiableEvent } from './notifiable-event.ts';
 
-export function eventInWords(event: TellableEvent): string {
+export function describeEvent(event: NotifiableEvent): string {
   const { node } = event;
   switch (event.kind) {
     case 'node':

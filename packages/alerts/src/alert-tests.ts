@@ -3,17 +3,17 @@ import type { AlertTestRow } from '@systole/api';
 import type { Answer } from '@systole/crm';
 import type { ProcessEnded, StartProcess } from '@systole/kernel';
 import type { AlertsContext } from './context.ts';
-import { problemOf } from './program-end.ts';
+import { problemOf } from './delivery-problem.ts';
 import { agentProgram, messageProgram } from './recipient-program.ts';
 import { allRecipients, isBuiltIn, type Recipient, shownAddress } from './recipients.ts';
 
-interface Trial {
+interface AlertTest {
   readonly requestId: string;
   readonly rows: (AlertTestRow | undefined)[];
 }
 
 interface Running {
-  readonly trial: Trial;
+  readonly test: AlertTest;
   readonly index: number;
   readonly recipient: Recipient;
 }
@@ -21,7 +21,7 @@ interface Running {
 /** Maximum number of concurrent test deliveries. */
 const runningMax = 100;
 
-export class Trials {
+export class AlertTests {
   readonly #context: AlertsContext;
   readonly #running = new Map<string, Running>();
   #count = 0;
@@ -50,14 +50,14 @@ export class Trials {
       });
       return;
     }
-    const trial: Trial = { requestId, rows: recipients.map(() => undefined) };
+    const test: AlertTest = { requestId, rows: recipients.map(() => undefined) };
     for (const [index, recipient] of recipients.entries()) {
       this.#count += 1;
       const id = `alert-trial/${this.#count}/${recipient.alert}`;
-      this.#running.set(id, { trial, index, recipient });
+      this.#running.set(id, { test, index, recipient });
       this.#context.emit(this.#program(id, recipient));
     }
-    this.#answerIfDone(trial);
+    this.#answerIfDone(test);
   }
 
   #program(id: string, recipient: Recipient): StartProcess {
@@ -78,19 +78,19 @@ export class Trials {
     const running = this.#running.get(ended.id);
     if (running === undefined) return;
     this.#running.delete(ended.id);
-    const { trial, index, recipient } = running;
+    const { test, index, recipient } = running;
     const problem = problemOf(ended, recipient.timeoutMs);
-    trial.rows[index] = {
+    test.rows[index] = {
       alert: recipient.alert,
       recipient: shownAddress(recipient.to),
       isOk: problem === undefined,
       durationMs: ended.durationMs,
       ...(problem === undefined ? {} : { problem }),
     };
-    this.#answerIfDone(trial);
+    this.#answerIfDone(test);
   }
 
-  #answerIfDone({ requestId, rows }: Trial): void {
+  #answerIfDone({ requestId, rows }: AlertTest): void {
     if (rows.every((row) => row !== undefined)) this.#answer(requestId, { ok: true, value: { recipients: rows } });
   }
 

@@ -1,6 +1,6 @@
 import { instant } from '@systole/kernel';
 import { expect, test } from 'vitest';
-import { Obedience } from '../src/obedience.ts';
+import { HolderPolicy } from '../src/holder-policy.ts';
 import { compareTerms } from '../src/protocol.ts';
 
 const hello = (by: string, term: string, previous?: string) =>
@@ -12,11 +12,11 @@ test('terms are places in an order, not texts', () => {
 });
 
 test('a node that has obeyed nobody takes whoever comes first', () => {
-  expect(new Obedience(undefined).judge(hello('n1', '1.1'), at(0))).toBe('new');
+  expect(new HolderPolicy(undefined).judge(hello('n1', '1.1'), at(0))).toBe('new');
 });
 
 test('a higher term takes the node over from a holder that is heard only if it knows that one', () => {
-  const obedience = new Obedience(undefined);
+  const obedience = new HolderPolicy(undefined);
   obedience.obey({ by: 'n1', term: '4.10' }, at(0));
 
   expect(obedience.judge(hello('n2', '5.1', '4.10'), at(100))).toBe('new');
@@ -26,7 +26,7 @@ test('a higher term takes the node over from a holder that is heard only if it k
 });
 
 test('an older term is refused, however long nobody was heard', () => {
-  const obedience = new Obedience({ by: 'n1', term: '4.10' });
+  const obedience = new HolderPolicy({ by: 'n1', term: '4.10' });
 
   expect(obedience.judge(hello('n2', '4.9', '4.10'), at(1_000_000))).toBe('refused');
   expect(obedience.judge(hello('n2', '4.10'), at(1_000_000))).toBe('refused');

@@ -3,8 +3,8 @@ import { type ProcessEnded, describeStuck } from '@systole/kernel';
 
 export function problemOf(ended: ProcessEnded, timeoutMs: number): string | undefined {
   const { outcome, stdout, stderr } = ended;
-  const said = (stderr.trim() === '' ? stdout : stderr).trim().split('\n').at(-1) ?? '';
-  const last = said === '' ? '' : ` (${said})`;
+  const lastLine = (stderr.trim() === '' ? stdout : stderr).trim().split('\n').at(-1) ?? '';
+  const last = lastLine === '' ? '' : ` (${lastLine})`;
   switch (outcome.type) {
     case 'exited':
       return outcome.code === 0 ? undefined : `the program exited with code ${outcome.code}${last}`;

@@ -22,7 +22,7 @@ export interface EventSource {
 
 const word = (value: unknown): string => (typeof value === 'string' ? value : '');
 
-export class Beginnings {
+export class ChangeTimes {
   readonly #departures = new Map<string, Departure>();
   readonly #endings = new Map<string, number>();
   /** By `outputKey`; the most recent failure is last. */
@@ -30,8 +30,8 @@ export class Beginnings {
   #quorumLostAt: number | undefined;
 
   constructor(events: EventSource) {
-    for (const row of events.from(0)) this.#take(row);
-    events.listen((row) => this.#take(row));
+    for (const row of events.from(0)) this.#handle(row);
+    events.listen((row) => this.#handle(row));
   }
 
   get facts(): Pick<TroubleFacts, 'departures' | 'endings' | 'outputOf' | 'quorumLostAt'> {
@@ -47,7 +47,7 @@ export class Beginnings {
     };
   }
 
-  #take(row: EventRow): void {
+  #handle(row: EventRow): void {
     const { event, at, fields } = row;
     const node = word(fields['node']);
     switch (event) {

@@ -4,7 +4,7 @@ import type { Backend } from './backend.ts';
 import { unpackAnswers } from '../../host/answers/unpack-answers.ts';
 
 /** Returns an empty list if the members cannot be queried. */
-export async function membersUnlike(backend: Backend, name: string): Promise<NodeFacts['unlike']> {
+export async function memberDifferences(backend: Backend, name: string): Promise<NodeFacts['unlike']> {
   const answer = await unpackAnswers(await backend.request({ type: 'gather', question: { what: 'likeness' } }));
   if (!answer.ok) return [];
   const { parts } = answer.value as Gathered;

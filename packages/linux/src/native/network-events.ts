@@ -12,20 +12,20 @@ const linksAndAddresses = 0x1 | 0x10 | 0x100;
  */
 const messagesMax = 1024;
 
-export interface NetworkNews {
+export interface NetworkEvents {
   /** Readable while notifications are pending. Stays open until the process exits. */
   readonly file: number;
   /**
    * Drains the socket and returns whether anything arrived. The contents are discarded: callers re-read the full state.
    */
-  readonly hasCome: () => boolean;
+  readonly drain: () => boolean;
 }
 
 /** Subscribes to the notifications, or returns the reason why they are unavailable. */
-export const networkNews = (): Promise<Native<NetworkNews>> => callC(openNetworkNews);
+export const networkEvents = (): Promise<Native<NetworkEvents>> => callC(openNetworkEvents);
 
 /** @throws Error if the netlink socket cannot be opened. */
-export function openNetworkNews(c: Library, koffi: Koffi): NetworkNews {
+export function openNetworkEvents(c: Library, koffi: Koffi): NetworkEvents {
   mustBeUsualLayout(koffi);
   const socket: Call = c.func('int socket(int, int, int)');
   const bind: Call = c.func('int bind(int, const void *, uint32_t)');
@@ -40,7 +40,7 @@ export function openNetworkNews(c: Library, koffi: Koffi): NetworkNews {
     receive(file, beginning, beginning.length, 0) >= 0 || koffi.errno() !== constants.errno.EAGAIN;
   return {
     file,
-    hasCome: () => {
+    drain: () => {
       let count = 0;
       while (count < messagesMax && take()) count += 1;
       return count > 0;

@@ -7,7 +7,7 @@ import type { RemoteCommand } from '@systole/crm';
 const operationIdOf = (order: RemoteCommand): string | undefined =>
   'operationId' in order ? order.operationId : undefined;
 
-export class UnconfirmedOrders {
+export class UnconfirmedCommands {
   readonly #orders: RemoteCommand[] = [];
 
   sent(order: RemoteCommand): void {

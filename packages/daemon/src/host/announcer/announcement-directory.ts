@@ -10,7 +10,7 @@ import type { Logger } from '@systole/linux/system/log';
 import { Announcer } from './announcer.ts';
 
 /** Serves the directory for as long as the process runs. Returns false if announcing is not possible. */
-export async function serveAnnouncements(folder: string, log: Logger): Promise<boolean> {
+export async function serveAnnouncements(directory: string, log: Logger): Promise<boolean> {
   const cannot = (problem: string): false => {
     const text = `the daemon cannot announce floating IP addresses, so their agents will do it: ${problem}`;
     log.info({ event: 'announcer.absent' }, text);
@@ -23,7 +23,7 @@ export async function serveAnnouncements(folder: string, log: Logger): Promise<b
   });
   const follow = (name: string, isKnown: boolean): void => {
     if (name.endsWith('.finding')) return;
-    announcer.follow(join(folder, name), isKnown).catch((error: unknown) => {
+    announcer.follow(join(directory, name), isKnown).catch((error: unknown) => {
       log.error(
         { event: 'announcer.failed', err: error },
         `could not record the announcement result for ${name}: ${errorText(error)}`,
@@ -31,15 +31,15 @@ export async function serveAnnouncements(folder: string, log: Logger): Promise<b
     });
   };
   try {
-    mkdirSync(folder, { recursive: true });
-    const watcher = watch(folder, (_, name) => name !== null && follow(name, false));
+    mkdirSync(directory, { recursive: true });
+    const watcher = watch(directory, (_, name) => name !== null && follow(name, false));
     watcher.on('error', (error) =>
       log.error({ event: 'announcer.failed', err: error }, 'addresses are no longer being announced'),
     );
-    for (const name of readdirSync(folder)) follow(name, true);
+    for (const name of readdirSync(directory)) follow(name, true);
     // Agents check for this marker. It is missing if the directory was removed and recreated, in which case it is not
     // watched.
-    writeFileSync(join(folder, '.served'), '');
+    writeFileSync(join(directory, '.served'), '');
     return true;
   } catch (error) {
     return cannot(errorText(error));

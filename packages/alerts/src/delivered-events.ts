@@ -7,7 +7,7 @@
 const eventsMax = 500;
 const recipientsMax = 50;
 
-export class ToldEvents {
+export class DeliveredEvents {
   readonly #events = new Map<string, readonly string[]>();
 
   add(recipient: string, events: readonly string[]): void {

@@ -1,12 +1,12 @@
 /** Parses a delivery job from the daemon: one `NAME=VALUE` line per setting, an empty line, and the message as JSON. */
 import type { AlertMessage } from '@systole/alerts/message-text';
 
-export interface Order {
+export interface AlertJob {
   readonly settings: ReadonlyMap<string, string>;
   readonly message: AlertMessage;
 }
 
-export function parseCommand(text: string): Order {
+export function parseCommand(text: string): AlertJob {
   const end = text.indexOf('\n\n');
   const lines = text.slice(0, end).split('\n');
   const settings = new Map(

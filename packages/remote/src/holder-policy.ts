@@ -9,22 +9,22 @@ import { elapsed, type Instant } from '@systole/kernel';
 import { compareTerms, type FromMember, silenceMs } from './protocol.ts';
 
 /** The current holder and term. Stored on disk, so that a restarted node does not accept an older holder. */
-export interface ObeyedTerm {
+export interface AcceptedTerm {
   readonly by: string;
   readonly term: string;
 }
 
 type Hello = Extract<FromMember, { type: 'hello' }>;
 
-export class Obedience {
-  #obeyed: ObeyedTerm | undefined;
+export class HolderPolicy {
+  #obeyed: AcceptedTerm | undefined;
   #heardAt: Instant | undefined;
 
-  constructor(saved: ObeyedTerm | undefined) {
+  constructor(saved: AcceptedTerm | undefined) {
     this.#obeyed = saved;
   }
 
-  get obeyed(): ObeyedTerm | undefined {
+  get obeyed(): AcceptedTerm | undefined {
     return this.#obeyed;
   }
 
@@ -40,7 +40,7 @@ export class Obedience {
     return order > 0 && (previous === own || this.#isSilent(now)) ? 'new' : 'refused';
   }
 
-  obey(obeyed: ObeyedTerm, now: Instant): void {
+  obey(obeyed: AcceptedTerm, now: Instant): void {
     this.#obeyed = obeyed;
     this.#heardAt = now;
   }

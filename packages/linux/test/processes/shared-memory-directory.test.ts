@@ -2,17 +2,17 @@ import { chmod, mkdtemp, readdir, rm, symlink, writeFile } from 'node:fs/promise
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { MemoryFolder } from '../../src/processes/memory-folder.ts';
+import { SharedMemoryDirectory } from '../../src/processes/shared-memory-directory.ts';
 import { PreviousRun } from '../../src/processes/previous-run.ts';
 
-let folder: string;
+let directory: string;
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'memory-'));
+  directory = await mkdtemp(join(tmpdir(), 'memory-'));
 });
-afterEach(() => rm(folder, { recursive: true }));
+afterEach(() => rm(directory, { recursive: true }));
 
-const open = (): MemoryFolder => {
-  const memory = MemoryFolder.open('/etc/systole/systole.yaml', folder);
+const open = (): SharedMemoryDirectory => {
+  const memory = SharedMemoryDirectory.open('/etc/systole/systole.yaml', directory);
   if (memory === undefined) throw new Error('it is not used');
   return memory;
 };
@@ -22,7 +22,7 @@ describe('the second copy of what runs', () => {
   test.each(['gone', 'damaged'])('stands in for a record that is %s', async (what) => {
     const memory = open();
     memory.rememberBoot();
-    const run = join(folder, 'run');
+    const run = join(directory, 'run');
     new PreviousRun(run, memory.path).saveResource('web', saved);
     if (what === 'gone') await rm(run, { recursive: true });
     else await writeFile(join(run, 'resources', 'web.json'), '{ half');
@@ -37,7 +37,7 @@ describe('the second copy of what runs', () => {
 
   test('is void after a boot, and gone with the last record', async () => {
     const before = open();
-    new PreviousRun(join(folder, 'run'), before.path).saveResource('web', saved);
+    new PreviousRun(join(directory, 'run'), before.path).saveResource('web', saved);
     await writeFile(join(before.path, 'boot-id'), 'another');
     const after = open();
     expect(after.isOfThisBoot).toBe(false);
@@ -45,22 +45,22 @@ describe('the second copy of what runs', () => {
 
     after.rememberBoot();
     after.close();
-    expect(await readdir(folder)).toEqual(['run']);
+    expect(await readdir(directory)).toEqual(['run']);
   });
 
   test('may be gone before the daemon ends', async () => {
     const memory = open();
     await rm(memory.path, { recursive: true });
     memory.close();
-    expect(await readdir(folder)).toEqual([]);
+    expect(await readdir(directory)).toEqual([]);
   });
 
   test('is not kept where another user may have prepared the place', async () => {
     const { path } = open();
     await chmod(path, 0o755);
-    expect(MemoryFolder.open('/etc/systole/systole.yaml', folder)).toBeUndefined();
+    expect(SharedMemoryDirectory.open('/etc/systole/systole.yaml', directory)).toBeUndefined();
     await rm(path, { recursive: true });
     await symlink(tmpdir(), path);
-    expect(MemoryFolder.open('/etc/systole/systole.yaml', folder)).toBeUndefined();
+    expect(SharedMemoryDirectory.open('/etc/systole/systole.yaml', directory)).toBeUndefined();
   });
 });

@@ -1,33 +1,36 @@
 /** Watches the addresses and mounts named in resource parameters, and reports when one disappears. */
 import type { WatchResource } from '@systole/lrm';
 import type { KernelEvents } from '@systole/linux/native/kernel-events';
-import { presentThings, type Thing, thingsNamed } from './things.ts';
+import { presentTargets, type WatchTarget, matchingTargets } from './watch-targets.ts';
 
 /** Minimum interval between checks. A machine with many containers can produce floods of changes. */
-const lookPauseMs = 50;
+const checkIntervalMinMs = 50;
 
-export interface ThingWatchParts {
+export interface TargetWatcherParts {
   readonly events: KernelEvents | undefined;
-  readonly tell: (resource: string, what: string) => void;
+  readonly onLoss: (resource: string, what: string) => void;
   /** Reports that something cannot be watched. */
   readonly problem: (text: string) => void;
 }
 
-export class ThingWatch {
-  readonly #parts: ThingWatchParts;
+export class TargetWatcher {
+  readonly #parts: TargetWatcherParts;
   /** For each resource, its parameter values and the targets that were present at the last check. */
-  readonly #resources = new Map<string, { readonly values: readonly string[]; readonly there: readonly Thing[] }>();
+  readonly #resources = new Map<
+    string,
+    { readonly values: readonly string[]; readonly there: readonly WatchTarget[] }
+  >();
   /** The kinds of target that some resource has used. Changes to other kinds are ignored. */
-  readonly #kinds = new Set<Thing['kind']>();
-  #lastLook = -Infinity;
+  readonly #kinds = new Set<WatchTarget['kind']>();
+  #lastCheckAt = -Infinity;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(parts: ThingWatchParts) {
+  constructor(parts: TargetWatcherParts) {
     this.#parts = parts;
   }
 
   watch({ resource, values }: WatchResource): void {
-    const there = thingsNamed(values, this.#present(new Set(['address', 'mount'])) ?? []);
+    const there = matchingTargets(values, this.#present(new Set(['address', 'mount'])) ?? []);
     this.#resources.set(resource, { values, there });
     for (const { kind } of there) {
       if (this.#kinds.has(kind)) continue;
@@ -40,12 +43,12 @@ export class ThingWatch {
     clearTimeout(this.#timer);
   }
 
-  #listen(kind: Thing['kind']): void {
+  #listen(kind: WatchTarget['kind']): void {
     const { events, problem } = this.#parts;
     const changed = (): void => {
-      const waitMs = lookPauseMs - (performance.now() - this.#lastLook);
-      if (waitMs <= 0) this.look();
-      else this.#timer ??= setTimeout(() => this.look(), waitMs).unref();
+      const waitMs = checkIntervalMinMs - (performance.now() - this.#lastCheckAt);
+      if (waitMs <= 0) this.check();
+      else this.#timer ??= setTimeout(() => this.check(), waitMs).unref();
     };
     try {
       if (kind === 'address') events?.onNetworkChange(changed);
@@ -59,27 +62,27 @@ export class ThingWatch {
    * Returns undefined if the targets cannot be listed, for example with too many open files. Nothing is then reported
    * as lost.
    */
-  #present(kinds: ReadonlySet<Thing['kind']>): readonly Thing[] | undefined {
+  #present(kinds: ReadonlySet<WatchTarget['kind']>): readonly WatchTarget[] | undefined {
     try {
-      return presentThings(kinds);
+      return presentTargets(kinds);
     } catch (error) {
       this.#parts.problem(`lost addresses and mounts will be noticed only by the next monitor: ${String(error)}`);
       return undefined;
     }
   }
 
-  look(): void {
+  check(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    this.#lastLook = performance.now();
+    this.#lastCheckAt = performance.now();
     if (this.#kinds.size === 0) return;
     const present = this.#present(this.#kinds);
     if (present === undefined) return;
     for (const [resource, { values, there }] of this.#resources) {
-      const now = thingsNamed(values, present);
+      const now = matchingTargets(values, present);
       this.#resources.set(resource, { values, there: now });
       for (const { name, loss } of there)
-        if (!now.some((thing) => thing.name === name)) this.#parts.tell(resource, loss);
+        if (!now.some((target) => target.name === name)) this.#parts.onLoss(resource, loss);
     }
   }
 }

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { isIPv6, SocketAddress } from 'node:net';
 import { networkInterfaces } from 'node:os';
 
-export interface Thing {
+export interface WatchTarget {
   readonly kind: 'address' | 'mount';
   /** The address or mount point. */
   readonly name: string;
@@ -11,12 +11,12 @@ export interface Thing {
   readonly loss: string;
 }
 
-export function presentThings(kinds: ReadonlySet<Thing['kind']>): readonly Thing[] {
+export function presentTargets(kinds: ReadonlySet<WatchTarget['kind']>): readonly WatchTarget[] {
   return [...(kinds.has('address') ? addresses() : []), ...(kinds.has('mount') ? mounts() : [])];
 }
 
 /** The addresses of interfaces that are up. */
-const addresses = (): readonly Thing[] =>
+const addresses = (): readonly WatchTarget[] =>
   Object.entries(networkInterfaces()).flatMap(([link, found = []]) =>
     found.map(({ address }) => ({
       kind: 'address' as const,
@@ -25,12 +25,14 @@ const addresses = (): readonly Thing[] =>
     })),
   );
 
-function mounts(): readonly Thing[] {
+function mounts(): readonly WatchTarget[] {
   const lines = readFileSync('/proc/self/mountinfo', 'utf8').split('\n');
   return lines.flatMap((line) => {
-    const folder = line.split(' ')[4];
-    if (folder === undefined) return [];
-    const name = folder.replaceAll(/\\(\d{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)));
+    const directory = line.split(' ')[4];
+    if (directory === undefined) return [];
+    const name = directory.replaceAll(/\\(\d{3})/g, (_, octal: string) =>
+      String.fromCharCode(Number.parseInt(octal, 8)),
+    );
     return [{ kind: 'mount' as const, name, loss: `nothing is mounted on ${name} any more` }];
   });
 }
@@ -43,8 +45,8 @@ const nameIn = (value: string): string => {
 };
 
 /** The present targets that match one of the values. */
-export function thingsNamed(values: readonly string[], present: readonly Thing[]): readonly Thing[] {
+export function matchingTargets(values: readonly string[], present: readonly WatchTarget[]): readonly WatchTarget[] {
   const named = new Set(values.map(nameIn));
   // Deduplicate: a directory can have several mounts, and an address can be on several interfaces.
-  return [...new Map(present.filter(({ name }) => named.has(name)).map((thing) => [thing.name, thing])).values()];
+  return [...new Map(present.filter(({ name }) => named.has(name)).map((target) => [target.name, target])).values()];
 }

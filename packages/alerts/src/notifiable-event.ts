@@ -10,10 +10,10 @@ type Seen =
   | AlertEvent
   | { readonly kind: 'fencing'; readonly id: string; readonly node: string; readonly fencing: FencingEvent };
 
-export type TellableEvent = Seen & { readonly at: Epoch };
+export type NotifiableEvent = Seen & { readonly at: Epoch };
 
 /** Returns undefined if the fencing is still pending, or was refused because its target recovered. */
-export const fencingEnded = (fencing: FencingEvent, at: Epoch): TellableEvent | undefined =>
+export const fencingEnded = (fencing: FencingEvent, at: Epoch): NotifiableEvent | undefined =>
   fencing.state === 'pending' || fencing.outcome === 'refused'
     ? undefined
     : { kind: 'fencing', id: `${fencing.id}.${fencing.state}`, node: fencing.target, fencing, at };
@@ -23,14 +23,14 @@ const changing = new Set(['start', 'stop', 'promote', 'demote', 'migrate_to', 'm
 /**
  * Whether the built-in senders report the event. They report failures and changes of resource state, but not probes.
  */
-export const isForPeople = (event: TellableEvent): boolean =>
+export const isForBuiltInSenders = (event: NotifiableEvent): boolean =>
   event.kind !== 'resource' ||
   (event.hasSucceeded
     ? changing.has(event.record.operation)
     : event.record.intervalMs > 0 || changing.has(event.record.operation));
 
 /** Whether alert agents receive the event. Probes with the expected result are skipped. */
-export const isNews = (event: TellableEvent): boolean =>
+export const isForAgents = (event: NotifiableEvent): boolean =>
   event.kind !== 'resource' ||
   event.record.operation !== 'monitor' ||
   event.record.intervalMs > 0 ||

@@ -16,7 +16,7 @@ const bootFile = 'boot-id';
 
 const thisBoot = (): string => `${bootId()} ${statOf(1)?.startTicks ?? ''}`;
 
-export class MemoryFolder {
+export class SharedMemoryDirectory {
   readonly path: string;
   /** Whether this node's daemon has already run since the machine booted. */
   readonly isOfThisBoot: boolean;
@@ -30,7 +30,7 @@ export class MemoryFolder {
    * Opens the directory, which is named after the path of the daemon's configuration file. Returns undefined if shared
    * memory is unavailable.
    */
-  static open(configuration: string, within = sharedMemory): MemoryFolder | undefined {
+  static open(configuration: string, within = sharedMemory): SharedMemoryDirectory | undefined {
     const name = createHash('sha256').update(configuration).digest('hex').slice(0, 16);
     const path = join(within, `systole-${name}`);
     try {
@@ -41,7 +41,7 @@ export class MemoryFolder {
       const isOfThisBoot =
         readdirSync(path).includes(bootFile) && readFileSync(join(path, bootFile), 'utf8') === thisBoot();
       if (!isOfThisBoot) for (const file of readdirSync(path)) rmSync(join(path, file), { recursive: true });
-      return new MemoryFolder(path, isOfThisBoot);
+      return new SharedMemoryDirectory(path, isOfThisBoot);
     } catch {
       return undefined; // the run directory has the primary copy
     }
