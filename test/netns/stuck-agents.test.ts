@@ -82,6 +82,35 @@ describe.skipIf(notHere !== undefined)('an agent in uninterruptible sleep', () =
     expect(await cluster.runsOn('db')).toBe('n1');
   });
 
+  test('that fences or sends an alert times out, and the next fencing level takes over', async () => {
+    const configuration = `
+primitive stuck stonith:fence_dummy params status_file=/run/data/power pcmk_host_list=n3 pcmk_reboot_timeout=3s
+primitive power stonith:fence_netns params socket=POWER
+fencing_topology n3: stuck power
+alert stuck-alert /run/alert meta timeout=1s to { nobody }
+primitive web ocf:systole:dummy
+location web-prefers-n3 web 50: n3
+property fencing-enabled=true
+`;
+    const prepare = `printf '#!/bin/sh\\ntouch /run/data/alert\\ntrue\\n' >/run/alert && chmod 755 /run/alert &&`;
+    await using cluster = await openCluster(configuration, { prepare });
+    await using storage = await makeHungStorage();
+    const { lab } = cluster;
+    expect(await cluster.runsOn('web')).toBe('n3');
+    for (const node of ['n1', 'n2']) {
+      await lab.machine(node).run(...mount(storage.image));
+      await lab.machine(node).run('sh', '-c', 'chmod 777 /run/data && printf on >/run/data/power');
+    }
+
+    await storage.freeze();
+    await lab.signalDaemon('n3', 'KILL');
+    const fenced = await lab.until('n3 is fenced', () => lab.log.find(({ event }) => event === 'node.fenced'));
+    expect(fenced.msg).toContain('power');
+    expect(await cluster.runsOn('web', 'n1', 'n3')).toMatch(/n[12]/);
+    await lab.until('the alert times out', () => lab.log.find(({ event }) => event === 'alert.failed'));
+    await storage.thaw();
+  });
+
   test.for([
     ['itself', 'echo >"$1"'],
     ['in a child', 'touch "$1"; true'],

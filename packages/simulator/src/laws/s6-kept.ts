@@ -39,7 +39,7 @@ export function kept(settings: ClusterSettings): Law {
   /** Machines whose copies have been quorate, and from which view on; until they have met all others, or the device knows. */
   const replaced = new Map<number, number>();
   /** With `two_node`: the machines that have held quorum alone since both last agreed on a CIB. */
-  const wereAlone = new Set<number>();
+  const wereAlone = new Map<number, number>();
   return {
     id: 'S6',
     statement: 'an acknowledged change is in the CIB of every later quorate view',
@@ -72,9 +72,10 @@ export function kept(settings: ClusterSettings): Law {
       else if (members.length === settings.nodes) replaced.delete(machine);
       isWaived = hasDevice(settings) && replaced.has(machine);
       if (isWaived) return undefined;
-      if (settings.quorum === 'twoNode' && members.length === 1) wereAlone.add(machine);
+      if (settings.quorum === 'twoNode' && members.length === 1) wereAlone.set(machine, integrated.number);
       if (wereAlone.size > 1) acknowledged = acknowledged.filter(({ isAlone }) => !isAlone);
-      if (members.length > 1) wereAlone.clear();
+      // A node that resumes after a pause still reports the old view of both nodes.
+      if (members.length > 1 && integrated.number > Math.max(...wereAlone.values())) wereAlone.clear();
       const cib = cibs.get(daemon);
       if (cib === undefined || checked.get(daemon) === integrated.number) return undefined;
       checked.set(daemon, integrated.number);
