@@ -2,7 +2,7 @@
  * Session tokens identify users of the console. The daemon issues one, the browser keeps it, any member can verify it,
  * and no node stores it. The format is `p1.KEY.PAYLOAD.MAC`, signed with a key that all nodes derive from the cluster
  * key with that id. A token is therefore valid on every node, even without quorum, until the cluster key is rotated.
- * For the alternatives, see `docs/design/decisions/0018-passes.md`.
+ * For the alternatives, see `docs/design/decisions/0018-session-tokens.md`.
  */
 import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto';
 import { fail, ok, type Result } from '@systole/kernel';

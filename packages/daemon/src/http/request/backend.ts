@@ -17,7 +17,7 @@ import type { EventSource } from '@systole/status/change-times';
 import type { SharedStatus } from '@systole/status/shared-status';
 import type { StatusSources } from '@systole/status/status-sources';
 
-/** The caller's identity according to the kernel (`docs/design/decisions/0006-who-is-asking.md`). */
+/** The caller's identity according to the kernel (`docs/design/decisions/0006-caller-identity.md`). */
 export interface Caller {
   readonly user: string;
   readonly groups: readonly string[];

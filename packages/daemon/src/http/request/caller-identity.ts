@@ -1,7 +1,7 @@
 /**
  * Identifies the peer of a Unix socket. The kernel provides the user id (SO_PEERCRED), and the `id` command resolves it
  * to names, which covers every user database configured on the machine. See
- * `docs/design/decisions/0006-who-is-asking.md`.
+ * `docs/design/decisions/0006-caller-identity.md`.
  */
 import { execFile } from 'node:child_process';
 import type { Socket } from 'node:net';
