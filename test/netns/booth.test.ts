@@ -164,7 +164,7 @@ test.skipIf(reason !== undefined)(
       await booths.open();
       await booths.ask('berlin', 'grant', 'T');
       await booths.moved(clusters, 'berlin');
-      const shown = /T +granted +since .* for db-in-T +managed by booth, until/;
+      const shown = /T +granted +since .* for db-in-T +managed by booth, expires/;
       expect(await berlin.lab.systole('berlin', 'site', 'ticket')).toMatch(shown);
       const refused = await berlin.lab.trySystole('berlin', ['site', 'ticket', 'revoke', 'T']);
       expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining('booth revoke T') as string });

@@ -1,8 +1,8 @@
-/** Short words for parts of the configuration in permissions: `meta:web:target-role` stands for an XPath. */
+/** ACL shortcuts: short forms such as `meta:web:target-role` that expand to an XPath. */
 
 interface Shortcut {
   readonly word: string;
-  /** What it stands for; `@@` is the argument. Each further part needs one more argument. */
+  /** The XPath segments. `@@` is replaced by an argument, and each segment that contains it consumes one. */
   readonly parts: readonly string[];
 }
 
@@ -26,7 +26,10 @@ export type Expansion =
   | { readonly type: 'lacking' }
   | { readonly type: 'surplus' };
 
-/** What `word:argument:…` stands for; undefined if there is no such word, `lacking` or `surplus` if the arguments do not fit. */
+/**
+ * Expands `word:argument:…`. Returns undefined for an unknown word, and `lacking` or `surplus` for too few or too many
+ * arguments.
+ */
 export function expandShortcut(word: string, args: readonly string[]): Expansion | undefined {
   const shortcut = shortcuts.find((each) => each.word === word);
   if (shortcut === undefined) return undefined;
@@ -45,7 +48,7 @@ export function expandShortcut(word: string, args: readonly string[]): Expansion
   return used < args.length ? { type: 'surplus' } : { type: 'xpath', xpath };
 }
 
-/** `word:argument` for an XPath that a shortcut stands for. */
+/** Returns the shortcut (`word:argument`) that expands to an XPath, if there is one. */
 export function findShortcut(xpath: string): string | undefined {
   for (const { word, parts } of shortcuts) {
     for (let count = 1; count <= parts.length; count += 1) {

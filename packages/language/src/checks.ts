@@ -1,6 +1,6 @@
 /**
- * What must hold before a draft becomes the configuration: names refer to something of the right kind, nothing is in
- * two places, ids are unique. What was wrong before the edits and has not been touched does not stand in their way.
+ * Consistency checks that run before a draft is committed: references point to the right kind of item, no resource is
+ * in two containers, and IDs are unique. Problems that existed before the edits do not block them.
  */
 import { forEachId } from './ids.ts';
 import { type Item, isResource, membersOf } from './items.ts';
@@ -8,10 +8,10 @@ import { LanguageProblem, LanguageProblems } from './problem.ts';
 import { namedResources } from '@systole/cib';
 import { didYouMean } from './suggest.ts';
 
-/** So many problems are told at once. */
+/** Maximum number of problems reported at a time. */
 const PROBLEMS_SHOWN = 20;
 
-/** @throws LanguageProblems if `items` have problems that `before` had not. */
+/** @throws LanguageProblems if `items` have problems that `before` did not have. */
 export function checkItems(items: readonly Item[], before: readonly Item[]): void {
   const problems = problemsOf(items);
   if (problems.length === 0) return;
@@ -42,7 +42,7 @@ export function danglingMembers(items: readonly Item[]): readonly { readonly id:
   return found;
 }
 
-/** `name` is the word that is wrong. */
+/** Records a problem. `name` is the offending word, used to locate it in the source. */
 type Report = (item: Item, message: string, name?: string) => void;
 
 function checkUniqueIds(items: readonly Item[], report: Report): void {
@@ -61,7 +61,7 @@ function checkUniqueIds(items: readonly Item[], report: Report): void {
           item,
           owner === item
             ? `${item.id} uses the id "${id}" twice`
-            : `${item.id}: the id "${id}" is in use in ${owner.id}`,
+            : `${item.id}: the id "${id}" is already used in ${owner.id}`,
         );
       }
       owners.set(id, item);
@@ -82,7 +82,7 @@ function checkContainers(items: readonly Item[], byId: ReadonlyMap<string, Item>
         const allowed = item.kind === 'clone' ? 'a primitive or a group' : 'primitives';
         report(item, `${item.id} is a ${item.kind} and can contain only ${allowed}; ${id} is a ${member.kind}`, id);
       } else if (other !== undefined && other !== item)
-        report(item, `${id} is in ${other.id} and in ${item.id}; it can be in one only`, id);
+        report(item, `${id} is in both ${other.id} and ${item.id}; a resource can be in only one container`, id);
     }
   }
 }
@@ -101,7 +101,7 @@ function checkNames(item: Item, items: readonly Item[], byId: ReadonlyMap<string
         const templates = items.flatMap((each) => (each.kind === 'template' ? [each.id] : []));
         report(
           item,
-          `${item.id} is made from "${template}", but there is no such template${didYouMean(template, templates)}`,
+          `${item.id} uses the template "${template}", which does not exist${didYouMean(template, templates)}`,
           template,
         );
       }
@@ -122,7 +122,11 @@ function checkNames(item: Item, items: readonly Item[], byId: ReadonlyMap<string
           !byId.has(name) &&
           !items.some((each) => each.id === name || (each.kind === 'node' && each.value.id === name))
         ) {
-          report(item, `tag ${item.id} names "${name}", which does not exist${didYouMean(name, byId.keys())}`, name);
+          report(
+            item,
+            `tag ${item.id} refers to "${name}", which does not exist${didYouMean(name, byId.keys())}`,
+            name,
+          );
         }
       }
       return;
@@ -159,7 +163,7 @@ function checkDevice(
       device,
     );
   else if (!isFencingDevice(found, byId))
-    report(item, `fencing_topology uses ${device}, which is no fencing device (class stonith)`, device);
+    report(item, `fencing_topology uses ${device}, which is not a fence device (class stonith)`, device);
 }
 
 function isFencingDevice(item: Item, byId: ReadonlyMap<string, Item>): boolean {

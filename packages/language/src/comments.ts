@@ -1,4 +1,4 @@
-/** Tells a comment inside a statement from a word that starts with `#`, such as the node attribute `#uname`. */
+/** Distinguishes a comment inside a statement from a word that starts with `#`, such as the node attribute `#uname`. */
 
 /** Attributes that the cluster defines, and the value that resets an option. */
 const reservedWord =
@@ -6,7 +6,7 @@ const reservedWord =
 
 export const isReservedWord = (text: string): boolean => reservedWord.test(text);
 
-/** `#NAME eq …`: any attribute name is possible in a rule. */
+/** Matches `#NAME eq …`, because a rule may compare any attribute name. */
 const comparison = /^#\S+\s+(?:\w+:)?(?:eq|ne|lt|gt|lte|gte)\s/i;
 
 interface Position {
@@ -18,13 +18,14 @@ interface Position {
 }
 
 export function startsComment({ rest, before, startsLine }: Position): boolean {
-  // The prompt of a pasted line: `n1:~ # crm configure …`.
+  // This is the prompt of a pasted line: `n1:~ # crm configure …`.
   if (before.length < 3 && /^#\s+(?:sudo\s+)?(?:crm|systole)(?:\s|$)/.test(rest)) return false;
   if (/^#(?:[\s#]|$)/.test(rest)) return true;
   const previous = before.at(-1) ?? '';
   if (isReservedWord(rest) || comparison.test(rest) || /^(?:not_)?defined$/i.test(previous)) return false;
   if (startsLine) return true;
-  // Elsewhere it may be an argument of a command, such as a password, or the name of a node attribute.
+  // Outside a list of pairs, it may be a command argument such as a password. After `attributes`, it may be a node
+  // attribute.
   const isAmongPairs = previous.includes('=') || /^\S+=/.test(rest);
   return isAmongPairs && !before.includes('attributes');
 }

@@ -1,4 +1,4 @@
-/** A position in the words of a statement, from which parsers read on. */
+/** A parser's position in the words of a statement. */
 import { LanguageProblem } from './problem.ts';
 import { didYouMean } from './suggest.ts';
 import { placeOf, type Statement, type Word } from './words.ts';
@@ -21,7 +21,7 @@ export class Cursor {
     return this.#words[this.#at]?.text;
   }
 
-  /** Keywords do not depend on case. */
+  /** The current word in lower case, because keywords are case-insensitive. */
   get keyword(): string | undefined {
     return this.text?.toLowerCase();
   }
@@ -30,12 +30,12 @@ export class Cursor {
     return this.#at >= this.#words.length;
   }
 
-  /** The words from here to the end. */
+  /** The remaining words. */
   get rest(): readonly Word[] {
     return this.#words.slice(this.#at);
   }
 
-  /** The words from here to the end, which are then behind. */
+  /** Consumes and returns the remaining words. */
   takeRest(): readonly Word[] {
     const { rest } = this;
     this.#at = this.#words.length;
@@ -46,12 +46,12 @@ export class Cursor {
     this.#at += 1;
   }
 
-  /** The next word alone. */
+  /** Returns a cursor over only the next word. */
   single(): Cursor {
     return new Cursor(this.statement, this.#words.slice(this.#at, this.#at + 1));
   }
 
-  /** The next word, whatever it is. */
+  /** Consumes the next word. At the end of the statement, throws an error that names what was `expected`. */
   next(expected: string): Word {
     const { word } = this;
     if (word === undefined) throw this.expected(expected);
@@ -59,14 +59,14 @@ export class Cursor {
     return word;
   }
 
-  /** Takes the next word if it is this keyword. */
+  /** Consumes the next word if it is this keyword. */
   accept(keyword: string): boolean {
     if (this.keyword !== keyword) return false;
     this.#at += 1;
     return true;
   }
 
-  /** Takes the next word if it matches as a whole. */
+  /** Consumes the next word if it matches the pattern. */
   match(pattern: RegExp): RegExpExecArray | undefined {
     const match = this.text === undefined ? null : pattern.exec(this.text);
     if (match === null) return undefined;
@@ -74,7 +74,7 @@ export class Cursor {
     return match;
   }
 
-  /** Takes the last word if it matches: some settings stand at the end of a statement. */
+  /** Consumes the last word if it matches, for settings that appear at the end of a statement. */
   matchLast(pattern: RegExp): RegExpExecArray | undefined {
     if (this.isAtEnd) return undefined;
     const match = pattern.exec(this.#words.at(-1)?.text ?? '');
@@ -83,14 +83,14 @@ export class Cursor {
     return match;
   }
 
-  /** `expected X, found "y"`, with the nearest of `candidates`. */
+  /** Builds an `expected X, found "y"` error, suggesting the closest of `candidates`. */
   expected(expected: string, candidates: Iterable<string> = []): LanguageProblem {
     const { word } = this;
     if (word === undefined) return this.problem(`expected ${expected}, but the statement ends here`, this.end);
     return this.problem(`expected ${expected}, found "${word.text}"${didYouMean(word.text, candidates)}`, word);
   }
 
-  /** A problem with the next word, or with the given one. */
+  /** Builds an error located at the given word, or else at the next one. */
   problem(message: string, word: Word = this.word ?? this.end): LanguageProblem {
     return new LanguageProblem(message, { place: placeOf(this.statement.source, word) });
   }
@@ -99,10 +99,10 @@ export class Cursor {
   finish(): void {
     if (this.isAtEnd) return;
     const { statement } = this;
-    throw this.problem(`"${this.text}" does not belong here, in ${statement.words[0]?.text ?? 'this statement'}`);
+    throw this.problem(`unexpected "${this.text}" in ${statement.words[0]?.text ?? 'this statement'}`);
   }
 
-  /** Just behind the last word. */
+  /** An empty word positioned just after the last one. */
   get end(): Word {
     const last = this.statement.words.at(-1);
     return { text: '', line: last?.line ?? 1, column: (last?.column ?? 0) + (last?.length ?? 0), length: 1 };

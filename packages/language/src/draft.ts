@@ -1,9 +1,9 @@
 /**
- * A configuration being edited. Edits are collected here, checked as a whole and then committed as one change; an edit
- * that cannot be done throws, and its caller goes back to the draft before it (`snapshot`, `restore`).
+ * A configuration that is being edited. Edits are collected, checked together and committed as one change. An invalid
+ * edit throws, and the caller rolls back to the previous state with `snapshot` and `restore`.
  *
- * What an edit changes besides what was asked for (a constraint that goes with a resource, a reference that follows a
- * rename) is told in `remarks`, never done silently.
+ * Side effects of an edit, such as deleting a resource's constraints or updating references after a rename, are always
+ * reported in `remarks`.
  */
 import {
   type AttributeSet,
@@ -42,7 +42,7 @@ import { ItemStore } from './item-store.ts';
 import { changeGroup, type ChangePlaces, type GroupChange } from './group-members.ts';
 import { redirect, removeOthers, removeWithContainer } from './removal.ts';
 
-/** So that contents are defined before what contains them, and both before what names them. */
+/** Members are loaded before their containers, and both before anything that refers to them. */
 const loadOrder: readonly ItemKind[] = ['node', 'template', 'primitive', 'group', 'bundle', 'clone'];
 
 export class Draft {
@@ -54,7 +54,7 @@ export class Draft {
     this.#store = store;
   }
 
-  /** To be edited apart from this one. */
+  /** Returns an independent copy. */
   copy(): Draft {
     return new Draft(this.#base, this.#store.copy());
   }
@@ -71,7 +71,7 @@ export class Draft {
     return this.#store.remarks;
   }
 
-  /** Tells what an edit did besides what was asked for. */
+  /** Records a side effect of an edit, to be shown to the user. */
   remark(text: string): void {
     this.#store.remarks.push(text);
   }
@@ -98,7 +98,7 @@ export class Draft {
 
   // --- defining ------------------------------------------------------------------------------------------------
 
-  /** Adds what a typed statement defines. */
+  /** Adds the item that an interactively entered statement defines. */
   add(item: Item): void {
     refuseImpossibleDates(item);
     const before = this.#store.get(keyOf(item.kind, item.id));
@@ -108,20 +108,20 @@ export class Draft {
     } else if (item.kind === 'node') this.#store.put(this.#asNode(item, before), before);
     else if (before !== undefined) {
       const what = kindWords[before.kind];
-      throw new LanguageProblem(`there is a ${what} "${item.id}" already`, {
+      throw new LanguageProblem(`the ${what} "${item.id}" already exists`, {
         place: item.place,
-        hint: `To change it: set, edit, load update; to replace it: delete ${item.id} first.`,
+        hint: `To change it, use set, edit or load update. To replace it, run delete ${item.id} first.`,
         code: 'refused',
       });
     } else this.#addNew(withTypedDefaults(item, this), true);
   }
 
-  /** Puts a changed item in the place of what it was. */
+  /** Replaces an item with a modified version. */
   update(item: Item): void {
     this.#store.put(item);
   }
 
-  /** Adds or replaces what a file defines. Its statements may name each other in any order. */
+  /** Adds or replaces the items from a file. They may refer to each other in any order. */
   load(items: readonly Item[], method: 'update' | 'replace' | 'push'): void {
     if (method === 'replace') this.erase();
     this.#refuseTwice(items);
@@ -151,8 +151,8 @@ export class Draft {
       const key = keyOf(item.kind, item.id);
       const other = seen.get(key);
       if (other !== undefined) {
-        const where = other.place === undefined ? '' : ` in line ${other.place.line}`;
-        throw new LanguageProblem(`"${item.id}" is defined twice; first${where}`, { place: item.place });
+        const where = other.place === undefined ? '' : ` on line ${other.place.line}`;
+        throw new LanguageProblem(`"${item.id}" is already defined${where}`, { place: item.place });
       }
       seen.set(key, item);
     }
@@ -160,7 +160,7 @@ export class Draft {
 
   #replace(before: Item, item: Item): void {
     if (before.kind !== item.kind) {
-      throw new LanguageProblem(`"${item.id}" is a ${kindWords[before.kind]} already`, {
+      throw new LanguageProblem(`"${item.id}" already exists as a ${kindWords[before.kind]}`, {
         place: item.place,
         code: 'refused',
       });
@@ -168,13 +168,13 @@ export class Draft {
     this.#store.put(item, before);
   }
 
-  /** A container takes over the constraints of what it now contains. */
+  /** Adds a new item. A group or clone takes over the constraints of its members. */
   #addNew(item: Item, isTyped: boolean): void {
     for (const id of membersOf(item)) {
       const member = this.#store.get(id);
       if (member === undefined && isTyped) {
         throw new LanguageProblem(
-          `${kindWords[item.kind]} ${item.id} names "${id}", which does not exist${didYouMean(id, this.#store.names)}`,
+          `${kindWords[item.kind]} ${item.id} refers to "${id}", which does not exist${didYouMean(id, this.#store.names)}`,
           {
             place: item.locate?.(id) ?? item.place,
             code: 'notFound',
@@ -183,7 +183,7 @@ export class Draft {
       }
       const container = this.containerOf(id);
       if (container !== undefined && isTyped) {
-        throw new LanguageProblem(`"${id}" is in the ${kindWords[container.kind]} ${container.id} already`, {
+        throw new LanguageProblem(`"${id}" is already in the ${kindWords[container.kind]} ${container.id}`, {
           place: item.locate?.(id) ?? item.place,
           code: 'refused',
         });
@@ -194,7 +194,7 @@ export class Draft {
     for (const id of membersOf(item)) redirect(this.#store, id, item.id);
   }
 
-  /** A node that is defined again is replaced; it stays the same node, of the same type. */
+  /** Redefining a node replaces its attributes, but keeps its ID and type unless new ones are given. */
   #asNode(item: ItemOf<'node'>, before: Item | undefined): Item {
     if (before?.kind !== 'node') return item;
     const type = item.value.type ?? before.value.type;
@@ -217,9 +217,9 @@ export class Draft {
     }
     const { value } = found;
     if (item.value.rule !== undefined && (value.rule !== undefined || value.pairs.length > 0)) {
-      throw new LanguageProblem(`${found.id} exists; a rule would now decide on all of it`, {
+      throw new LanguageProblem(`${found.id} already exists; adding a rule would make all of its values conditional`, {
         place: item.place,
-        hint: 'Give the new set a name of its own, as in: property night: rule … NAME=VALUE',
+        hint: 'Give the new set its own name, for example: property night: rule … NAME=VALUE',
         code: 'refused',
       });
     }
@@ -234,7 +234,10 @@ export class Draft {
     this.#store.put({ ...found, value: merged, place: item.place });
   }
 
-  /** A typed option must take effect, so its value also replaces those in other sets and under its other names. */
+  /**
+   * An option that the user enters must take effect, so its value also replaces those in other sets and under its
+   * deprecated names.
+   */
   #replaceOtherValues({ kind, value: { pairs } }: ItemOf<OptionsKind>): void {
     const table = kind === 'options' ? clusterOptions : undefined;
     for (const { name, value } of pairs) {
@@ -247,33 +250,36 @@ export class Draft {
     }
   }
 
-  /** Options in a spelling that the cluster does not read any more: `no_quorum_policy`. */
+  /** Renames options whose spelling the cluster no longer accepts, such as `no_quorum_policy`. */
   #withPresentNames(item: ItemOf<OptionsKind>): ItemOf<OptionsKind> {
     const pairs = mapList(item.value.pairs, (pair) => {
       const name = pair.name === undefined ? undefined : presentOptionName(pair.name);
       if (name === undefined) return pair;
-      this.remark(`the option ${pair.name} is called ${name} now`);
+      this.remark(`the option ${pair.name} has been renamed to ${name}`);
       return { ...pair, name };
     });
     return { ...item, value: { ...item.value, pairs } };
   }
 
-  /** One value for each name, whether the set is new or not. */
+  /** Keeps only the last value of each name in the statement. */
   #withLastValues(item: ItemOf<OptionsKind>): ItemOf<OptionsKind> {
     const pairs = mergePairs([], item.value.pairs);
     if (pairs.length === item.value.pairs.length) return item;
     for (const { name, value } of pairs)
       if (name !== undefined && item.value.pairs.filter((pair) => pair.name === name).length > 1)
-        this.remark(`${name} is given twice; the last counts: ${value ?? ''}`);
+        this.remark(`${name} is set twice; using the last value: ${value ?? ''}`);
     return { ...item, value: { ...item.value, pairs } };
   }
 
-  /** The set of that name, or any that applies always. A file names its sets; who types means what is in force. */
+  /**
+   * Finds the set to merge options into: the one with the same ID, or else an unconditional one. A file that names a
+   * set means exactly that set, whereas an interactive user means the one in effect.
+   */
   #optionsTarget(item: ItemOf<OptionsKind>, isExact: boolean): ItemOf<OptionsKind> | undefined {
     const named = this.#store.get(item.id);
     if (named !== undefined) {
       if (named.kind === item.kind) return named;
-      throw new LanguageProblem(`"${item.id}" is a ${kindWords[named.kind]} already`, {
+      throw new LanguageProblem(`"${item.id}" already exists as a ${kindWords[named.kind]}`, {
         place: item.place,
         code: 'refused',
       });
@@ -287,7 +293,10 @@ export class Draft {
 
   // --- deleting ------------------------------------------------------------------------------------------------
 
-  /** Removes items and what hangs on them. Contents of a group or clone stay; its constraints move to the first. */
+  /**
+   * Removes items and the references to them. The members of a group or clone are kept, and its constraints move to the
+   * first member.
+   */
   remove(ids: readonly string[], place?: Place): void {
     const targets = ids.map((id) => this.need(id, place));
     const leaving = new Set(ids);
@@ -298,7 +307,7 @@ export class Draft {
       );
       if (user !== undefined) {
         throw new LanguageProblem(
-          `the template ${item.id} is in use by ${user.id}; delete ${user.id} as well, or first`,
+          `the template ${item.id} is used by ${user.id}; delete ${user.id} first, or delete both together`,
           {
             place,
             code: 'refused',
@@ -313,19 +322,19 @@ export class Draft {
     }
   }
 
-  /** A node of that name, whatever else has it. */
+  /** Removes the node with this name, even if another item has the same ID. */
   removeNode(name: string): void {
     this.#store.drop(keyOf('node', name));
   }
 
-  /** All but the nodes. */
+  /** Removes everything except the nodes. */
   erase(): void {
     this.#store.keep((item) => item.kind === 'node');
   }
 
   // --- changing ------------------------------------------------------------------------------------------------
 
-  /** Gives an item another id; everything that names it follows. */
+  /** Renames an item and updates all references to it. */
   rename(from: string, to: string, place?: Place): void {
     const item = this.need(from, place);
     if (item.kind === 'node' || item.kind === 'fencing') {
@@ -333,20 +342,20 @@ export class Draft {
     }
     const taken = new Set<string>();
     for (const each of this.items) forEachId(each, (id) => taken.add(id));
-    if (taken.has(to)) throw new LanguageProblem(`the id "${to}" is in use`, { place, code: 'refused' });
-    if (!/^[\p{L}_][\p{L}\p{N}._-]*$/u.test(to)) throw new LanguageProblem(`"${to}" cannot be an id`, { place });
+    if (taken.has(to)) throw new LanguageProblem(`the id "${to}" is already in use`, { place, code: 'refused' });
+    if (!/^[\p{L}_][\p{L}\p{N}._-]*$/u.test(to)) throw new LanguageProblem(`"${to}" is not a valid id`, { place });
     const value = { ...item.value, id: to };
     const renamed = { ...item, id: to, value, place } as Item;
     this.#store.substitute(item, renamed);
     for (const other of this.items) {
       const changed = followRename(other, from, to);
       if (changed === undefined) continue;
-      this.#store.remarks.push(`${kindWords[other.kind]} ${other.id} now names ${to}`);
+      this.#store.remarks.push(`${kindWords[other.kind]} ${other.id} now refers to ${to}`);
       this.#store.put(changed);
     }
   }
 
-  /** Puts a primitive into a group (before or behind another), or takes it out. */
+  /** Adds a primitive to a group, optionally before or after another member, or removes it. */
   changeGroup(group: string, change: GroupChange, places?: ChangePlaces): void {
     changeGroup(this.#store, group, change, places);
   }
@@ -362,10 +371,13 @@ export class Draft {
       (each) => each.name === operation.name && each.interval === operation.interval && each.role === operation.role,
     );
     if (twin !== undefined) {
-      throw new LanguageProblem(`${id} has a ${operation.name} every ${operation.interval ?? '0'} already`, {
-        place,
-        code: 'refused',
-      });
+      throw new LanguageProblem(
+        `${id} already has a ${operation.name} operation with interval ${operation.interval ?? '0'}`,
+        {
+          place,
+          code: 'refused',
+        },
+      );
     }
     const value = { ...item.value, operations: { ...operations, list: [...operations.list, operation] } };
     this.#store.put({ ...item, value } as Item);
@@ -378,27 +390,30 @@ export class Draft {
     if (rest.length === 1) this.update(setPair(item, first, value, place));
     else if (rest.length === 2) this.update(setOperation(item, first, undefined, second, value, place));
     else if (rest.length === 3) this.update(setOperation(item, first, second, third, value, place));
-    else throw new LanguageProblem(`"${path}" is not a path; write ID.NAME or ID.OPERATION.[INTERVAL.]NAME`, { place });
+    else throw new LanguageProblem(`invalid path "${path}"; use ID.NAME or ID.OPERATION.[INTERVAL.]NAME`, { place });
   }
 
-  /** Ids may contain dots: the longest that exists counts. */
+  /** Splits a path after its ID. IDs may contain dots, so the longest existing one wins. */
   #splitPath(path: string, place?: Place): { readonly item: Item; readonly rest: readonly string[] } {
     const parts = path.split('.');
     for (let count = parts.length - 1; count >= 1; count -= 1) {
       const item = this.find(parts.slice(0, count).join('.'));
       if (item !== undefined) return { item, rest: parts.slice(count) };
     }
-    if (parts.length < 2) throw new LanguageProblem(`"${path}" is not a path; write ID.NAME`, { place });
+    if (parts.length < 2) throw new LanguageProblem(`invalid path "${path}"; use ID.NAME`, { place });
     const id = parts[0] ?? '';
-    throw new LanguageProblem(`there is no "${id}"${didYouMean(id, this.#store.names)}`, { place, code: 'notFound' });
+    throw new LanguageProblem(`"${id}" does not exist${didYouMean(id, this.#store.names)}`, {
+      place,
+      code: 'notFound',
+    });
   }
 
   // --- finishing -----------------------------------------------------------------------------------------------
 
   /**
-   * The whole as a configuration, with all ids given and all references resolved.
+   * Returns the draft as a configuration, with all IDs assigned and all references resolved.
    *
-   * @throws LanguageProblems with everything that is wrong with what was changed.
+   * @throws LanguageProblems listing every problem that the edits introduced.
    */
   finish(): Configuration {
     const used = new Set<string>();
@@ -410,7 +425,7 @@ export class Draft {
   }
 }
 
-/** Later pairs replace earlier ones of the same name, in their place. */
+/** Merges pairs. A later pair replaces an earlier one of the same name and keeps its position. */
 function mergePairs(before: readonly Pair[], added: readonly Pair[]): readonly Pair[] {
   const result = [...before];
   for (const pair of added) {
@@ -422,10 +437,13 @@ function mergePairs(before: readonly Pair[], added: readonly Pair[]): readonly P
   return result;
 }
 
-/** A monitor that says no interval, as other shells have it. */
+/** The default monitor interval, the same as in crmsh. */
 const MONITOR_INTERVAL_S = 20;
 
-/** Without an interval a monitor would run once, at the start, and never again. Two of one resource must differ in theirs. */
+/**
+ * Gives each monitor without an interval a default one, because it would otherwise never recur. The monitors of a
+ * resource must have different intervals.
+ */
 function withIntervals(item: ItemOf<'primitive' | 'template'>, draft: Draft): Item {
   const { operations } = item.value;
   const taken = new Set(operations.list.map(({ interval }) => interval));
@@ -435,14 +453,17 @@ function withIntervals(item: ItemOf<'primitive' | 'template'>, draft: Draft): It
     let seconds = MONITOR_INTERVAL_S;
     while (taken.has(`${seconds}s`)) seconds += 1;
     taken.add(`${seconds}s`);
-    const which = role === undefined ? 'monitor' : `monitor of role ${role}`;
-    draft.remark(`${item.id}: the ${which} runs every ${seconds}s, since no interval is given`);
+    const which = role === undefined ? 'monitor' : `monitor for role ${role}`;
+    draft.remark(`${item.id}: no interval was given, so the ${which} runs every ${seconds}s`);
     return { ...operation, interval: `${seconds}s` };
   });
   return { ...item, value: { ...item.value, operations: { ...operations, list } } } as Item;
 }
 
-/** A typed clone of a primitive is interleaved unless it says otherwise: what nearly everybody wants. */
+/**
+ * Applies the defaults for interactive input. A clone of a primitive gets `interleave=true`, which is almost always
+ * wanted.
+ */
 function withTypedDefaults(item: Item, draft: Draft): Item {
   if (item.kind === 'primitive' || item.kind === 'template') return withIntervals(item, draft);
   if (item.kind !== 'clone' || draft.find(item.value.member)?.kind !== 'primitive') return item;

@@ -1,4 +1,4 @@
-/** `modgroup`: members of a group. */
+/** `modgroup`: adds and removes group members. */
 import type { ItemStore } from './item-store.ts';
 import { kindWords } from './items.ts';
 import { LanguageProblem, type Place } from './problem.ts';
@@ -9,14 +9,14 @@ export type GroupChange =
   | { readonly type: 'remove'; readonly member: string }
   | { readonly type: 'before' | 'after'; readonly member: string; readonly beside?: string };
 
-/** Where the words of the command stand. */
+/** The source positions of the command's arguments, for error messages. */
 export interface ChangePlaces {
   readonly group?: Place | undefined;
   readonly member?: Place | undefined;
   readonly beside?: Place | undefined;
 }
 
-/** Puts a primitive into a group (before or behind another), or takes it out. */
+/** Adds a primitive to a group, optionally before or after another member, or removes it. */
 export function changeGroup(store: ItemStore, groupId: string, change: GroupChange, places: ChangePlaces = {}): void {
   const group = store.find(groupId);
   if (group === undefined) {
@@ -50,12 +50,12 @@ export function changeGroup(store: ItemStore, groupId: string, change: GroupChan
   }
   const item = store.need(member, places.member);
   if (item.kind !== 'primitive')
-    throw new LanguageProblem(`a group holds primitives; ${member} is a ${kindWords[item.kind]}`, {
+    throw new LanguageProblem(`a group can contain only primitives; ${member} is a ${kindWords[item.kind]}`, {
       place: places.member,
     });
   const container = store.containerOf(member);
   if (container !== undefined) {
-    throw new LanguageProblem(`${member} is in the ${kindWords[container.kind]} ${container.id} already`, {
+    throw new LanguageProblem(`${member} is already in the ${kindWords[container.kind]} ${container.id}`, {
       place: places.member,
       code: 'refused',
     });

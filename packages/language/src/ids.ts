@@ -1,13 +1,13 @@
 /**
- * Ids of inner parts. Operators name resources and constraints; sets, pairs, rules and operations get ids derived
- * from where they stand, because XML and references need them. What replaces something keeps the ids it had, so that
- * a change is no larger than what was changed.
+ * Generates IDs for nested elements. Operators name resources and constraints; sets, pairs, rules and operations get
+ * IDs derived from their position, because XML and references require them. A replacement inherits the existing IDs,
+ * which keeps the resulting change minimal.
  */
 import type { AttributeSet, Expression, Operation, Pair, Rule } from '@systole/cib';
 import type { Item, ItemOf } from './items.ts';
 import { mapList, mapRules, mapSets, setNames, withFields } from './walk.ts';
 
-/** Calls `visit` with every id of an item, its own included, and of what kind it is. */
+/** Calls `visit` with an item's own ID and every nested ID. */
 export function forEachId(item: Item, visit: (id: string) => void): void {
   const given = (id: string | undefined): void => {
     if (id !== undefined && id !== '') visit(id);
@@ -45,7 +45,7 @@ export function forEachId(item: Item, visit: (id: string) => void): void {
   }
 }
 
-/** Gives out ids that are not taken. */
+/** Generates unique IDs. */
 export class Namer {
   readonly #used: Set<string>;
 
@@ -62,7 +62,7 @@ export class Namer {
   }
 }
 
-/** Gives an id to every inner part that has none. */
+/** Assigns an ID to every nested element that has none. */
 export function completeIds(item: Item, namer: Namer): Item {
   const withSets = mapSets(withOperationIds(item, namer), (set, kind, owner) => {
     if (set.idRef !== undefined) return set;
@@ -157,7 +157,7 @@ function withOtherIds(item: Item, namer: Namer): Item {
   }
 }
 
-/** Takes the ids of what `after` replaces, where `after` has none and the parts are the same by place or name. */
+/** Copies IDs from `before` to the elements of `after` that have none, matching them by position or name. */
 export function inheritIds(before: Item, after: Item): Item {
   if (before.kind !== after.kind) return after;
   const old = new Map<string, AttributeSet>();

@@ -1,7 +1,4 @@
-/**
- * The items of a draft, by key. They can be set back to an earlier state. What an edit changes besides what was asked for is
- * told in `remarks`.
- */
+/** Stores the items of a draft by key, with snapshot and rollback. `remarks` collects the side effects of edits. */
 import { inheritIds } from './ids.ts';
 import { type Item, keyOf, membersOf } from './items.ts';
 import { LanguageProblem, type Place } from './problem.ts';
@@ -10,9 +7,9 @@ import { didYouMean } from './suggest.ts';
 
 export class ItemStore {
   #items: Map<string, Item>;
-  /** Keys of items that may lack ids. */
+  /** Keys of new or changed items, whose nested elements may still need IDs. */
   #fresh = new Set<string>();
-  /** What containers hold, to find an item's container. Made when needed. */
+  /** Maps each member to its container. Built lazily. */
   #containers: Map<string, string> | undefined;
   readonly remarks: string[] = [];
   #snapshot: Snapshot | undefined;
@@ -37,17 +34,17 @@ export class ItemStore {
     return this.#fresh.has(keyOf(item.kind, item.id));
   }
 
-  /** By id; a node only if nothing else has that id. */
+  /** Finds an item by ID. A node matches only if no other item has that ID. */
   find(id: string): Item | undefined {
     return this.#items.get(id) ?? this.#items.get(keyOf('node', id));
   }
 
-  /** @throws LanguageProblem naming the nearest id. */
+  /** @throws LanguageProblem, suggesting the closest ID. */
   need(id: string, place?: Place): Item {
     const item = this.find(id);
     if (item !== undefined) return item;
     const near = didYouMean(id, this.names);
-    throw new LanguageProblem(`there is no "${id}"${near}`, { place, code: 'notFound' });
+    throw new LanguageProblem(`"${id}" does not exist${near}`, { place, code: 'notFound' });
   }
 
   containerOf(id: string): Item | undefined {
@@ -58,7 +55,7 @@ export class ItemStore {
     return container === undefined ? undefined : this.#items.get(container);
   }
 
-  /** The same items, to be changed apart from these. */
+  /** Returns an independent copy. */
   copy(): ItemStore {
     const other = new ItemStore(this.items);
     other.#fresh = new Set(this.#fresh);
@@ -66,13 +63,13 @@ export class ItemStore {
     return other;
   }
 
-  /** Remembers the present state, until the next call. Cheap: only what changes afterwards is kept. */
+  /** Starts a snapshot, replacing any previous one. This is cheap, because only subsequent changes are journalled. */
   snapshot(): Snapshot {
     this.#snapshot = { journal: [], added: [], remarks: this.remarks.length };
     return this.#snapshot;
   }
 
-  /** Back to the state of the last snapshot. */
+  /** Rolls back to the most recent snapshot. */
   restore(snapshot: Snapshot): void {
     if (snapshot.copy !== undefined) {
       this.#items = snapshot.copy.items;
@@ -86,7 +83,10 @@ export class ItemStore {
     this.#snapshot = undefined;
   }
 
-  /** Before something that a journal cannot take back, because it changes the order of items. */
+  /**
+   * Switches the snapshot to a full copy. Called before changes that the journal cannot undo because they reorder
+   * items.
+   */
   #keepCopy(): void {
     const snapshot = this.#snapshot;
     if (snapshot === undefined || snapshot.copy !== undefined) return;
@@ -97,7 +97,7 @@ export class ItemStore {
     snapshot.copy = { items, fresh };
   }
 
-  /** Writes an item; it keeps the ids of `before`, which it replaces. */
+  /** Stores an item. If it replaces `before`, it inherits that item's nested IDs. */
   put(item: Item, before?: Item): void {
     const key = keyOf(item.kind, item.id);
     const snapshot = this.#snapshot;
@@ -117,14 +117,17 @@ export class ItemStore {
     this.#containers = undefined;
   }
 
-  /** Only items that pass remain. */
+  /** Removes all items for which `wanted` returns false. */
   keep(wanted: (item: Item) => boolean): void {
     this.#keepCopy();
     this.#items = new Map([...this.#items].filter(([, item]) => wanted(item)));
     this.#containers = undefined;
   }
 
-  /** Another item under another id, in the same place of the list, so that the order of resources stays. */
+  /**
+   * Replaces an item with one that has a different ID, at the same position, so that the order of resources is
+   * preserved.
+   */
   substitute(item: Item, other: Item): void {
     this.#keepCopy();
     this.#items = new Map([...this.#items].map(([key, each]) => (each === item ? [other.id, other] : [key, each])));

@@ -1,6 +1,7 @@
 /**
- * A configuration as its language sees it: a flat list of named things, where a group names its members instead of
- * holding them. Statements define items; a draft collects them; `fromConfiguration` and `toConfiguration` translate.
+ * The language's view of a configuration: a flat list of named items, in which a group refers to its members by ID
+ * instead of containing them. Statements define items and a draft collects them. `fromConfiguration` and
+ * `toConfiguration` convert between the two views.
  */
 import type {
   AclRole,
@@ -30,9 +31,9 @@ export type OptionsKind = 'options' | 'resourceDefaults' | 'operationDefaults';
 
 interface Common {
   readonly id: string;
-  /** Where it was defined, if that was in this session. */
+  /** The source position of the definition, if it was parsed in this session. */
   readonly place?: Place | undefined;
-  /** Where in its definition a name stands, alone or as the beginning of a word such as `web:Promoted`. */
+  /** Finds a name in the definition's source, either as a whole word or as part of one such as `web:Promoted`. */
   readonly locate?: ((name: string) => Place | undefined) | undefined;
 }
 
@@ -41,7 +42,7 @@ export type Item = Common &
     | {
         readonly kind: 'node';
         readonly value: ConfiguredNode;
-        /** Its id was given, not derived. */ readonly hasId: boolean;
+        /** Whether the ID was given explicitly. */ readonly hasId: boolean;
       }
     | { readonly kind: 'primitive'; readonly value: Primitive }
     | { readonly kind: 'template'; readonly value: Template }
@@ -56,7 +57,7 @@ export type Item = Common &
     | {
         readonly kind: OptionsKind;
         readonly value: AttributeSet;
-        /** Its id was given: it is that set, whichever others there are. */ readonly hasId?: boolean;
+        /** Whether the ID was given explicitly, so that the item refers to exactly that set. */ readonly hasId?: boolean;
       }
     | { readonly kind: 'fencing'; readonly value: readonly FencingLevel[] }
   );
@@ -64,7 +65,7 @@ export type Item = Common &
 export type ItemKind = Item['kind'];
 export type ItemOf<Kind extends ItemKind> = Extract<Item, { readonly kind: Kind }>;
 
-/** The one item that has no name of its own. */
+/** The ID of the fencing topology, the only item without a user-defined name. */
 export const FENCING = 'fencing_topology';
 
 export const defaultSetIds: Readonly<Record<OptionsKind, string>> = {
@@ -73,7 +74,7 @@ export const defaultSetIds: Readonly<Record<OptionsKind, string>> = {
   operationDefaults: 'op-options',
 };
 
-/** Words for messages. */
+/** The name of each kind in messages. */
 export const kindWords: Readonly<Record<ItemKind, string>> = {
   node: 'node',
   primitive: 'primitive',
@@ -93,7 +94,7 @@ export const kindWords: Readonly<Record<ItemKind, string>> = {
   fencing: 'fencing topology',
 };
 
-/** Nodes have names of their own; all else shares one space of ids. */
+/** Nodes have their own namespace; all other items share one. */
 export const keyOf = (kind: ItemKind, id: string): string => (kind === 'node' ? `node ${id}` : id);
 
 export const isResource = (item: Item): item is ItemOf<'primitive' | 'group' | 'clone' | 'bundle'> =>
@@ -102,7 +103,7 @@ export const isResource = (item: Item): item is ItemOf<'primitive' | 'group' | '
 export const isOptions = (item: Item): item is ItemOf<OptionsKind> =>
   item.kind === 'options' || item.kind === 'resourceDefaults' || item.kind === 'operationDefaults';
 
-/** What an item contains by name. */
+/** Returns the IDs of an item's direct members. */
 export function membersOf(item: Item): readonly string[] {
   switch (item.kind) {
     case 'group':
@@ -138,7 +139,7 @@ export function fromConfiguration(configuration: Configuration): Item[] {
   return items;
 }
 
-/** Contents come before what contains them. */
+/** Appends a resource's items, with members before their container. */
 function flatten(resource: Resource, items: Item[]): void {
   const { id } = resource;
   switch (resource.kind) {
@@ -164,7 +165,7 @@ function flatten(resource: Resource, items: Item[]): void {
   }
 }
 
-/** Puts items together again. What contains what has been checked before. */
+/** Assembles items into a configuration. Containment must already have been checked. */
 export function toConfiguration(items: Iterable<Item>, base: Configuration): Configuration {
   const list = [...items];
   const byId = new Map(list.filter((item) => item.kind !== 'node').map((item) => [item.id, item]));
@@ -215,7 +216,7 @@ function primitiveOf(id: string, byId: ReadonlyMap<string, Item>): Primitive {
   return item.value;
 }
 
-/** Words of statements by kind, for `type:`. */
+/** Returns the statement keyword for an item, as used by the `type:` selector. */
 export function wordOf(item: Item): string {
   switch (item.kind) {
     case 'template':
@@ -241,6 +242,6 @@ export function wordOf(item: Item): string {
   }
 }
 
-/** The templates among them, by id. */
+/** Indexes the templates among the items by ID. */
 export const templatesOf = (items: readonly Item[]): ReadonlyMap<string, Template> =>
   new Map(items.flatMap((item) => (item.kind === 'template' ? [[item.id, item.value] as const] : [])));

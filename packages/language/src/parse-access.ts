@@ -1,4 +1,4 @@
-/** Reads roles, users and groups of access control. */
+/** Parses ACL roles, users and groups. */
 import type { AclPermission, AclSubject } from '@systole/cib';
 import { expandShortcut, shortcutWords } from './acl-shortcuts.ts';
 import type { Cursor } from './cursor.ts';
@@ -7,7 +7,7 @@ import { parseDescription, parseId } from './parse-resources.ts';
 
 const kinds = ['read', 'write', 'deny'];
 
-/** Words that say what a permission is about, by their spelling. */
+/** Maps each accepted keyword to the permission field that it sets. */
 const subjects: Readonly<Record<string, 'xpath' | 'reference' | 'objectType' | 'attribute'>> = {
   xpath: 'xpath',
   ref: 'reference',
@@ -44,10 +44,10 @@ function parsePermission(cursor: Cursor): readonly AclPermission[] {
   if (objectType !== undefined) {
     permissions.push({ ...common, objectType, ...(attribute === undefined ? {} : { attribute }) });
   } else if (attribute !== undefined) {
-    throw cursor.problem('"attribute" needs "type" beside it');
+    throw cursor.problem('"attribute" requires "type"');
   }
   if (permissions.length === 0) {
-    throw cursor.expected('what the permission is about, as in cib, ref:ID, xpath:PATH, type:NAME', [
+    throw cursor.expected('the target of the permission, such as cib, ref:ID, xpath:PATH or type:NAME', [
       ...shortcutWords,
       ...Object.keys(subjects),
     ]);
@@ -61,20 +61,19 @@ const isSpec = (text: string): boolean =>
   Object.hasOwn(subjects, specWord(text)) || shortcutWords.includes(specWord(text));
 
 function parseSpec(cursor: Cursor): { xpath?: string; reference?: string; objectType?: string; attribute?: string } {
-  const word = cursor.next('what the permission is about');
+  const word = cursor.next('the target of the permission');
   const name = specWord(word.text);
   const value = word.text.slice(name.length + 1);
   const key = Object.hasOwn(subjects, name) ? subjects[name] : undefined;
   if (key !== undefined) {
-    if (value === '') throw cursor.problem(`expected ${name}:SOMETHING, found "${word.text}"`, word);
+    if (value === '') throw cursor.problem(`expected ${name}:VALUE, found "${word.text}"`, word);
     return { [key]: value };
   }
   const expansion = expandShortcut(name, value === '' ? [] : value.split(':'));
   if (expansion === undefined || expansion.type === 'lacking') {
-    throw cursor.problem(`"${name}" lacks its argument; write ${name}:ID`, word);
+    throw cursor.problem(`"${name}" requires an argument; use ${name}:ID`, word);
   }
-  if (expansion.type === 'surplus')
-    throw cursor.problem(`"${word.text}" has more arguments than "${name}" takes`, word);
+  if (expansion.type === 'surplus') throw cursor.problem(`too many arguments for "${name}" in "${word.text}"`, word);
   return { xpath: expansion.xpath };
 }
 

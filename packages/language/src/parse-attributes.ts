@@ -17,7 +17,7 @@ import {
 import type { Cursor } from './cursor.ts';
 import { nearest } from './suggest.ts';
 
-/** Words that begin something else, so that pairs end before them. */
+/** Keywords that start a new section and therefore end a list of pairs. */
 export const resourceKeywords: ReadonlySet<string> = new Set([
   'params',
   'meta',
@@ -30,19 +30,19 @@ export const resourceKeywords: ReadonlySet<string> = new Set([
   'attributes',
 ]);
 
-/** Long enough that another word is hardly like one of them by chance. */
+/** Section keywords that are long enough for a near match to be a typo instead of a coincidence. */
 const sectionWords: readonly string[] = ['params', 'utilization', 'operations', 'attributes'];
 
 export interface PairOptions {
-  /** Words at which pairs end. */
+  /** Keywords that end the list of pairs. */
   readonly stop: ReadonlySet<string>;
-  /** A name alone is a pair without value. */
+  /** Whether a bare name is accepted as a pair without a value. */
   readonly mayLackValue?: boolean;
-  /** `name=` is refused. */
+  /** Whether an empty value (`name=`) is rejected. */
   readonly needsText?: boolean;
 }
 
-/** As many pairs as there are. */
+/** Parses zero or more pairs. */
 export function parsePairs(cursor: Cursor, options: PairOptions): Pair[] {
   const pairs: Pair[] = [];
   for (;;) {
@@ -60,7 +60,7 @@ function parsePair(cursor: Cursor, options: PairOptions): Pair | undefined {
     const [, idRef = '', name] = reference;
     return { idRef, ...(name === undefined ? {} : { name }) };
   }
-  // `$NAME=VALUE` gives the pair its name as id, so that others can refer to it.
+  // `$NAME=VALUE` uses the name as the pair's ID, so that other sets can refer to it.
   const named = cursor.match(/^\$(?!(?:id|id-ref|role)=)([^:=]+)(?::([^=]+))?=(.*)$/is);
   if (named !== undefined) {
     const [, id = '', name = id, value = ''] = named;
@@ -69,14 +69,14 @@ function parsePair(cursor: Cursor, options: PairOptions): Pair | undefined {
   const plain = cursor.match(/^([^=@$][^=]*)=(.*)$/s);
   if (plain !== undefined) {
     const [, name = '', value = ''] = plain;
-    if (options.needsText === true && value === '') throw cursor.problem(`${name} lacks a value`, word);
+    if (options.needsText === true && value === '') throw cursor.problem(`missing value for ${name}`, word);
     return { name, value };
   }
   const bare = options.mayLackValue === true ? cursor.match(/^[^:=@${}()[\]]+$/) : undefined;
   if (bare === undefined) return undefined;
   const [name] = bare;
   const slip = nearest(name, sectionWords);
-  // `parms x=1` would silently become a parameter "parms" without value.
+  // Otherwise `parms x=1` would silently create a parameter "parms" without a value.
   if (slip !== undefined)
     throw cursor.problem(`"${name}" is neither NAME=VALUE nor a section; did you mean "${slip}"?`, word);
   return { name };
@@ -90,7 +90,7 @@ export function parseIdSpec(cursor: Cursor): { readonly id?: string; readonly id
   return kind.toLowerCase() === 'id' ? { id: value } : { idRef: value };
 }
 
-/** A set and whether anything was there. */
+/** Parses an attribute set. `isEmpty` is true if no words were consumed. */
 export function parseSet(
   cursor: Cursor,
   options: PairOptions,
@@ -101,7 +101,7 @@ export function parseSet(
   const given = cursor.match(/^([^:=@$][^:=]*):$/);
   const score = given === undefined ? undefined : parseScore(given[1] ?? '');
   if (given !== undefined && score === undefined) {
-    throw cursor.problem(`"${given[1]}" is not a score; write a whole number, inf or -inf`, word);
+    throw cursor.problem(`"${given[1]}" is not a score; use an integer, inf or -inf`, word);
   }
   const rule = parseOptionalRule(cursor);
   const pairs = parsePairs(cursor, options);
@@ -114,15 +114,15 @@ export function parseSet(
   return { set, isEmpty: ids.id === undefined && score === undefined && rule === undefined && pairs.length === 0 };
 }
 
-/** A set of attributes has one rule at most. */
+/** An attribute set has at most one rule. */
 export function parseOptionalRule(cursor: Cursor): Rule | undefined {
   if (!cursor.accept('rule')) return undefined;
   const rule = parseRule(cursor);
-  if (cursor.keyword === 'rule') throw cursor.problem('a set has one rule; begin another set for another rule');
+  if (cursor.keyword === 'rule') throw cursor.problem('a set can have only one rule; start a new set for each rule');
   return rule;
 }
 
-/** What follows the word `rule`. */
+/** Parses the text after the keyword `rule`. */
 export function parseRule(cursor: Cursor): Rule {
   const ids = parseIdSpec(cursor);
   const role = parseRoleSetting(cursor);
@@ -135,7 +135,7 @@ export function parseRule(cursor: Cursor): Rule {
     const next = cursor.match(/^(?:and|or)$/i)?.[0].toLowerCase() as 'and' | 'or' | undefined;
     if (next === undefined) break;
     if (operator !== undefined && next !== operator) {
-      throw cursor.problem('"and" and "or" do not mix in one rule; use several rules', word);
+      throw cursor.problem('"and" and "or" cannot be mixed in one rule; use separate rules', word);
     }
     operator = next;
     expressions.push(parseExpression(cursor));
@@ -222,7 +222,7 @@ const units = [
   'weekyears',
 ];
 
-/** What follows the word `date`. */
+/** Parses the text after the keyword `date`. */
 function parseDate(cursor: Cursor): Expression {
   switch (cursor.keyword) {
     case 'lt':
@@ -240,7 +240,7 @@ function parseDate(cursor: Cursor): Expression {
       cursor.skip();
       const dateSpec = parseUnits(cursor, units);
       if (Object.keys(dateSpec).length === 0)
-        throw cursor.expected('something such as hours=9-17 or weekdays=1-5', units);
+        throw cursor.expected('a date specification such as hours=9-17 or weekdays=1-5', units);
       return { type: 'date', operation: 'date_spec', dateSpec };
     }
     default:

@@ -1,4 +1,4 @@
-/** Reads nodes, options and defaults, fencing levels, tags and alerts. */
+/** Parses nodes, properties and defaults, fencing levels, tags and alerts. */
 import type {
   Alert,
   AlertRecipient,
@@ -22,10 +22,10 @@ export function parseNode(cursor: Cursor): Item {
   const { word } = cursor;
   const given = cursor.next("the node's name").text;
   const match = /^([^:=\s]+)(?::(.+))?$/.exec(given);
-  if (match === null) throw cursor.problem(`"${given}" is not the name of a node`, word);
+  if (match === null) throw cursor.problem(`"${given}" is not a valid node name`, word);
   const [, name = '', type] = match;
   if (type !== undefined && !nodeTypes.includes(type.toLowerCase())) {
-    throw cursor.problem(`a node is of type member or remote, not "${type}"`, word);
+    throw cursor.problem(`the node type must be member or remote, not "${type}"`, word);
   }
   const description = parseDescription(cursor);
   const attributes: AttributeSet[] = [];
@@ -69,7 +69,7 @@ export function parseOptions(cursor: Cursor, kind: OptionsKind, mode: Mode): Ite
   return { kind, id, value: { id, ...(rule === undefined ? {} : { rule }), pairs }, hasId: ids.id !== undefined };
 }
 
-/** `fencing_topology [TARGET:] DEVICES …`; without a target, for all of `nodes`. */
+/** `fencing_topology [TARGET:] DEVICES …`. Without a target, the levels apply to all of `nodes`. */
 export function parseFencing(cursor: Cursor, nodes: readonly string[]): Item {
   const levels: FencingLevel[] = [];
   const counts = new Map<string, number>();
@@ -98,7 +98,7 @@ export function parseFencing(cursor: Cursor, nodes: readonly string[]): Item {
   }
   if (isTargetFresh || levels.length === 0) throw cursor.expected('fencing devices');
   const tooMany = levels.find((level) => level.index > 9);
-  if (tooMany !== undefined) throw cursor.problem('a target has at most 9 levels');
+  if (tooMany !== undefined) throw cursor.problem('a target can have at most 9 fencing levels');
   return { kind: 'fencing', id: FENCING, value: levels };
 }
 
@@ -118,14 +118,14 @@ export function parseTag(cursor: Cursor): Item {
   if (id === undefined)
     throw word === undefined
       ? cursor.expected('the name of the tag')
-      : cursor.problem(`"${word.text}" cannot name a tag`);
+      : cursor.problem(`"${word.text}" is not a valid tag name`);
   const members: string[] = [];
   while (!cursor.isAtEnd) {
     const member = cursor.next('an id');
-    if (!/^[\p{L}_][^=]*$/u.test(member.text)) throw cursor.problem(`"${member.text}" is not an id`, member);
+    if (!/^[\p{L}_][^=]*$/u.test(member.text)) throw cursor.problem(`"${member.text}" is not a valid id`, member);
     members.push(member.text);
   }
-  if (members.length === 0) throw cursor.expected('the ids of what the tag stands for');
+  if (members.length === 0) throw cursor.expected("the ids of the tag's members");
   return { kind: 'tag', id, value: { id, members } };
 }
 

@@ -1,4 +1,4 @@
-/** Reads location, colocation, order and rsc_ticket. */
+/** Parses `location`, `colocation`, `order` and `rsc_ticket` statements. */
 import {
   type Action,
   type OrderKind,
@@ -82,20 +82,20 @@ function parseLocationSettings(cursor: Cursor): { role?: Role; discovery?: 'alwa
       settings.role = role;
     } else if (name === 'resource-discovery') {
       if (value !== 'always' && value !== 'never' && value !== 'exclusive') {
-        throw cursor.problem(`resource-discovery is always, never or exclusive, not "${value}"`, word);
+        throw cursor.problem(`resource-discovery must be always, never or exclusive, not "${value}"`, word);
       }
       settings.discovery = value;
     } else {
-      throw cursor.problem(`a location has no "${name}"${didYouMean(name, locationSettings)}`, word);
+      throw cursor.problem(`unknown location setting "${name}"${didYouMean(name, locationSettings)}`, word);
     }
   }
 }
 
-/** Fractions are read in CIBs that have them; one that is typed is a mistake. */
+/** Fractional scores are accepted in imported CIBs, but in a statement they are a mistake. */
 const isWholeScore = (text: string): boolean => !text.includes('.');
 
 const notAScore = (cursor: Cursor, text: string, word: Word | undefined): Error =>
-  cursor.problem(`"${text}" is not a score; write a whole number, inf or -inf`, word);
+  cursor.problem(`"${text}" is not a score; use an integer, inf or -inf`, word);
 
 // --- colocation ------------------------------------------------------------------------------------------------
 
@@ -156,7 +156,7 @@ export function parseOrder(cursor: Cursor): ConstraintItem {
   const orderKind = given === undefined ? undefined : readOrderKind(given);
   if (given !== undefined && orderKind === undefined) {
     const near = didYouMean(given, orderKinds);
-    throw cursor.problem(`"${given}" is not a kind of order; kinds are ${orderKinds.join(', ')}${near}`, word);
+    throw cursor.problem(`invalid order kind "${given}"; expected ${orderKinds.join(', ')}${near}`, word);
   }
   const symmetrical = cursor.matchLast(/^symmetrical=(true|false|yes|no|on|off)$/i)?.[1];
   const extra = {
@@ -186,7 +186,7 @@ export function parseOrder(cursor: Cursor): ConstraintItem {
   return { kind: 'constraint', id, value: { kind: 'order', id, ...extra, sets: readSets(cursor, words, 'action') } };
 }
 
-/** A score says the same as a kind: 0 is Optional, any other Mandatory. */
+/** A score is accepted in place of a kind: 0 means Optional, and any other value Mandatory. */
 function readOrderKind(text: string): OrderKind | undefined {
   const kind = orderKinds.find((each) => each.toLowerCase() === text.toLowerCase());
   if (kind !== undefined) return kind;
@@ -208,7 +208,7 @@ export function parseTicket(cursor: Cursor): ConstraintItem {
   const lossPolicy = lossPolicies.find((each) => each === policy);
   if (policy !== undefined && lossPolicy === undefined) {
     throw cursor.problem(
-      `loss-policy is one of ${lossPolicies.join(', ')}, not "${policy}"${didYouMean(policy, lossPolicies)}`,
+      `loss-policy must be one of ${lossPolicies.join(', ')}, not "${policy}"${didYouMean(policy, lossPolicies)}`,
       last,
     );
   }
@@ -253,7 +253,7 @@ function readReference(cursor: Cursor, word: Word, read: ReadQualifier): Referen
   const parts = word.text.split(':');
   const [resource = '', text] = parts;
   if (parts.length > 2 || parts.includes(''))
-    throw cursor.problem(`"${word.text}" is not RESOURCE or RESOURCE:QUALIFIER`, word);
+    throw cursor.problem(`expected RESOURCE or RESOURCE:QUALIFIER, found "${word.text}"`, word);
   if (text === undefined) return { resource };
   const qualifier = read(text);
   if (qualifier === undefined) {
@@ -267,10 +267,10 @@ function readReference(cursor: Cursor, word: Word, read: ReadQualifier): Referen
   return { resource, ...qualifier };
 }
 
-/** The mark that makes a set out of so few resources that it would not be one. */
+/** The crmsh marker that forces a resource set where the resources would otherwise form a simple constraint. */
 const SET_MARK = '_rsc_set_';
 
-/** Brackets may touch names; they become words of their own. */
+/** Splits brackets into separate words, since they may be attached to names. */
 function splitBrackets(words: readonly Word[]): readonly Word[] {
   return words.flatMap((word) =>
     /[()[\]]/.test(word.text)
@@ -290,10 +290,10 @@ function needMembers(cursor: Cursor, words: readonly Word[], count: number, expe
   const members = words.filter(({ text }) => text !== SET_MARK && !/^[()[\]]$|=/.test(text));
   if (members.length >= (hasSet ? 1 : count)) return;
   if (words.length === 0) throw cursor.expected(expected);
-  throw cursor.problem(`expected ${count === 1 ? 'at least one of' : 'at least two'} ${expected}`, words.at(-1));
+  throw cursor.problem(`expected ${count === 1 ? '' : 'at least two '}${expected}`, words.at(-1));
 }
 
-/** The sets that a list such as `a ( b c ) d:Promoted` means; a change of role or action begins a new one. */
+/** Parses a list such as `a ( b c ) d:Promoted` into resource sets. A change of role or action starts a new set. */
 function readSets(cursor: Cursor, words: readonly Word[], qualifier: 'role' | 'action'): readonly ResourceSet[] {
   const sets: ResourceSet[] = [];
   let open: Word | undefined;
@@ -319,12 +319,12 @@ function readSets(cursor: Cursor, words: readonly Word[], qualifier: 'role' | 'a
     if (text === SET_MARK) continue;
     if (text === '(' || text === '[') {
       save();
-      if (open !== undefined) throw cursor.problem('sets do not nest', word);
+      if (open !== undefined) throw cursor.problem('resource sets cannot be nested', word);
       open = word;
       isSequential = false;
       needsAll = text === '(';
     } else if (text === ')' || text === ']') {
-      if (open === undefined) throw cursor.problem(`"${text}" closes nothing`, word);
+      if (open === undefined) throw cursor.problem(`unmatched "${text}"`, word);
       const wanted = open.text === '(' ? ')' : ']';
       if (text !== wanted) throw cursor.problem(`expected "${wanted}" to close "${open.text}", found "${text}"`, word);
       if (members.length === 0) throw cursor.problem('this set is empty', word);
@@ -336,7 +336,10 @@ function readSets(cursor: Cursor, words: readonly Word[], qualifier: 'role' | 'a
       const [name = '', value = ''] = text.split('=');
       const flag = parseBoolean(value);
       if (name !== 'sequential' && name !== 'require-all') {
-        throw cursor.problem(`a set has no "${name}"${didYouMean(name, ['sequential', 'require-all'])}`, word);
+        throw cursor.problem(
+          `unknown resource set option "${name}"${didYouMean(name, ['sequential', 'require-all'])}`,
+          word,
+        );
       }
       if (flag === undefined) throw cursor.problem(`"${value}" is neither true nor false`, word);
       if (name === 'sequential') isSequential = flag;
@@ -344,7 +347,8 @@ function readSets(cursor: Cursor, words: readonly Word[], qualifier: 'role' | 'a
     } else {
       const read = qualifier === 'role' ? readRoleOrInstance : readActionOrInstance;
       const reference = readReference(cursor, word, read);
-      if (reference.instance !== undefined) throw cursor.problem('instances cannot be named in sets', word);
+      if (reference.instance !== undefined)
+        throw cursor.problem('a resource set cannot refer to a single clone instance', word);
       const next = reference.role ?? reference.action;
       if (next !== mark) save();
       mark = next;

@@ -1,4 +1,4 @@
-/** Reads primitives, templates, groups, clones, bundles, and the short way to add a monitor. */
+/** Parses primitives, templates, groups, clones, bundles and the `monitor` shorthand. */
 import {
   type AgentName,
   type AttributeSet,
@@ -16,7 +16,7 @@ import type { BundleItem, Item } from './items.ts';
 import { badRole, parseIdSpec, parsePairs, parseSet, resourceKeywords } from './parse-attributes.ts';
 import { addUnit } from './units.ts';
 
-/** How a text is read: what is typed gets defaults and units, what is loaded stays as it is. */
+/** The parsing mode. Interactive (`typed`) input gets defaults and units added; `loaded` text is taken literally. */
 export type Mode = 'typed' | 'loaded';
 
 /** A letter or underscore, then letters, digits, `.`, `_` and `-`. */
@@ -28,7 +28,7 @@ export function parseId(cursor: Cursor, what: string): string {
   const id = cursor.next(`the id of the ${what}`).text.replace(/^id=/i, '');
   if (!idPattern.test(id)) {
     throw cursor.problem(
-      `"${id}" cannot be an id; ids have letters, digits, ".", "_" and "-", and begin with a letter`,
+      `"${id}" is not a valid id; use letters, digits, ".", "_" and "-", and start with a letter`,
       word,
     );
   }
@@ -40,14 +40,17 @@ export function parseDescription(cursor: Cursor): { readonly description?: strin
   return match === undefined ? {} : { description: match[1] ?? '' };
 }
 
-/** `class:provider:type`, `class:type`, or a type alone: of ocf:heartbeat, or stonith if it begins with `fence_`. */
+/**
+ * Parses `class:provider:type`, `class:type` or a bare type. A bare type is a fence agent if it starts with `fence_`,
+ * and otherwise from ocf:heartbeat.
+ */
 function parseAgent(cursor: Cursor): AgentName {
   const word = cursor.next('a resource agent, such as ocf:heartbeat:IPaddr2');
   const parts = word.text.split(':');
   const [first = '', second = '', third = ''] = parts;
   if (parts.length > 3 || parts.includes('') || !/^[\w:.@\\-]*(?:\/[\w.@\\-]+)*$/.test(word.text)) {
     throw cursor.problem(
-      `"${word.text}" does not name an agent; write class:provider:type, for example ocf:heartbeat:IPaddr2`,
+      `"${word.text}" is not a valid agent name; use class:provider:type, for example ocf:heartbeat:IPaddr2`,
       word,
     );
   }
@@ -69,7 +72,7 @@ interface Sections {
 const sectionNames = ['params', 'meta', 'utilization', 'operations', 'op'] as const;
 type SectionName = (typeof sectionNames)[number];
 
-/** Sections in any order; pairs before the first are parameters. */
+/** Parses sections in any order. Pairs before the first section keyword are parameters. */
 function parseSections(cursor: Cursor, mode: Mode, allowed: readonly SectionName[]): Sections {
   const sections: Sections = { parameters: [], meta: [], utilization: [], operations: { list: [] } };
   const options = { stop: resourceKeywords, mayLackValue: true };
@@ -106,7 +109,7 @@ function parseSections(cursor: Cursor, mode: Mode, allowed: readonly SectionName
     }
   }
   if (!cursor.isAtEnd) {
-    throw cursor.problem(`"${cursor.text}" does not belong here; expected NAME=VALUE, ${allowed.join(', ')}`);
+    throw cursor.problem(`unexpected "${cursor.text}"; expected NAME=VALUE, ${allowed.join(', ')}`);
   }
   return sections;
 }
@@ -117,7 +120,7 @@ function parseOperationsId(cursor: Cursor): { readonly id?: string; readonly idR
   return ids;
 }
 
-/** Settings of an operation, by their name in the text; what is none of these is a parameter of the agent's action. */
+/** The attributes of an operation. Any other name is passed to the agent as a parameter of that operation. */
 const settings = new Set([
   'id',
   'interval',
@@ -186,7 +189,7 @@ function parseOperation(cursor: Cursor, mode: Mode): Operation {
   };
 }
 
-/** One pair, so that the word it came from is known. */
+/** Parses at most one pair, so that the caller knows which word it came from. */
 function parseOnePair(cursor: Cursor): readonly Pair[] {
   const { word, keyword } = cursor;
   if (word === undefined || keyword === undefined || resourceKeywords.has(keyword)) return [];
@@ -199,7 +202,7 @@ type Given = { readonly value: string; readonly word: Cursor['word'] } | undefin
 
 function readOneOf(cursor: Cursor, name: string, given: Given, words: readonly string[]): string | undefined {
   if (given === undefined || words.includes(given.value)) return given?.value;
-  throw cursor.problem(`${name} is one of ${words.join(', ')}, not "${given.value}"`, given.word);
+  throw cursor.problem(`${name} must be one of ${words.join(', ')}, not "${given.value}"`, given.word);
 }
 
 function readFlag<Key extends string>(cursor: Cursor, key: Key, given: Given): { readonly [K in Key]?: boolean } {
@@ -254,7 +257,7 @@ export function parseGroup(cursor: Cursor, mode: Mode): Item {
     const { word } = cursor;
     if (word === undefined || word.text.includes('=') || cursor.keyword === 'params' || cursor.keyword === 'meta')
       break;
-    if (members.includes(word.text)) throw cursor.problem(`${word.text} is in the group ${id} already`);
+    if (members.includes(word.text)) throw cursor.problem(`${word.text} is listed twice in the group ${id}`);
     members.push(word.text);
     cursor.skip();
   }
@@ -264,7 +267,7 @@ export function parseGroup(cursor: Cursor, mode: Mode): Item {
   return { kind: 'group', id, value: { kind: 'group', id, ...description, meta, parameters, members } };
 }
 
-/** `ms` and `master` are the old words for a promotable clone. */
+/** `ms` and `master` are deprecated keywords for a promotable clone. */
 export function parseClone(cursor: Cursor, mode: Mode, word: string): Item {
   const id = parseId(cursor, 'clone');
   const member = cursor.match(/^[\p{L}_#$][^=]*$/u)?.[0];
@@ -272,7 +275,7 @@ export function parseClone(cursor: Cursor, mode: Mode, word: string): Item {
   const description = parseDescription(cursor);
   const { keyword } = cursor;
   if (keyword !== undefined && !/[=:]/.test(keyword) && !['params', 'meta', 'rule'].includes(keyword)) {
-    throw cursor.problem(`a clone has one primitive or group; "${cursor.text}" is one too many`);
+    throw cursor.problem(`unexpected "${cursor.text}": a clone contains exactly one primitive or group`);
   }
   const { meta, parameters } = parseSections(cursor, mode, ['params', 'meta']);
   const isPromotable = word !== 'clone';
@@ -290,7 +293,7 @@ export function parseClone(cursor: Cursor, mode: Mode, word: string): Item {
   };
 }
 
-/** Adds a pair to the first plain set, unless some set has that name. */
+/** Adds a pair to the first unconditional set, unless a set already contains that name. */
 export function withDefault(sets: readonly AttributeSet[], name: string, value: string): readonly AttributeSet[] {
   if (sets.some((set) => set.pairs.some((pair) => pair.name === name))) return sets;
   const target = sets.findIndex((set) => set.rule === undefined && set.idRef === undefined);
@@ -330,7 +333,7 @@ export function parseBundle(cursor: Cursor): Item {
     const keyword = cursor.next('a section').text.toLowerCase();
     if (containerTypes.has(keyword)) {
       if (containerType !== undefined && containerType !== keyword) {
-        throw cursor.problem(`the bundle ${id} is ${containerType} already`, word);
+        throw cursor.problem(`the bundle ${id} already uses ${containerType}`, word);
       }
       containerType = keyword;
       container = { ...container, ...values() };
@@ -340,12 +343,12 @@ export function parseBundle(cursor: Cursor): Item {
     else if (keyword === 'storage-mapping') storage.push(values());
     else if (keyword === 'meta') meta.push(parseSet(cursor, { stop: bundleKeywords }).set);
     else if (keyword === 'params') parameters.push(parseSet(cursor, { stop: bundleKeywords }).set);
-    else if (keyword === 'primitive') primitive = parseId(cursor, 'primitive inside');
-    else throw cursor.problem(`"${word?.text}" does not belong here; expected ${[...bundleKeywords].join(', ')}`, word);
+    else if (keyword === 'primitive') primitive = parseId(cursor, 'bundled primitive');
+    else throw cursor.problem(`unexpected "${word?.text}"; expected ${[...bundleKeywords].join(', ')}`, word);
   }
   if (containerType === undefined) throw cursor.expected('docker or podman with image=NAME', bundleKeywords);
   if (container['image'] === undefined)
-    throw cursor.problem(`the bundle ${id} needs image=NAME, behind ${containerType}`);
+    throw cursor.problem(`the bundle ${id} requires image=NAME after ${containerType}`);
   const value: BundleItem = {
     kind: 'bundle',
     id,
@@ -362,7 +365,7 @@ export function parseBundle(cursor: Cursor): Item {
   return { kind: 'bundle', id, value };
 }
 
-/** `monitor RESOURCE[:ROLE] INTERVAL[:TIMEOUT]`: which primitive, and the operation it gets. */
+/** Parses `monitor RESOURCE[:ROLE] INTERVAL[:TIMEOUT]` into the primitive's ID and the operation to add. */
 export function parseMonitor(cursor: Cursor): {
   readonly resource: string;
   readonly operation: Operation;
@@ -386,11 +389,13 @@ export function parseMonitor(cursor: Cursor): {
   return { resource, operation, word: word ?? cursor.end };
 }
 
-/** A number with or without a unit, or an ISO 8601 duration; which units there are is for the cluster to say. */
+/**
+ * Whether the text looks like a number with an optional unit, or an ISO 8601 duration. The daemon validates the unit.
+ */
 const isTime = (text: string): boolean => /^\d|^P/i.test(text);
 
 const notATime = (cursor: Cursor, text: string, word: Cursor['word']): LanguageProblem =>
-  cursor.problem(`"${text}" is not a time; write for example 30s, 5min or 1h`, word);
+  cursor.problem(`"${text}" is not a duration; use a value such as 30s, 5min or 1h`, word);
 
 /** `A` or `A:B`. */
 function parseTwo(cursor: Cursor, expected: string): readonly string[] {

@@ -1,10 +1,10 @@
-/** Reads `xml` statements: any element of the configuration as XML. */
+/** Parses `xml` statements, which contain any configuration element as XML. */
 import { type Configuration, importCib } from '@systole/cib';
 import type { Cursor } from './cursor.ts';
 import { fromConfiguration, type Item } from './items.ts';
 import { didYouMean } from './suggest.ts';
 
-/** The section that an element belongs into; an empty name is for sections themselves. */
+/** Maps each element to the section that contains it. An empty string marks an element that is a section itself. */
 const sectionOf: Readonly<Record<string, string>> = {
   primitive: 'resources',
   template: 'resources',
@@ -29,7 +29,7 @@ const sectionOf: Readonly<Record<string, string>> = {
   'fencing-topology': '',
 };
 
-/** The items of an element; a group comes with its primitives, the container last. */
+/** Returns the items that the element defines. For a group, these are its primitives followed by the group. */
 export function parseXmlStatement(cursor: Cursor): readonly Item[] {
   const first = cursor.next('an element');
   const text = [first.text, ...cursor.rest.map((word) => word.text)].join(' ');

@@ -11,7 +11,7 @@ import { placeOf, type Statement } from './words.ts';
 
 export interface ParseOptions {
   readonly mode: Mode;
-  /** Names of the known nodes; asked for only where a statement needs them. */
+  /** Returns the known node names. Called only if the statement needs them. */
   readonly nodes: () => readonly string[];
 }
 
@@ -19,11 +19,11 @@ type Parse = (cursor: Cursor, options: ParseOptions) => Item | readonly Item[];
 
 const ofUser: Parse = (cursor) => {
   throw cursor.problem(
-    '"user" is gone since ACLs have roles: write role ID read|write|deny …, then acl_target USER ROLE',
+    'the "user" statement is no longer supported; define a role with role ID read|write|deny …, then assign it with acl_target USER ROLE',
   );
 };
 
-/** Words that define something, in the order in which help lists them. */
+/** The keywords that define items, in the order in which help lists them. */
 const definitions: ReadonlyMap<string, Parse> = new Map<string, Parse>([
   ['node', parseNode],
   ['primitive', (cursor, { mode }) => parsePrimitive(cursor, mode)],
@@ -59,11 +59,11 @@ export function parseDefinition(statement: Statement, options: ParseOptions): re
   const cursor = new Cursor(statement);
   const word = cursor.next('a statement');
   const parse = definitions.get(word.text.toLowerCase());
-  if (parse === undefined) throw cursor.problem(`"${word.text}" does not define anything`, word);
+  if (parse === undefined) throw cursor.problem(`"${word.text}" is not a definition statement`, word);
   const parsed = parse(cursor, options);
   cursor.finish();
   const items: readonly Item[] = Array.isArray(parsed) ? (parsed as readonly Item[]) : [parsed as Item];
-  // What goes wrong with an item is about its id, which stands behind the word.
+  // Errors about an item point at its ID, which follows the keyword.
   const place = placeOf(statement.source, statement.words[1] ?? word);
   const last = items.length - 1;
   return items.map((item, index) => {
@@ -72,7 +72,7 @@ export function parseDefinition(statement: Statement, options: ParseOptions): re
   });
 }
 
-/** The word that is `name`, or begins with it: `web:Promoted`, `@vm`, `power1,power2`. */
+/** Finds the word that is or contains `name`: `web:Promoted`, `@vm`, `power1,power2`. */
 function locate(statement: Statement, name: string): Place | undefined {
   const word = statement.words.find(({ text }, index) => index > 0 && splitNames(text).includes(name));
   return word === undefined ? undefined : placeOf(statement.source, word);

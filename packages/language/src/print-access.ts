@@ -1,4 +1,4 @@
-/** Statements of roles, alerts, fencing levels and options. */
+/** Prints roles, alerts, fencing levels and properties as statements. */
 import type { Alert, AlertRecipient, AttributeSet, FencingLevel } from '@systole/cib';
 import { findShortcut } from './acl-shortcuts.ts';
 import type { ItemOf } from './items.ts';
@@ -15,7 +15,7 @@ export function optionLines(word: string, set: AttributeSet, referenced: Referen
   ];
 }
 
-/** Levels that are not numbered 1, 2, … for each target cannot be said; the text then does not read back. */
+/** The syntax cannot express levels that are not numbered 1, 2, … per target; such text fails the round-trip check. */
 export function fencingLines(levels: readonly FencingLevel[]): readonly string[] {
   const byTarget = new Map<string, FencingLevel[]>();
   for (const level of levels) {

@@ -1,4 +1,4 @@
-/** Statements of constraints. */
+/** Prints constraints as statements. */
 import { type Colocation, type Constraint, type Order, type ResourceSet } from '@systole/cib';
 import { infinity, ruleText, words, type Referenced } from './print-sets.ts';
 import { quote } from './quote.ts';
@@ -87,7 +87,7 @@ const orderText = (constraint: Order): string =>
       )
     : markedSets(constraint.sets, 2);
 
-/** Sets that would read as a plain pair get a mark. */
+/** Adds the `_rsc_set_` marker to sets that would otherwise be parsed as a simple constraint. */
 function markedSets(sets: readonly ResourceSet[], count: number): string {
   const text = setsText(sets) ?? '';
   const isPlain = !/[([]/.test(text) && sets.reduce((sum, set) => sum + set.members.length, 0) <= count;

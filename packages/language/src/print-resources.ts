@@ -1,4 +1,4 @@
-/** Statements of nodes and resources. */
+/** Prints nodes and resources as statements. */
 import type { AgentName, Operation } from '@systole/cib';
 import type { BundleItem, ItemOf } from './items.ts';
 import { descriptionLine, setLines, words, type Referenced } from './print-sets.ts';

@@ -1,8 +1,8 @@
-/** Attribute sets, pairs and rules as text. */
+/** Prints attribute sets, pairs and rules. */
 import { type AttributeSet, type Expression, formatScore, INFINITY, type Pair, type Rule } from '@systole/cib';
 import { pairText, quote } from './quote.ts';
 
-/** Ids that something else refers to, so that they must be shown. */
+/** IDs that are referred to elsewhere and must therefore be printed. */
 export type Referenced = ReadonlySet<string>;
 
 export const infinity = (score: number): string => formatScore(score).replace('INFINITY', 'inf');
@@ -70,7 +70,7 @@ function expressionText(expression: Expression): string {
       );
     }
     default:
-      // No words for these: the statement will not read back, and is printed as XML.
+      // The language has no syntax for these. The statement fails the round-trip check and is printed as XML instead.
       return `<${expression.type}>`;
   }
 }

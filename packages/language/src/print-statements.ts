@@ -1,11 +1,11 @@
-/** The statement of each kind of item: its first line, and the lines that continue it. */
+/** Prints any item as a statement: its first line, followed by continuation lines. */
 import type { Item } from './items.ts';
 import { alertLines, fencingLines, optionLines, roleLines } from './print-access.ts';
 import { constraintLines } from './print-constraints.ts';
 import { bundleLines, nodeLines, primitiveLines } from './print-resources.ts';
 import { descriptionLine, setLines, words, type Referenced } from './print-sets.ts';
 
-/** Undefined where the language has no words for something in the item. */
+/** Returns undefined if the language cannot express something in the item. */
 export function statementLines(item: Item, referenced: Referenced): readonly string[] | undefined {
   switch (item.kind) {
     case 'node':

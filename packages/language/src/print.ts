@@ -1,6 +1,6 @@
 /**
- * Prints items as text, in one canonical form that reads back as the same items. What the language has no words for (nested
- * rules, expressions about agents, …) is printed as an `xml` statement, so that nothing is ever lost.
+ * Prints items in a canonical form that parses back to the same items. Anything the language cannot express, such as
+ * nested rules or agent expressions, is printed as an `xml` statement, so nothing is lost.
  */
 import { emptyCib, exportConfiguration, INFINITY } from '@systole/cib';
 import { isOptions, type Item, type ItemKind, membersOf, toConfiguration } from './items.ts';
@@ -10,7 +10,7 @@ import { LanguageProblem } from './problem.ts';
 import { forEachReference, mapRules, mapSets } from './walk.ts';
 import { readText } from './words.ts';
 
-/** The order in which kinds are printed: what is named comes before what names it. */
+/** The order in which kinds are printed: definitions come before references to them. */
 const order: readonly ItemKind[] = [
   'node',
   'template',
@@ -31,13 +31,16 @@ const order: readonly ItemKind[] = [
 ];
 
 export interface PrintOptions {
-  /** One statement a line, without continuation lines. */
+  /** Print each statement on one line, without continuation lines. */
   readonly isFlat?: boolean;
-  /** Ids of inner parts that a person chose are printed, as for a file that is loaded again; else only those that are referred to. */
+  /**
+   * Also print user-chosen IDs of nested elements, for a file that will be loaded again. By default, only referenced
+   * IDs are printed.
+   */
   readonly showsChosenIds?: boolean;
 }
 
-/** Prints `items`; `all` is the configuration they belong to, which tells what is referred to. */
+/** Prints `items`. `all` is the configuration that contains them, which determines which IDs are referenced. */
 export function printItems(items: readonly Item[], all: readonly Item[] = items, options: PrintOptions = {}): string {
   const chosen = options.showsChosenIds === true ? items.flatMap(chosenIds) : [];
   const referenced = new Set([...referencedIds(all), ...chosen]);
@@ -57,14 +60,14 @@ export function printItems(items: readonly Item[], all: readonly Item[] = items,
   return statements.map((text) => `${text}\n`).join('');
 }
 
-/** Ids that an id-ref names, and that must therefore be printed. */
+/** Returns the IDs that an id-ref points to. */
 function referencedIds(items: readonly Item[]): ReadonlySet<string> {
   const ids = new Set<string>();
   for (const item of items) forEachReference(item, (name) => ids.add(name));
   return ids;
 }
 
-/** Ids that a person chose: they do not look as if derived from where they stand. */
+/** Returns the nested IDs that appear to be user-chosen instead of generated. */
 function chosenIds(item: Item): readonly string[] {
   const ids: (string | undefined)[] = [];
   if (!isOptions(item)) mapSets(item, (set) => (ids.push(set.id), set));
@@ -77,11 +80,14 @@ function chosenIds(item: Item): readonly string[] {
   return ids.filter((id) => id !== undefined && !derived.test(id)) as readonly string[];
 }
 
-/** How this shell, crmsh and pcs name inner parts; a resource that was renamed keeps what begins with its previous name. */
+/**
+ * Matches the IDs that this shell, crmsh and pcs generate. Only the suffix is checked, because a renamed resource keeps
+ * IDs with its previous name as the prefix.
+ */
 const derived =
   /-(?:(?:instance|meta)_attributes|utilization|options|rule|(?:port|storage)-map(?:ping)?.*|[a-z_]+-(?:interval-)?\d+[a-z]*)(?:-\d+)?$/;
 
-/** The statement, or undefined if the language cannot say it. */
+/** Returns the statement, or undefined if the language cannot express the item. */
 function printItem(item: Item, referenced: ReadonlySet<string>, options: PrintOptions): string | undefined {
   const lines = statementLines(item, referenced);
   if (lines === undefined) return undefined;
@@ -89,7 +95,7 @@ function printItem(item: Item, referenced: ReadonlySet<string>, options: PrintOp
   return readsBack(text, item) ? commentLines(commentsOf(item)) + text : undefined;
 }
 
-/** A comment of XML may have several lines; each needs its own mark. */
+/** Formats comments. An XML comment may have several lines, each of which needs its own `#`. */
 export const commentLines = (comments: readonly string[]): string =>
   comments
     .flatMap((comment) => comment.split(/\r?\n/))
@@ -101,7 +107,7 @@ function commentsOf(item: Item): readonly string[] {
   return item.value.comments ?? [];
 }
 
-/** Whether reading the text gives the item again, ids and comments aside. */
+/** The round-trip check: whether the text parses back to the item, ignoring nested IDs and comments. */
 function readsBack(text: string, item: Item): boolean {
   try {
     const [statement] = readText(text).statements;
@@ -114,7 +120,7 @@ function readsBack(text: string, item: Item): boolean {
   }
 }
 
-/** Fencing levels are told target by target, in whichever order they stand. */
+/** Fencing levels are printed grouped by target, so their order is ignored in the comparison. */
 function comparable(item: Item | undefined): string {
   if (item?.kind !== 'fencing') return meaning(item?.value, true);
   return item.value
@@ -123,7 +129,7 @@ function comparable(item: Item | undefined): string {
     .join('\n');
 }
 
-/** A value as text, without what the language does not show. */
+/** Serializes a value for comparison, omitting what the language does not print. */
 function meaning(value: unknown, isOuter = false): string {
   if (Array.isArray(value)) return `[${value.map((element) => meaning(element)).join(',')}]`;
   if (typeof value !== 'object' || value === null) return JSON.stringify(value) ?? '';
@@ -136,7 +142,7 @@ function meaning(value: unknown, isOuter = false): string {
   return `{${fields.join(',')}}`;
 }
 
-/** The same in newer words: an order's score is its kind, and a rule without a score has INFINITY. */
+/** Normalizes equivalent forms: an order's score becomes its kind, and a rule's score of INFINITY is the default. */
 function normal(value: object): object {
   const { kind, score, ...rest } = value as { readonly kind?: unknown; readonly score?: unknown };
   if (kind === 'order' && typeof score === 'number')
@@ -145,7 +151,7 @@ function normal(value: object): object {
   return value;
 }
 
-/** Fields whose value is what their absence means. */
+/** Whether a field has its default value. */
 function saysNothing(key: string, value: unknown): boolean {
   switch (key) {
     case 'booleanOp':
@@ -182,7 +188,7 @@ const isInsideXml = (
     (other) => other.text === undefined && other.item !== item && withInner(other.item, byId).includes(item.id),
   );
 
-/** The element that an item is, taken out of the section it stands in. */
+/** Prints an item as an `xml` statement, without the enclosing section element. */
 function printXml(item: Item, byId: ReadonlyMap<string, Item>): string {
   const inner = withInner(item, byId).flatMap((id) => byId.get(id) ?? []);
   const text = exportConfiguration(toConfiguration([...inner, item], emptyCib.configuration));

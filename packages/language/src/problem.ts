@@ -1,8 +1,8 @@
-/** What is wrong with a text, where exactly, what was expected, and what was probably meant. */
+/** Errors in configuration text, with their exact position and a hint. */
 
-/** A stretch of a text, for pointing at it. Lines and columns count from 1, columns in UTF-16 units. */
+/** A span of source text. Lines and columns start at 1, and columns count UTF-16 code units. */
 export interface Place {
-  /** The file's name; empty for what was typed. */
+  /** The file name; empty for interactive input. */
   readonly source: string;
   readonly line: number;
   readonly column: number;
@@ -11,11 +11,11 @@ export interface Place {
   readonly text: string;
 }
 
-/** Thrown while a text is read or applied; the caller catches it and applies nothing. */
+/** Thrown while text is parsed or applied. The caller then applies none of it. */
 export class LanguageProblem extends Error {
   override readonly name = 'LanguageProblem';
   readonly place: Place | undefined;
-  /** A further sentence: what to do. */
+  /** An additional sentence that says how to fix the problem. */
   readonly hint: string | undefined;
   readonly code: 'invalid' | 'notFound' | 'refused';
 
@@ -30,7 +30,7 @@ export class LanguageProblem extends Error {
   }
 }
 
-/** Several at once, from a file. */
+/** Several problems from one file. */
 export class LanguageProblems extends Error {
   override readonly name = 'LanguageProblems';
   readonly problems: readonly LanguageProblem[];
@@ -41,17 +41,18 @@ export class LanguageProblems extends Error {
   }
 }
 
-/** So much of a long line is shown around the word in question. */
+/** Maximum number of characters shown of a long line, centred on the offending word. */
 const WINDOW = 100;
 
-/** The message with the line and a mark under the word, ready to be printed. */
+/** Formats a problem like a compiler does: the message, the source line, and a caret under the word. */
 export function formatProblem(problem: LanguageProblem): string {
   const { place } = problem;
   const hint = problem.hint === undefined ? '' : `\n  ${problem.hint}`;
   if (place === undefined) return `error: ${problem.message}${hint}`;
   const where = `${place.source === '' ? '' : `${place.source}:`}${place.line}:${place.column}`;
   const start = Math.max(0, Math.min(place.column - 1 - WINDOW / 2, place.text.length - WINDOW));
-  // One column each, so that the mark stands under the word; nothing that a terminal would obey.
+  // Replace control and zero-width characters with spaces, so that the caret lines up and the terminal interprets
+  // nothing.
   const shown = place.text.slice(start, start + WINDOW).replace(/[\p{Cc}\u00ad\u200b\u2060\ufeff]/gu, ' ');
   const mark = ' '.repeat(place.column - 1 - start) + '^'.repeat(Math.max(1, Math.min(place.length, WINDOW)));
   return `${where}: error: ${problem.message}\n  ${shown}\n  ${mark}${hint}`;

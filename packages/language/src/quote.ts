@@ -1,13 +1,13 @@
-/** Writes values so that they read back as they are. */
+/** Quotes values so that they parse back unchanged. */
 import { isReservedWord } from './comments.ts';
 
 /** Characters that need no quotes, anywhere in a word. */
 const safe = /^[\p{L}\p{N}_.,:;/@%+=~^!?*$#&<>|-]+$/u;
 
-/** Characters that other readers of this language would trip over. */
+/** Characters that other parsers of this language would misread without quotes. */
 const wantsQuotes = /[;/*?<>|&$!~#]/;
 
-/** A word on its own. */
+/** Quotes a single word if necessary. */
 export const quote = (text: string): string => (safe.test(text) && !wantsQuotes.test(text) ? text : inQuotes(text));
 
 const inQuotes = (text: string): string => `"${text.replace(/["\\]/g, (character) => `\\${character}`)}"`;

@@ -1,7 +1,7 @@
-/** Names of resources inside constraints: renaming them, taking them out. */
+/** Renames and removes the resources that constraints refer to. */
 import { type Colocation, type Constraint, namedResources, type Order, type ResourceSet } from '@systole/cib';
 
-/** Names `to` wherever `from` was named. In sets, what is then there twice stays once. */
+/** Replaces `from` with `to`. If that creates a duplicate in a resource set, only one is kept. */
 export function renameIn<C extends Constraint>(constraint: C, from: string, to: string): C {
   const swap = (name: string | undefined): string | undefined => (name === from ? to : name);
   const fields: Record<string, unknown> = {};
@@ -14,7 +14,7 @@ export function renameIn<C extends Constraint>(constraint: C, from: string, to: 
   return Object.keys(fields).length === 0 ? constraint : { ...constraint, ...fields };
 }
 
-/** Names `others` in each set that named `name`, in its place; what is then there twice stays once. */
+/** Replaces `name` with `others` in every resource set, removing duplicates. */
 export function replaceInSets<C extends Constraint>(constraint: C, name: string, others: readonly string[]): C {
   const seen = new Set<string>();
   const sets = (constraint.sets ?? []).map((set) => ({
@@ -26,7 +26,10 @@ export function replaceInSets<C extends Constraint>(constraint: C, name: string,
   return { ...constraint, sets: sets.filter((set) => set.members.length > 0) };
 }
 
-/** Without `name`; undefined if nothing sensible is left. A set of two that is left over becomes a simple constraint. */
+/**
+ * Removes a resource from a constraint. Returns undefined if nothing meaningful is left. Sets with only two members
+ * left become a simple constraint.
+ */
 export function removeFrom(constraint: Constraint, name: string): Constraint | undefined {
   if (constraint.sets === undefined) return namedResources(constraint).includes(name) ? undefined : constraint;
   const sets = constraint.sets
@@ -35,7 +38,10 @@ export function removeFrom(constraint: Constraint, name: string): Constraint | u
   return sensible(simplify({ ...constraint, sets }));
 }
 
-/** Undefined for a constraint that says nothing any more: nothing named, or something against itself. */
+/**
+ * Returns undefined for a constraint that has become meaningless: it has no resources, or relates a resource only to
+ * itself.
+ */
 export function sensible(constraint: Constraint): Constraint | undefined {
   const names = namedResources(constraint);
   if (constraint.kind === 'location')
@@ -44,7 +50,7 @@ export function sensible(constraint: Constraint): Constraint | undefined {
   return new Set(names).size > 1 ? constraint : undefined;
 }
 
-/** Sets that shrank to two members, as a constraint of two resources. */
+/** Converts resource sets with only two members left into a simple constraint. */
 export function simplify(constraint: Constraint): Constraint {
   const { sets } = constraint;
   if (sets === undefined || (constraint.kind !== 'colocation' && constraint.kind !== 'order')) return constraint;
@@ -54,7 +60,7 @@ export function simplify(constraint: Constraint): Constraint {
   if (members.length !== 2 || a === undefined || b === undefined || isLoose) return constraint;
   const { sets: _, ...rest } = constraint;
   if (rest.kind === 'order') return simpleOrder(rest, a, b);
-  // In one set the later member depends on the earlier; of two sets the earlier depends on the later.
+  // Within one set, the later member depends on the earlier one. Between two sets, the earlier depends on the later.
   return sets.length === 1 ? simpleColocation(rest, b, a) : simpleColocation(rest, a, b);
 }
 

@@ -1,15 +1,20 @@
-/** Deletes items with what depends on them: containers that become empty, and constraints, tags and permissions that name them. */
+/**
+ * Deletes items along with what depends on them: containers that become empty, and references in constraints, tags and
+ * permissions.
+ */
 import { type Constraint, namedResources } from '@systole/cib';
 import type { ItemStore } from './item-store.ts';
 import { FENCING, type Item, type ItemOf, keyOf, kindWords, membersOf } from './items.ts';
 import { removeFrom, renameIn, replaceInSets, sensible, simplify } from './references.ts';
 
-/** A container that would become empty goes first. */
+/** Removes an item. A group or clone that would become empty is removed first. */
 export function removeWithContainer(store: ItemStore, item: Item): void {
   const container = item.kind === 'node' ? undefined : store.containerOf(item.id);
   if (container !== undefined) {
     if (membersOf(container).length === 1 && container.kind !== 'bundle') {
-      store.remarks.push(`${kindWords[container.kind]} ${container.id} goes with ${item.id}, its only content`);
+      store.remarks.push(
+        `${kindWords[container.kind]} ${container.id} is deleted too, because ${item.id} was its only member`,
+      );
       removeWithContainer(store, container);
     } else takeOut(store, container, item.id);
   }
@@ -39,16 +44,24 @@ function removeOne(store: ItemStore, item: Item): void {
   }
 }
 
-/** What was in it stays, and is named in its place: all of it where a set of resources is placed, else the first. */
+/**
+ * Updates a constraint after a resource is deleted. The members of a deleted container replace it: all of them in a
+ * location or ticket set, and the first in a simple constraint.
+ */
 function withoutName(store: ItemStore, item: ItemOf<'constraint'>, id: string, heirs: readonly string[]): void {
   if (!namedResources(item.value).includes(id)) return;
   const [heir] = heirs;
   const { sets, kind } = item.value;
   if (heir !== undefined && sets !== undefined && (kind === 'location' || kind === 'ticket')) {
-    setConstraint(store, item, replaceInSets(item.value, id, heirs), `now names ${heirs.join(', ')} in place of ${id}`);
+    setConstraint(
+      store,
+      item,
+      replaceInSets(item.value, id, heirs),
+      `now refers to ${heirs.join(', ')} instead of ${id}`,
+    );
   } else if (heir !== undefined && sets === undefined) {
-    setConstraint(store, item, sensible(renameIn(item.value, id, heir)), `now names ${heir} in place of ${id}`);
-  } else setConstraint(store, item, removeFrom(item.value, id), `no longer names ${id}`);
+    setConstraint(store, item, sensible(renameIn(item.value, id, heir)), `now refers to ${heir} instead of ${id}`);
+  } else setConstraint(store, item, removeFrom(item.value, id), `no longer refers to ${id}`);
 }
 
 function setConstraint(
@@ -69,10 +82,10 @@ function setConstraint(
 function untag(store: ItemStore, item: ItemOf<'tag'>, id: string): void {
   const members = item.value.members.filter((member) => member !== id);
   if (members.length === 0) {
-    store.remarks.push(`tag ${item.id} is deleted: it was empty`);
+    store.remarks.push(`tag ${item.id} is deleted: it has no members left`);
     removeOne(store, item);
   } else {
-    store.remarks.push(`tag ${item.id} no longer names ${id}`);
+    store.remarks.push(`tag ${item.id} no longer includes ${id}`);
     store.put({ ...item, value: { ...item.value, members } });
   }
 }
@@ -90,11 +103,13 @@ function withoutDevice(store: ItemStore, item: ItemOf<'fencing'>, id: string): v
 function withoutPermissions(store: ItemStore, item: ItemOf<'aclRole'>, id: string): void {
   const permissions = item.value.permissions.filter((permission) => permission.reference !== id);
   if (permissions.length === item.value.permissions.length) return;
-  store.remarks.push(`role ${item.id} loses what it said of ${id}`);
+  store.remarks.push(`role ${item.id} no longer has permissions for ${id}`);
   store.put({ ...item, value: { ...item.value, permissions } });
 }
 
-/** What is not in `kept` goes; constraints first, so that they are not changed only to be deleted. */
+/**
+ * Removes all items that are not in `kept`. Constraints go first, so that they are not rewritten only to be deleted.
+ */
 export function removeOthers(store: ItemStore, kept: ReadonlySet<string>): void {
   const others = store.items.filter((item) => item.kind !== 'node' && !kept.has(keyOf(item.kind, item.id)));
   for (const item of others)
@@ -105,7 +120,7 @@ export function removeOthers(store: ItemStore, kept: ReadonlySet<string>): void 
   }
 }
 
-/** What constrained `member` constrains `container` from now on. */
+/** Transfers the constraints of `member` to `container`. */
 export function redirect(store: ItemStore, member: string, container: string): void {
   for (const item of store.items) {
     if (item.kind !== 'constraint' || !namedResources(item.value).includes(member)) continue;
@@ -113,7 +128,7 @@ export function redirect(store: ItemStore, member: string, container: string): v
       store,
       item,
       sensible(simplify(renameIn(item.value, member, container))),
-      `now names ${container} in place of ${member}`,
+      `now refers to ${container} instead of ${member}`,
     );
   }
 }

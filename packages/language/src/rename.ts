@@ -1,9 +1,9 @@
-/** Changes references to an item that was renamed. */
+/** Updates references to a renamed item. */
 import { namedResources } from '@systole/cib';
 import type { Item } from './items.ts';
 import { renameIn } from './references.ts';
 
-/** The item with `to` where it named `from`; undefined where it did not. */
+/** Returns the item with `from` replaced by `to`, or undefined if it does not refer to `from`. */
 export function followRename(item: Item, from: string, to: string): Item | undefined {
   const swap = (name: string): string => (name === from ? to : name);
   switch (item.kind) {

@@ -1,6 +1,6 @@
 /**
- * `$id-ref=NAME` may name a set, or the resource that has it. Before a configuration is handed on, every reference
- * names what it refers to; one that refers to nothing is a problem of the statement it stands in.
+ * Resolves `$id-ref=NAME`, which may name either a set or the resource that contains it, to the actual ID. A dangling
+ * reference is reported at the statement that contains it.
  */
 import type { Item } from './items.ts';
 import { LanguageProblem } from './problem.ts';
@@ -9,7 +9,7 @@ import { forEachReference, mapRules, mapSets, type SetKind, withFields } from '.
 
 type TargetKind = SetKind | 'pair' | 'rule' | 'operations' | 'operation';
 
-/** Words for messages. */
+/** The name of each kind in messages. */
 const kindWords: Readonly<Record<TargetKind, string>> = {
   parameters: 'set of parameters',
   meta: 'set of meta attributes',
@@ -24,12 +24,12 @@ const kindWords: Readonly<Record<TargetKind, string>> = {
   operation: 'operation',
 };
 
-/** The ids that each kind of reference may name, and the id that it then means. */
+/** For each kind of reference, maps the accepted names to the IDs that they resolve to. */
 class Targets {
   readonly #byKind = new Map<TargetKind, Map<string, string>>();
 
   constructor(items: readonly Item[]) {
-    // By their own ids first; the names of owners do not hide them.
+    // Index real IDs first, so that they take precedence over the names of their owners.
     for (const item of items) this.#addOwn(item);
     for (const item of items) this.#addOwner(item);
   }
@@ -80,7 +80,7 @@ class Targets {
   }
 }
 
-/** @throws LanguageProblem if a reference names nothing. */
+/** @throws LanguageProblem if a reference cannot be resolved. */
 export function resolveReferences(items: readonly Item[]): readonly Item[] {
   let hasAny = false;
   for (const item of items) forEachReference(item, () => (hasAny = true));

@@ -1,6 +1,6 @@
 /**
- * Dates in rules that are none, and specifications that never hold. What is typed is refused; what is loaded may have been stored
- * long ago, and stays as it is.
+ * Finds invalid dates and date specifications that can never match. Interactive input with such a date is rejected.
+ * Loaded text is accepted, because it may have been stored long ago.
  */
 import { addDuration, type DateExpression, parseDateTime, specificationProblem } from '@systole/cib';
 import type { Item } from './items.ts';
@@ -12,18 +12,18 @@ export function refuseImpossibleDates(item: Item): void {
   const problem = dateProblems(item).find(({ isNever }) => isNever);
   if (problem === undefined) return;
   const place = item.locate?.(problem.word) ?? item.place;
-  throw new LanguageProblem(`${problem.text}: the rule would never hold`, { place });
+  throw new LanguageProblem(`${problem.text}: the rule would never match`, { place });
 }
 
 interface DateProblem {
   readonly text: string;
-  /** The rule can never hold. */
+  /** Whether the rule can never match. */
   readonly isNever: boolean;
-  /** The word that is wrong. */
+  /** The offending word. */
   readonly word: string;
 }
 
-/** What is wrong with the dates in an item's rules. */
+/** Returns the problems with the dates in an item's rules. */
 export function dateProblems(item: Item): readonly DateProblem[] {
   const found: DateProblem[] = [];
   mapRules(item, (rule) => {
@@ -40,19 +40,19 @@ function dateProblem({ start, end, duration, dateSpec, operation }: DateExpressi
   for (const date of [start, end]) {
     if (date !== undefined && parseDateTime(date, 'UTC') === undefined)
       return {
-        text: `"${date}" is no date; write for example 2026-07-01 or 2026-07-01T18:00`,
+        text: `"${date}" is not a valid date; use a value such as 2026-07-01 or 2026-07-01T18:00`,
         isNever: true,
         word: date,
       };
   }
   const [from, to] = [start, end].map((date) => (date === undefined ? undefined : parseDateTime(date, 'UTC')));
   if (operation === 'in_range' && from !== undefined && to !== undefined && to < from)
-    return { text: `it ends (${end ?? ''}) before it begins (${start ?? ''})`, isNever: true, word: end ?? '' };
+    return { text: `the end (${end ?? ''}) is before the start (${start ?? ''})`, isNever: true, word: end ?? '' };
   if (duration !== undefined && addDuration(0, duration, 'UTC') === undefined) {
     const text = Object.entries(duration)
       .map(([unit, amount]) => `${unit}=${amount}`)
       .join(' ');
-    return { text: `${text} is no duration; write whole numbers`, isNever: end === undefined, word: text };
+    return { text: `${text} is not a valid duration; use integers`, isNever: end === undefined, word: text };
   }
   for (const [unit, text] of Object.entries(dateSpec ?? {})) {
     const problem = unit === 'id' ? undefined : specificationProblem(unit, text);

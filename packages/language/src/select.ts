@@ -1,6 +1,6 @@
 /**
- * Which items a command is about: ids, patterns with `*`, `type:primitive`, `tag:NAME`, `related:NAME`, `changed`; several
- * add up, `and` between two keeps what both have.
+ * Selects items by ID, glob pattern, `type:primitive`, `tag:NAME`, `related:NAME` or `changed`. Several selectors form
+ * a union; `and` between two forms their intersection.
  */
 import { compilePosixRegex } from '@systole/kernel/posix-regex';
 import type { Draft } from './draft.ts';
@@ -50,7 +50,7 @@ function selectOne(items: readonly Item[], word: string, before: readonly Item[]
 
 const unknown = (name: string, items: readonly Item[]): LanguageProblem =>
   new LanguageProblem(
-    `there is no "${name}"${didYouMean(
+    `"${name}" does not exist${didYouMean(
       name,
       items.map((item) => item.id),
     )}`,
@@ -62,7 +62,7 @@ export function changedItems(items: readonly Item[], before: readonly Item[]): r
   return items.filter((item) => old.get(`${item.kind} ${item.id}`) !== JSON.stringify(item.value));
 }
 
-/** The item itself, what contains it, and what names it. */
+/** Returns an item, its container and the items that refer to it. */
 function related(items: readonly Item[], name: string): readonly Item[] {
   const found = items.filter(
     (item) =>
@@ -76,7 +76,7 @@ function related(items: readonly Item[], name: string): readonly Item[] {
   return found;
 }
 
-/** `*` stands for any text and `?` for one character. */
+/** `*` matches any text and `?` matches one character. */
 function globMatcher(glob: string): (id: string) => boolean {
   if (!/[*?]/.test(glob)) return () => false;
   const pattern = glob

@@ -1,6 +1,6 @@
 /**
- * The `configure` level: statements and commands, one after the other, on a draft. A command that fails leaves the
- * draft as it was. Everything outside (files, programs, the live cluster) comes in through `SessionHost`.
+ * Executes the statements of the `configure` level on a draft. A statement that fails leaves the draft unchanged. All
+ * access to files and programs goes through `SessionHost`.
  */
 import { type Configuration, importCib } from '@systole/cib';
 import { Cursor } from './cursor.ts';
@@ -15,13 +15,16 @@ import { didYouMean } from './suggest.ts';
 import { placeOf, readText, type Statement, type Word } from './words.ts';
 
 export interface SessionHost {
-  /** The text of a file; `-` is standard input. @throws LanguageProblem if it cannot be read. */
+  /** Reads a file, or standard input for `-`. @throws LanguageProblem if it cannot be read. */
   readFile(path: string): string;
-  /** What `program` (a shell command) prints when it reads `text`; absent where none can be run. @throws LanguageProblem if it fails. */
+  /**
+   * Pipes `text` through a shell command and returns its output. Absent if programs cannot be run. @throws
+   * LanguageProblem if it fails.
+   */
   runFilter?(program: string, text: string): string;
 }
 
-/** Words for which the language itself needs nothing from outside. */
+/** The keywords of statements that edit the draft instead of defining an item. */
 export const editingWords = [
   'delete',
   'rm',
@@ -38,10 +41,10 @@ export const editingWords = [
 
 const allWords: readonly string[] = [...definitionWords, ...editingWords];
 
-/** Words that are only other spellings; they do not make a beginning ambiguous. */
+/** Alternative spellings. They do not make an abbreviation ambiguous. */
 const aliases = new Set(['collocation', 'fencing-topology', 'rm', 'ms', 'master', 'user']);
 
-/** The word meant by `text`: itself, or the one word that begins with it. */
+/** Returns the keyword that `text` matches exactly or abbreviates unambiguously. */
 export function completeWord(text: string, words: readonly string[] = allWords): string | undefined {
   const wanted = text.toLowerCase();
   if (words.includes(wanted)) return wanted;
@@ -64,7 +67,7 @@ export class Session {
     return this.#draft;
   }
 
-  /** The configuration that the draft began with, or that was committed last. */
+  /** The configuration that the draft started from, or that was last committed. */
   get base(): Configuration {
     return this.#base;
   }
@@ -79,7 +82,7 @@ export class Session {
     return items.length !== before.length || changedItems(items, before).length > 0;
   }
 
-  /** A copy to go on with; this one stays as it is, so that one can go back to it. */
+  /** Returns an independent copy, so that the caller can return to this session. */
   copy(): Session {
     const other = new Session(this.#base, this.#host);
     other.#draft = this.#draft.copy();
@@ -91,7 +94,7 @@ export class Session {
     for (const statement of readText(text, name).statements) this.execute(statement);
   }
 
-  /** Runs one statement; the draft is unchanged if it throws. @returns whether the word was one of this level's. */
+  /** Runs one statement. If it throws, the draft is unchanged. */
   execute(given: Statement): void {
     const statement = withoutPrefix(given);
     const snapshot = this.#draft.snapshot();
@@ -117,7 +120,7 @@ export class Session {
       case 'rm':
         return this.#delete(cursor, place);
       case 'rename': {
-        const from = cursor.next('the id to change').text;
+        const from = cursor.next('the id to rename').text;
         const to = cursor.next('the new id').text;
         cursor.finish();
         return this.#draft.rename(from, to, place);
@@ -125,7 +128,7 @@ export class Session {
       case 'modgroup':
         return this.#changeGroup(cursor);
       case 'set': {
-        const path = cursor.next('what to set, as in vip.ip or vip.monitor.timeout');
+        const path = cursor.next('a path such as vip.ip or vip.monitor.timeout');
         const value = cursor.next('the new value').text;
         cursor.finish();
         return this.#draft.set(path.text, value, placeOf(statement.source, path));
@@ -155,12 +158,12 @@ export class Session {
     }
   }
 
-  /** Begins again from the base. */
+  /** Discards all edits. */
   refresh(): void {
     this.#draft = new Draft(this.#base);
   }
 
-  /** Goes on from `configuration`, which has been committed. */
+  /** Continues from `configuration`, which has just been committed. */
   settle(configuration: Configuration): void {
     const { remarks } = this.#draft;
     this.#base = configuration;
@@ -232,18 +235,18 @@ export class Session {
     this.#draft.load(items, method);
   }
 
-  /** Prints some items, lets a program change the text, and reads it again. */
+  /** Pipes the selected items through a program as text, and loads the result. */
   #filter(cursor: Cursor): void {
     const program = cursor.next('a program').text;
     const isXml = cursor.accept('xml');
-    if (isXml) throw cursor.problem('filter works on text; use cib export and cib import for XML');
+    if (isXml) throw cursor.problem('filter does not support XML; use cib export and cib import instead');
     const ids = cursor.takeRest().map((word) => word.text);
     const items = selectItems(this.#draft, ids, this.baseItems);
     if (this.#host.runFilter === undefined) throw cursor.problem('programs cannot be run here');
     this.edit(items, this.#host.runFilter(program, printItems(items, this.#draft.items)), 'the output of the filter');
   }
 
-  /** Replaces items by what a text defines; what the text lacks is deleted. */
+  /** Replaces items with the definitions in a text. Items that are missing from the text are deleted. */
   edit(items: readonly Item[], text: string, name: string): void {
     const loaded = itemsOfText(text, name, this.#draft.nodeNames);
     const kept = new Set(loaded.map((item) => `${item.kind} ${item.id}`));
@@ -260,15 +263,15 @@ export class Session {
   }
 }
 
-/** The prompts of crmsh, with the level: `crm(live/n1)configure#`. */
+/** Matches a crmsh prompt and captures its level: `crm(live/n1)configure#`. */
 const crmPrompt = /^crm\([^)]*\)([\w/]*)[#>]$/;
 
-/** No prompt of a system's shell has more words: `[root@n1 ~]#`, `n1:~ #`, `tux >`. */
+/** Maximum number of words in a system shell's prompt: `[root@n1 ~]#`, `n1:~ #`, `tux >`. */
 const PROMPT_WORDS = 3;
 
 /**
- * Lines copied from a guide begin with a prompt, or with the program's name. `level` is what the prompt says. Nothing is
- * left of a prompt alone, nor of the line that starts the shell.
+ * Strips the prompt or program name from a line copied from a guide. `level` is the level shown in a crmsh prompt. A
+ * bare prompt, or a line that only starts the shell, becomes an empty statement.
  */
 export function withoutPrompt(statement: Statement): { readonly statement: Statement; readonly level?: string } {
   const { words } = statement;
@@ -278,7 +281,7 @@ export function withoutPrompt(statement: Statement): { readonly statement: State
   return { statement: { ...statement, words: rest }, ...(level === undefined || level === '' ? {} : { level }) };
 }
 
-/** How many words stand before the command in `root@n1:~# sudo crm configure show`. */
+/** Counts the words before the actual command in a line such as `root@n1:~# sudo crm configure show`. */
 function lengthOfCall(words: Statement['words']): number {
   const program = words.findIndex(({ text }, index) => index <= PROMPT_WORDS + 1 && /^(?:crm|systole)$/.test(text));
   const prompt = words[program - 1]?.text === 'sudo' ? program - 1 : program;
@@ -297,10 +300,10 @@ function unknownWord(statement: Statement, words: readonly string[]): LanguagePr
   const starting = words.filter((word) => word.startsWith(text.toLowerCase()) && !aliases.has(word));
   const place = first === undefined ? undefined : placeOf(statement.source, first);
   if (starting.length > 1) return new LanguageProblem(`"${text}" is ambiguous: ${starting.join(', ')}`, { place });
-  return new LanguageProblem(`"${text}" is no command here${didYouMean(text, words)}`, { place });
+  return new LanguageProblem(`unknown command "${text}"${didYouMean(text, words)}`, { place });
 }
 
-/** All definitions of a text. @throws LanguageProblems with everything that is wrong. */
+/** Parses all definitions in a text. @throws LanguageProblems listing the errors. */
 function itemsOfText(text: string, name: string, nodes: readonly string[]): readonly Item[] {
   const problems: LanguageProblem[] = [];
   const items: Item[] = [];
@@ -326,7 +329,7 @@ function itemsOfText(text: string, name: string, nodes: readonly string[]): read
   return items;
 }
 
-/** The node that a `node` statement is about. */
+/** Returns the name in a `node` statement. */
 const nodeName = (words: Statement['words']): string =>
   (words.find(({ text }, index) => index > 0 && !text.endsWith(':') && !text.startsWith('$id='))?.text ?? '').replace(
     /:(?:member|remote)$/,
@@ -351,7 +354,7 @@ function itemsOfXml(text: string, name: string, remark: (text: string) => void):
   return fromConfiguration(result.value.cib.configuration);
 }
 
-/** The configuration as text. */
+/** Prints a whole configuration as text. */
 export const printConfiguration = (configuration: Configuration): string => {
   return commentLines(configuration.comments ?? []) + printItems(fromConfiguration(configuration));
 };

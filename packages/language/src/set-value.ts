@@ -1,4 +1,4 @@
-/** `set PATH VALUE`: one value of one item. */
+/** `set PATH VALUE`: changes one value of one item. */
 import type { Operation } from '@systole/cib';
 import { type Item, kindWords } from './items.ts';
 import { LanguageProblem, type Place } from './problem.ts';
@@ -15,7 +15,7 @@ const operationFields: Readonly<Record<string, keyof Operation>> = {
   description: 'description',
 };
 
-/** The item with a value of one of its sets replaced. @throws LanguageProblem where there is none of that name, or several. */
+/** Replaces a named value in an item's sets. @throws LanguageProblem unless exactly one value has that name. */
 export function setPair(item: Item, name: string, value: string, place?: Place): Item {
   const names = new Set<string>();
   let count = 0;
@@ -42,7 +42,7 @@ export function setPair(item: Item, name: string, value: string, place?: Place):
   return { ...changed, place };
 }
 
-/** The item with a setting of one operation replaced. @throws LanguageProblem where it is not clear of which. */
+/** Replaces a setting of one operation. @throws LanguageProblem unless exactly one operation matches. */
 export function setOperation(
   item: Item,
   operation: string,
@@ -65,20 +65,19 @@ export function setOperation(
       operation,
       operations.list.map((each) => each.name),
     );
-    const every = interval === undefined ? '' : ` every ${addUnit(interval)}`;
+    const every = interval === undefined ? '' : ` with interval ${addUnit(interval)}`;
     throw new LanguageProblem(`${item.id} has no operation ${operation}${every}${near}`, { place, code: 'notFound' });
   }
   if (found.length > 1) {
     const intervals = found.map((each) => `${item.id}.${operation}.${each.interval ?? '0'}.${name}`);
-    throw new LanguageProblem(
-      `${item.id} has ${found.length} operations ${operation}; write ${intervals.join(' or ')}`,
-      { place },
-    );
+    throw new LanguageProblem(`${item.id} has ${found.length} ${operation} operations; use ${intervals.join(' or ')}`, {
+      place,
+    });
   }
   const field = operationFields[name];
   if (field === undefined) {
     const near = didYouMean(name, Object.keys(operationFields));
-    throw new LanguageProblem(`an operation has no "${name}"${near}`, { place, code: 'notFound' });
+    throw new LanguageProblem(`unknown operation attribute "${name}"${near}`, { place, code: 'notFound' });
   }
   const text = field === 'interval' || field === 'timeout' ? addUnit(value) : value;
   const changed: Operation = { ...only, [field]: text };

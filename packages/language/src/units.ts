@@ -1,4 +1,4 @@
-/** Times as operators write them: a bare number is seconds. */
+/** Duration units. A bare number means seconds. */
 
-/** `10` becomes `10s`; what has a unit stays. */
+/** Converts `10` to `10s`. A value that has a unit is unchanged. */
 export const addUnit = (value: string): string => (/^\d+$/.test(value) ? `${value}s` : value);

@@ -1,6 +1,6 @@
 /**
- * Names and words that are read for the sake of old configurations, replaced by those of today. What the cluster does
- * stays the same. Roles in constraints and operations need none of it: they are read as what they are called now.
+ * Replaces deprecated names and values with current ones, without changing behaviour. Roles in constraints and
+ * operations need no upgrade, because the parser already converts them.
  */
 import { type AttributeSet, clusterOptions, type OptionTable, resourceMeta } from '@systole/cib';
 import type { Item } from './items.ts';
@@ -23,7 +23,7 @@ const namesOf: Partial<Readonly<Record<SetKind, Readonly<Record<string, string>>
 
 export interface Upgraded {
   readonly item: Item;
-  /** `stonith-enabled is called fencing-enabled now`, each with the item that has it. */
+  /** A description of each replacement, prefixed with the item's ID. */
   readonly changes: readonly string[];
 }
 
@@ -45,14 +45,14 @@ function upgradeSet(
   const kept = set.pairs.filter(({ name = '' }) => {
     const now = names[name];
     if (now === undefined || !present.has(now)) return true;
-    tell(`${name} goes, since ${now} is there as well and counts`);
+    tell(`${name} is removed, because ${now} is also set and takes precedence`);
     return false;
   });
   const pairs = mapList(kept, (pair) => {
     const name = pair.name === undefined ? undefined : names[pair.name];
     const value = pair.name === 'target-role' ? roles[pair.value?.toLowerCase() ?? ''] : undefined;
-    if (name !== undefined) tell(`${pair.name} is called ${name} now`);
-    if (value !== undefined) tell(`${pair.value} is called ${value} now`);
+    if (name !== undefined) tell(`${pair.name} is renamed to ${name}`);
+    if (value !== undefined) tell(`${pair.value} is renamed to ${value}`);
     if (name === undefined && value === undefined) return pair;
     return { ...pair, ...(name === undefined ? {} : { name }), ...(value === undefined ? {} : { value }) };
   });

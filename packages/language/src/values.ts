@@ -1,4 +1,7 @@
-/** One value of an item: read, set, removed. A value goes into all sets that have it and always apply, else into the first of these. */
+/**
+ * Reads, sets and removes one named value of an item. A value is written to every unconditional set that already has
+ * it, or else to the first unconditional set.
+ */
 import { type AttributeSet, resourceMeta, unconditionalValues, withAssignment } from '@systole/cib';
 import type { Item } from './items.ts';
 
@@ -7,28 +10,28 @@ export type ValueField = 'meta' | 'parameters' | 'utilization' | 'attributes';
 export const setsOf = (item: Item, field: ValueField): readonly AttributeSet[] =>
   (item.value as unknown as Partial<Record<ValueField, readonly AttributeSet[]>>)[field] ?? [];
 
-/** Whether items of this kind have such values. */
+/** Whether items of this kind have the field. */
 export const hasField = (item: Item, field: ValueField): boolean => field in (item.value as object);
 
-/** It takes values from a set of another item. */
+/** Whether the item includes another item's set through an id-ref. */
 export const hasSharedSet = (item: Item, field: ValueField): boolean =>
   setsOf(item, field).some(({ idRef }) => idRef !== undefined);
 
-/** The values that rules give, when they hold. */
+/** Returns the values of a name that depend on a rule. */
 export const valuesByRule = (item: Item, field: ValueField, name: string): readonly string[] =>
   setsOf(item, field)
     .flatMap(({ rule, pairs }) => (rule === undefined ? [] : pairs))
     .flatMap((pair) => (pair.name === name ? (pair.value ?? []) : []));
 
-/** The value that applies always; what rules say is left out. */
+/** Returns the unconditional value of a name, ignoring sets with rules. */
 export const readValue = (item: Item, field: ValueField, name: string): string | undefined =>
   readValues(item, field).get(name);
 
-/** All values that apply always. Of several sets the same one counts as in the policy engine. */
+/** Returns all unconditional values. Sets have the same precedence as in the policy engine. */
 export const readValues = (item: Item, field: ValueField): ReadonlyMap<string, string> =>
   unconditionalValues(setsOf(item, field));
 
-/** With the value, or without it if `value` is undefined. */
+/** Sets a value, or removes it if `value` is undefined. */
 export function withValue(item: Item, field: ValueField, name: string, value: string | undefined): Item {
   const sets = setsOf(item, field);
   const assigned = withAssignment(sets, { name, value, table: field === 'meta' ? resourceMeta : undefined });

@@ -1,8 +1,11 @@
-/** Goes through the inner parts of items: attribute sets, rules, operations. Parts that stay the same stay the same object. */
+/**
+ * Traverses the nested elements of items: attribute sets, rules and operations. Unchanged elements keep their object
+ * identity.
+ */
 import type { AttributeSet, Expression, Operation, Rule } from '@systole/cib';
 import type { Item } from './items.ts';
 
-/** What a set is for; sets of one kind may stand for each other. */
+/** The purpose of an attribute set. An id-ref must point to a set of the same kind. */
 export type SetKind =
   | 'parameters'
   | 'meta'
@@ -12,7 +15,7 @@ export type SetKind =
   | 'resourceDefaults'
   | 'operationDefaults';
 
-/** The XML name of a set, which its derived id contains. */
+/** The XML element name of each kind of set, used in generated IDs. */
 export const setNames: Readonly<Record<SetKind, string>> = {
   parameters: 'instance_attributes',
   meta: 'meta_attributes',
@@ -23,10 +26,13 @@ export const setNames: Readonly<Record<SetKind, string>> = {
   operationDefaults: 'options',
 };
 
-/** Changes sets; `owner` is the id of what has the set, `index` its place among those of its kind there. */
+/**
+ * Transforms a set. `owner` is the ID of the containing element, and `index` is the set's position among that element's
+ * sets of the same kind.
+ */
 export type MapSet = (set: AttributeSet, kind: SetKind, owner: string, index: number) => AttributeSet;
 
-/** The same list if nothing in it changed. */
+/** Like `map`, but returns the same list if no element changed. */
 export function mapList<T>(list: readonly T[], change: (element: T, index: number) => T): readonly T[] {
   let isChanged = false;
   const result = list.map((element, index) => {
@@ -37,7 +43,7 @@ export function mapList<T>(list: readonly T[], change: (element: T, index: numbe
   return isChanged ? result : list;
 }
 
-/** The same object if none of the fields changed. */
+/** Merges fields into an object, but returns the same object if none changed. */
 export function withFields<T extends object>(value: T, fields: Partial<T>): T {
   for (const key in fields) {
     if (fields[key] !== value[key]) return { ...value, ...fields };
@@ -112,7 +118,10 @@ function mapOperationSets(operation: Operation, change: MapSet, owner: string): 
   });
 }
 
-/** Changes rules wherever they stand, outer before inner; `fallbackId` is derived from the place. */
+/**
+ * Transforms a rule. Outer rules are visited before nested ones. `fallbackId` is an ID derived from the rule's
+ * position.
+ */
 export type MapRule = (rule: Rule, fallbackId: string) => Rule;
 
 export function mapRules(item: Item, change: MapRule): Item {
@@ -139,7 +148,7 @@ export function mapRules(item: Item, change: MapRule): Item {
   return withFields(inSets, { value: withFields(value, { rules }) });
 }
 
-/** Calls `visit` with every id-ref of an item and what it refers to. */
+/** Calls `visit` with every id-ref in an item and the kind of element that it refers to. */
 export function forEachReference(
   item: Item,
   visit: (name: string, kind: SetKind | 'pair' | 'rule' | 'operations' | 'operation') => void,

@@ -1,42 +1,42 @@
 /**
- * Splits text into statements, and statements into words.
+ * The tokenizer: splits text into statements, and statements into words.
  *
- * A statement ends with its line unless a backslash stands at the end; a quoted string may span lines. Quotes work as
- * in a shell: nothing is special in single quotes, a backslash protects `"` and `\` in double quotes, and any character
- * outside of both. An unquoted `#` at the start of a word begins a comment (see `comments.ts`); a backslash at the end
- * of the comment still continues the statement. After `xml` the rest of the statement is one word, as it
- * stands, unless it is quoted.
+ * A statement ends at the end of its line, unless the line ends with a backslash; a quoted string may span lines.
+ * Quoting works as in a shell: single quotes are literal, and a backslash escapes `"` and `\` inside double quotes and
+ * any character outside quotes. An unquoted `#` at the start of a word begins a comment (see `comments.ts`); a
+ * backslash at the end of the comment still continues the statement. After `xml`, the rest of the statement is one
+ * literal word unless it is quoted.
  *
- * Text comes from web pages as well: their blanks are blanks, and characters without width are not there. Their quotes
- * are refused where a quoted text would begin, since they would become part of the value.
+ * Text is often pasted from web pages, so Unicode spaces count as spaces and zero-width characters are ignored.
+ * Typographic quotes are rejected where a quoted string would begin, because they would become part of the value.
  */
 import { startsComment } from './comments.ts';
 import { LanguageProblem, type Place } from './problem.ts';
 
 export interface Word {
   readonly text: string;
-  /** From 1. */
+  /** Starts at 1. */
   readonly line: number;
   readonly column: number;
-  /** Of what was written, quotes included; only what is on the first line counts. */
+  /** The length in the source, including quotes. Only the part on the first line counts. */
   readonly length: number;
 }
 
 export interface Statement {
-  /** At least one. */
+  /** Never empty. */
   readonly words: readonly Word[];
-  /** Comments directly before it, without `#`. */
+  /** The comments directly before the statement, without `#`. */
   readonly comments: readonly string[];
   readonly source: Source;
 }
 
 export interface Text {
   readonly statements: readonly Statement[];
-  /** Comments behind the last statement. */
+  /** The comments after the last statement. */
   readonly comments: readonly string[];
 }
 
-/** A named text that can show any of its lines. */
+/** A named source text with access to its lines, for error messages. */
 export class Source {
   readonly name: string;
   readonly text: string;
@@ -61,32 +61,32 @@ export const placeOf = (source: Source, word: Word): Place => ({
   text: source.line(word.line),
 });
 
-/** @throws LanguageProblem if a quote is not closed, or a character cannot be meant. */
+/** @throws LanguageProblem for an unclosed quote or an invalid character. */
 export function readText(text: string, name = ''): Text {
   return new Reader(new Source(name, text)).read();
 }
 
-/** More may follow that closes it. */
+/** A distinct error type, because more input may still close the quote. */
 class UnclosedQuote extends LanguageProblem {}
 
-/** Blanks that do not end a line, those of web pages and word processors included. */
+/** Whether a character is horizontal whitespace, including the Unicode spaces of web pages and word processors. */
 const isBlank = (character: string | undefined): boolean =>
   character === ' ' ||
   character === '\t' ||
   character === '\r' ||
   (character !== undefined && character > '~' && /^\p{Zs}$/u.test(character));
 
-/** Marks of where a long word may be broken, and byte-order marks. */
+/** Whether a character has zero width: a soft hyphen, zero-width space, word joiner or byte order mark. */
 const isWidthless = (character: string | undefined): boolean =>
   character !== undefined && character > '~' && /^[\u00ad\u200b\u2060\ufeff]$/.test(character);
 
-/** A quote as books and web pages print it, where a quoted text would begin. @returns what is wrong with it */
+/** Detects a typographic quote at the start of a word or value. @returns the error message, if there is one. */
 export function printedQuote(text: string): string | undefined {
   const quote = /(?:^|=)([\u2018-\u201f])/.exec(text)?.[1];
-  return quote === undefined ? undefined : `${quote} is a quote of printed text; write " or '`;
+  return quote === undefined ? undefined : `${quote} is a typographic quote; use " or '`;
 }
 
-/** What no configuration can hold. */
+/** Characters that a configuration cannot contain. */
 // oxlint-disable-next-line no-control-regex
 const controlCharacter = /[\0-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]/;
 
@@ -136,7 +136,7 @@ class Reader {
     this.#lineStart = this.#at;
   }
 
-  /** A backslash with nothing but blanks between it and the end of the line. */
+  /** Whether the current character is a backslash followed only by whitespace up to the end of the line. */
   #isContinuation(): boolean {
     if (this.#text[this.#at] !== '\\') return false;
     let next = this.#at + 1;
@@ -151,7 +151,7 @@ class Reader {
     return pattern.test(this.#text);
   }
 
-  /** Nothing stands between a word's last character and the next line's first: the word goes on there. */
+  /** Whether a line continuation is inside a word, with no whitespace on either side of it. */
   #continuesWord(): boolean {
     if (this.#text[this.#at + 1] !== '\n') return false;
     const next = this.#text[this.#at + 2];
@@ -277,7 +277,7 @@ class Reader {
     }
   }
 
-  /** The rest of the statement as it stands, continuation lines joined. */
+  /** Reads the rest of the statement literally, joining continuation lines. */
   #readRaw(): Word {
     const { line, column, start } = this.#here();
     let text = '';
@@ -324,13 +324,15 @@ class Reader {
     const before = this.#text.slice(0, found.index).split('\n');
     const column = (before.at(-1)?.length ?? 0) + 1;
     const code = (found[0].codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0');
-    throw new LanguageProblem(`a control character (U+${code}) stands here; delete it`, {
+    throw new LanguageProblem(`invalid control character U+${code}; delete it`, {
       place: placeOf(this.#source, { text: '', line: before.length, column, length: 1 }),
     });
   }
 }
 
-/** Whether a text that ends here waits for more: a backslash at its end, or an open quote. For prompts. */
+/**
+ * Whether the text needs more input because it ends with a backslash or inside a quote. Used by the interactive prompt.
+ */
 export function isUnfinished(text: string): boolean {
   if (/\\\s*$/.test(text) && !/\n\s*$/.test(text)) return true;
   try {

@@ -23,13 +23,11 @@ describe('a file', () => {
       `<?xml version="1.0" encoding="${encoding}"?>\n<cib description="Zürich"/>\n`;
     expect(decodeText(Buffer.from(xml('windows-1252'), 'latin1'), 'f')).toBe(xml('windows-1252'));
     expect(decodeText(Buffer.from(xml('UTF-16')), 'f')).toBe(xml('UTF-16'));
-    expect(() => decodeText(Buffer.from(xml('klingon')), 'f.xml')).toThrow(
-      'f.xml: its encoding "klingon" is not known',
-    );
+    expect(() => decodeText(Buffer.from(xml('klingon')), 'f.xml')).toThrow('f.xml: unsupported encoding "klingon"');
   });
 
   test('in another encoding is refused with the line', () => {
-    expect(() => decodeText(Buffer.from(text, 'latin1'), 'old.crm')).toThrow('old.crm:2: these bytes are no UTF-8');
+    expect(() => decodeText(Buffer.from(text, 'latin1'), 'old.crm')).toThrow('old.crm:2: invalid UTF-8');
   });
 });
 
@@ -52,7 +50,7 @@ describe('text from a web page', () => {
   });
 
   test.each(['params ip=“10.0.0.1”', 'params ‘ip=10.0.0.1’'])('has quotes that quote nothing: %s', (source) => {
-    expect(() => readText(source)).toThrow('is a quote of printed text');
+    expect(() => readText(source)).toThrow('is a typographic quote');
     expect(isUnfinished(source)).toBe(false);
   });
 });
@@ -60,7 +58,7 @@ describe('text from a web page', () => {
 test('a control character is refused, with its code', () => {
   expect(() => readText('primitive a\nprimitive b\u0007 Dummy')).toThrow(
     expect.objectContaining({
-      message: 'a control character (U+0007) stands here; delete it',
+      message: 'invalid control character U+0007; delete it',
       place: expect.objectContaining({ line: 2, column: 12 }) as unknown,
     }),
   );

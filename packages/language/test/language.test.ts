@@ -27,7 +27,7 @@ describe('an error', () => {
     [
       'the nearest right word',
       'primitiv a Dummy\nprimitve b Dummy',
-      '2:1 "primitve" is no command here; did you mean "primitive"?',
+      '2:1 unknown command "primitve"; did you mean "primitive"?',
     ],
     ['an ambiguous beginning', 'p a', '1:1 "p" is ambiguous: primitive, property'],
     [
@@ -40,7 +40,11 @@ describe('an error', () => {
       'primitive a Dummy\nlocation l a 100:',
       '2:18 expected a node, but the statement ends here',
     ],
-    ['a member of a group that does not exist', 'group g nosuch', '1:9 group g names "nosuch", which does not exist'],
+    [
+      'a member of a group that does not exist',
+      'group g nosuch',
+      '1:9 group g refers to "nosuch", which does not exist',
+    ],
     [
       'a role',
       'primitive a Dummy op monitor role=Boss',
@@ -49,7 +53,7 @@ describe('an error', () => {
     [
       'an operation setting',
       'primitive a Dummy op monitor on-fail=explode',
-      '1:30 on-fail is one of ignore, block, stop, demote, restart, standby, fence, restart-container, not "explode"',
+      '1:30 on-fail must be one of ignore, block, stop, demote, restart, standby, fence, restart-container, not "explode"',
     ],
     ['an open bracket', 'primitive a Dummy\ncolocation c inf: a ( a', '2:21 "(" is never closed'],
     [
@@ -60,19 +64,19 @@ describe('an error', () => {
     [
       'an interval that is none',
       'primitive a Dummy\nmonitor a ten',
-      '2:11 "ten" is not a time; write for example 30s, 5min or 1h',
+      '2:11 "ten" is not a duration; use a value such as 30s, 5min or 1h',
     ],
     [
       'a fraction where a score is wanted',
       'primitive a Dummy\nlocation l a 1.5: n',
-      '2:14 "1.5" is not a score; write a whole number, inf or -inf',
+      '2:14 "1.5" is not a score; use an integer, inf or -inf',
     ],
     [
       'the group that is not there, not the command',
       'primitive a Dummy\nmodgroup g add a',
       '2:10 there is no group "g"',
     ],
-    ['a template that does not exist', 'primitive a @vm', '1:13 a is made from "vm", but there is no such template'],
+    ['a template that does not exist', 'primitive a @vm', '1:13 a uses the template "vm", which does not exist'],
   ])('names %s', (_, script, message) => {
     expect(problemsOf(script)).toEqual([message]);
   });
@@ -96,7 +100,7 @@ describe('an error', () => {
 
 describe('a typed statement', () => {
   test('of an existing id is refused, and says how to change it', () => {
-    expect(problemsOf('primitive a Dummy', abc)).toEqual(['1:11 there is a primitive "a" already']);
+    expect(problemsOf('primitive a Dummy', abc)).toEqual(['1:11 the primitive "a" already exists']);
   });
 
   test('clones of primitives are interleaved unless they say otherwise, clones of groups are not', () => {
@@ -148,14 +152,14 @@ describe('a typed statement', () => {
   });
 
   test.each([
-    ['date spec hours=25', '2:35 hours=25: hours are 0 to 23: the rule would never hold'],
+    ['date spec hours=25', '2:35 hours=25: hours are 0 to 23: the rule would never match'],
     [
       'date spec weekdays=mon',
-      '2:35 weekdays=mon is neither a number nor a range, as in 2, 2-4 or 2,4: the rule would never hold',
+      '2:35 weekdays=mon is neither a number nor a range, as in 2, 2-4 or 2,4: the rule would never match',
     ],
     [
       'date gt tomorrow',
-      '2:33 "tomorrow" is no date; write for example 2026-07-01 or 2026-07-01T18:00: the rule would never hold',
+      '2:33 "tomorrow" is not a valid date; use a value such as 2026-07-01 or 2026-07-01T18:00: the rule would never match',
     ],
   ])('a rule that can never hold is refused: %s', (expression, problem) => {
     expect(problemsOf(`primitive a Dummy\nlocation l a rule -inf: ${expression}`)).toEqual([problem]);
@@ -164,7 +168,7 @@ describe('a typed statement', () => {
 
   test('a rule does not creep into a set that applied always', () => {
     expect(problemsOf('property a=1\nproperty cib-bootstrap-options: rule date gt 2030-01-01 b=2')).toEqual([
-      '2:10 cib-bootstrap-options exists; a rule would now decide on all of it',
+      '2:10 cib-bootstrap-options already exists; adding a rule would make all of its values conditional',
     ]);
   });
 
@@ -177,8 +181,8 @@ describe('a typed statement', () => {
     session.run('location l a 100: n1\ncolocation c1 inf: a b\ngroup g a b', '');
     expect(printItems(session.draft.items)).toContain('location l g 100: n1');
     expect(session.draft.remarks).toEqual([
-      'location l now names g in place of a',
-      'colocation c1 now names g in place of a',
+      'location l now refers to g instead of a',
+      'colocation c1 now refers to g instead of a',
       'colocation c1 is deleted: it has nothing left to constrain',
     ]);
   });
@@ -213,7 +217,7 @@ describe('deleting', () => {
 
   test('a template that is in use is refused', () => {
     expect(problemsOf('rsc_template t Dummy\nprimitive x @t\ndelete t')).toEqual([
-      '3:1 the template t is in use by x; delete x as well, or first',
+      '3:1 the template t is used by x; delete x first, or delete both together',
     ]);
   });
 
@@ -273,7 +277,7 @@ describe('loading', () => {
   test('a file may name things before it defines them, and defines each once', () => {
     const load = (f: string): unknown => configured('load update f', abc, filesOf({ f }));
     expect(() => load('location l g 5: n1\ngroup g a b')).not.toThrow();
-    expect(() => load('primitive x Dummy\nprimitive x Dummy')).toThrow('"x" is defined twice; first in line 1');
+    expect(() => load('primitive x Dummy\nprimitive x Dummy')).toThrow('"x" is already defined on line 1');
   });
 });
 

@@ -8,7 +8,7 @@ const upgraded = (script: string) => fromConfiguration(configured(script)).map(u
 describe('old names of options', () => {
   test('become those of today, and values stay', () => {
     const [item] = upgraded('property stonith-enabled=false batch-limit=3');
-    expect(item?.changes).toEqual(['cib-bootstrap-options: stonith-enabled is called fencing-enabled now']);
+    expect(item?.changes).toEqual(['cib-bootstrap-options: stonith-enabled is renamed to fencing-enabled']);
     expect(item?.item).toMatchObject({
       value: { pairs: [{ name: 'fencing-enabled', value: 'false' }, { name: 'batch-limit' }] },
     });
@@ -24,7 +24,7 @@ describe('old names of options', () => {
       'primitive p ocf:systole:stateful meta target-role=Master\nclone c p meta promotable=true master-max=2',
     );
     expect(items.flatMap(({ changes }) => changes)).toEqual(
-      expect.arrayContaining(['c: master-max is called promoted-max now']),
+      expect.arrayContaining(['c: master-max is renamed to promoted-max']),
     );
   });
 

@@ -27,7 +27,9 @@ test('who put a node in standby is told with it, and how to bring it back', asyn
     cause: 'set by unknown (node standby n1)',
     since: expect.any(Number),
     about: { node: 'n1' },
-    cures: [{ label: 'Bring n1 back', draft: { lines: ['node online n1'] }, command: 'systole node online n1' }],
+    cures: [
+      { label: 'Take n1 out of standby', draft: { lines: ['node online n1'] }, command: 'systole node online n1' },
+    ],
   });
 });
 

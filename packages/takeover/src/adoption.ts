@@ -1,7 +1,7 @@
 /**
- * What a cluster manager that has stopped knew of the services that it left running, besides their configuration: read out of
- * the status of its last CIB. Without promotion scores a running primary is demoted by the first transition, and
- * without its tickets a site stops or fences what needs them.
+ * Extracts the runtime state of running services from the status section of the previous cluster manager's last CIB.
+ * Without promotion scores, the first transition would demote a running primary. Without its tickets, a site would stop
+ * or fence the dependent resources.
  */
 import type { AttributeSet, Cib, Configuration, NodeState, TicketState } from '@systole/cib';
 import { byCodeUnit } from '@systole/kernel';
@@ -9,12 +9,12 @@ import { readClusterState, resourceRows } from '@systole/pe';
 import { leasePrefix } from './lease.ts';
 
 export interface Adoption {
-  /** By node: attributes that last until it leaves. */
+  /** The transient attributes of each node. */
   readonly attributes: ReadonlyMap<string, Readonly<Record<string, string>>>;
   readonly tickets: readonly TicketState[];
 }
 
-/** Of the node's membership in its previous cluster, which says nothing of services. */
+/** Attributes that describe membership in the previous cluster instead of services. They are not adopted. */
 const ofMembership: ReadonlySet<string> = new Set([
   'shutdown',
   'terminate',
@@ -29,7 +29,7 @@ export const stateName = ({ name, id }: NodeState): string => name ?? id;
 
 export function attributesOf({ transientAttributes }: NodeState): Readonly<Record<string, string>> {
   const pairs = transientAttributes.flatMap((set) => set.pairs);
-  // Of two pairs with one name the first counts.
+  // If two pairs have the same name, the first one wins.
   return Object.fromEntries(
     pairs
       .toReversed()
@@ -48,7 +48,7 @@ export function adoptionOf({ status }: Cib): Adoption {
   };
 }
 
-/** The CIB without the attributes that last until these nodes leave. */
+/** Returns the CIB without the transient attributes of the given nodes. */
 export function withoutAttributes(cib: Cib, names: readonly string[]): Cib {
   const nodes = cib.status.nodes.map((state) =>
     names.includes(stateName(state)) ? { ...state, transientAttributes: [] } : state,
@@ -56,14 +56,17 @@ export function withoutAttributes(cib: Cib, names: readonly string[]): Cib {
   return { ...cib, status: { ...cib.status, nodes } };
 }
 
-/** One running instance. Which of equal instances it is does not count. */
+/** A running instance. Instances of an anonymous clone are interchangeable. */
 export interface Running {
   readonly resource: string;
   readonly node: string;
   readonly role: string;
 }
 
-/** What runs by the CIB's status; fence devices aside, which are no processes and are not asked in maintenance. */
+/**
+ * Returns the running instances according to the CIB's status. Fence devices are excluded, because they are not
+ * processes and are not probed in maintenance mode.
+ */
 export function runningIn(cib: Cib, now: number): readonly Running[] {
   return resourceRows(readClusterState(cib, now))
     .filter(({ agent, role }) => agent?.startsWith('stonith:') !== true && role !== 'Stopped')
@@ -73,7 +76,7 @@ export function runningIn(cib: Cib, now: number): readonly Running[] {
 
 const keyOf = ({ resource, node, role }: Running): string => `${resource} ${node} ${role}`;
 
-/** What was there and is not found, and what is found and was not there. */
+/** Returns the instances that were expected but not found, and those found but not expected. */
 export function compareRunning(
   before: readonly Running[],
   found: readonly Running[],
@@ -87,7 +90,7 @@ export function compareRunning(
 
 const maintenance = 'maintenance-mode';
 
-/** The configuration with the whole cluster in maintenance, or out of it. */
+/** Returns the configuration with cluster-wide maintenance mode turned on or off. */
 export function withMaintenance(configuration: Configuration, isOn: boolean): Configuration {
   const value = String(isOn);
   let isSaid = false;
@@ -110,8 +113,8 @@ export function withMaintenance(configuration: Configuration, isOn: boolean): Co
 }
 
 /**
- * The cluster as it will be found if all of `saved` still runs: its histories, with the attributes that its nodes have, or are
- * to be given, here.
+ * Predicts the CIB after adoption if everything in `saved` is still running: the saved operation history, with the
+ * attributes and tickets from `adoption`.
  */
 export function asFound(saved: Cib, configuration: Configuration, adoption: Adoption): Cib {
   const nodes = saved.status.nodes.map((state) => ({

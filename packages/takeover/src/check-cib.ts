@@ -1,4 +1,4 @@
-/** What a CIB of Pacemaker tells about a takeover, without any machine being asked. */
+/** Takeover checks that need only Pacemaker's CIB and no access to the nodes. */
 import {
   type Cib,
   connectedNodes,
@@ -15,7 +15,7 @@ import { attributesOf, stateName } from './adoption.ts';
 import type { TakeoverFinding } from './finding.ts';
 import { sbdDevices } from './sbd.ts';
 
-/** `now`: milliseconds since 1970. */
+/** @param now Unix time in milliseconds. */
 export const checkCib = (cib: Cib, now: number): readonly TakeoverFinding[] =>
   once([
     ...remoteNodes(cib),
@@ -35,18 +35,18 @@ export const checkCib = (cib: Cib, now: number): readonly TakeoverFinding[] =>
     ...carried(cib),
   ]);
 
-/** Pacemaker's executor runs there, and only that. */
+/** Remote nodes run `pacemaker-remoted`, which Systole cannot connect to. */
 const remoteNodes = ({ configuration }: Cib): readonly TakeoverFinding[] =>
   connectedNodes(configuration)
     .filter(({ kind }) => kind === 'remote')
     .map(({ name, resource }) => ({
       head: 'lost',
       about: resource,
-      text: `${name} is a remote node: pacemaker-remoted does not understand this cluster, which cannot reach what runs there`,
-      cure: `move its services to members, and take ${name} out; after the takeover: systole remote add ${name} (docs/how-to/remote-nodes.md)`,
+      text: `${name} is a remote node running pacemaker-remoted, which is not compatible with Systole; its resources would be unreachable`,
+      cure: `move its resources to cluster members and remove ${name}; after the takeover, run systole remote add ${name} (docs/how-to/remote-nodes.md)`,
     }));
 
-/** A container gets its executor when it starts. */
+/** A container's executor is chosen when it starts, so running containers still have Pacemaker's. */
 const bundles = (cib: Cib, now: number): readonly TakeoverFinding[] =>
   readClusterState(cib, now)
     .roots.filter(
@@ -57,16 +57,18 @@ const bundles = (cib: Cib, now: number): readonly TakeoverFinding[] =>
     .map(({ id }) => ({
       head: 'lost',
       about: id,
-      text: `in the containers of ${id} pacemaker-remoted runs, which does not understand this cluster: they would be restarted`,
-      cure: `stop ${id} before the takeover, and start it afterwards; its image stays as it is (docs/how-to/bundles.md)`,
+      text: `the containers of ${id} run pacemaker-remoted, which is not compatible with Systole; they would be restarted`,
+      cure: `stop ${id} before the takeover and start it afterwards; the image needs no changes (docs/how-to/bundles.md)`,
     }));
 
-/** Several rules may ask for the same, and instances of a clone fail alike. */
+/**
+ * Removes duplicates, which arise when several rules use the same attribute or clone instances fail in the same way.
+ */
 const once = (findings: readonly TakeoverFinding[]): readonly TakeoverFinding[] => [
   ...new Map(findings.map((finding) => [finding.text, finding])).values(),
 ];
 
-/** What is under way, or has failed so that nobody may touch it. */
+/** Finds operations in progress, and resources that are blocked after a failure. */
 function unsettled(cib: Cib, now: number): readonly TakeoverFinding[] {
   const pending = cib.status.nodes.flatMap((state) =>
     state.history.flatMap(({ id, operations }) =>
@@ -75,8 +77,8 @@ function unsettled(cib: Cib, now: number): readonly TakeoverFinding[] {
         .map(({ operation }): TakeoverFinding => ({
           head: 'lost',
           about: id,
-          text: `${operation} of ${id} on ${stateName(state)} has not ended: nobody could tell what becomes of it`,
-          cure: 'wait for its end: crm_resource --wait',
+          text: `${operation} of ${id} on ${stateName(state)} is still in progress, and its result would be lost`,
+          cure: 'wait for it to finish: crm_resource --wait',
         })),
     ),
   );
@@ -85,33 +87,36 @@ function unsettled(cib: Cib, now: number): readonly TakeoverFinding[] {
     .map(({ rsc, nodes }): TakeoverFinding => ({
       head: 'lost',
       about: rsc,
-      text: `${rsc} is blocked on ${nodes.join(', ')}, since its stop has failed`,
-      cure: `stop it by hand, then: crm_resource --cleanup --resource ${rsc}`,
+      text: `${rsc} is blocked on ${nodes.join(', ')} because its stop failed`,
+      cure: `stop it manually, then run: crm_resource --cleanup --resource ${rsc}`,
     }));
   return [...pending, ...blocked];
 }
 
-/** booth lends for ten minutes by default and renews after five: a ticket in good order has more left than this. */
+/**
+ * By default, booth leases a ticket for ten minutes and renews it after five, so a healthy ticket has more time left
+ * than this.
+ */
 const ticketMarginS = 240;
 
-/** booth cannot write a renewal while neither manager has a CIB for it. */
+/** Finds tickets that expire soon. booth cannot record a renewal during the switch, while neither manager has a CIB. */
 const expiring = ({ status }: Cib, now: number): readonly TakeoverFinding[] =>
   status.tickets.flatMap((ticket): readonly TakeoverFinding[] => {
     const leftS = (ticketExpiry(ticket) ?? Infinity) - now / 1000;
-    // One that has expired is of a CIB that was saved earlier.
+    // A ticket that has already expired comes from a CIB that was saved earlier.
     if (ticket.isGranted !== true || leftS <= 0 || leftS >= ticketMarginS) return [];
-    const text = `the ticket ${ticket.id} expires in less than ${ticketMarginS} s: another site could get it while its services run on here`;
+    const text = `the ticket ${ticket.id} expires in less than ${ticketMarginS} s: another site could acquire it while its resources are still running here`;
     return [
       {
         head: 'lost',
         about: ticket.id,
         text,
-        cure: 'wait until booth has renewed it, or give it a longer expire in booth.conf',
+        cure: 'wait until booth has renewed it, or increase expire in booth.conf',
       },
     ];
   });
 
-/** What Pacemaker acts on and this cluster does not, and values that neither can read. */
+/** Finds options that Pacemaker supports and Systole does not, and values that neither accepts. */
 const options = ({ configuration }: Cib): readonly TakeoverFinding[] =>
   optionProblems(configuration).map(({ kind, id, text, advice }) => ({
     head: kind === 'unsupported' || kind === 'date-rule' ? 'different' : 'known',
@@ -124,8 +129,8 @@ function fencing(cib: Cib): readonly TakeoverFinding[] {
   const disks = sbdDevices(cib.configuration).map(({ id, agent }): TakeoverFinding => ({
     head: 'different',
     about: id,
-    text: `${id} fences by disk through sbd (${agent?.type ?? ''}), whose part systoled takes itself`,
-    cure: "name the same disks in each node's file (disks:, watchdog:), and use the agent fence_disk: docs/how-to/fencing.md",
+    text: `${id} uses sbd for disk-based fencing (${agent?.type ?? ''}); systoled replaces the sbd daemon`,
+    cure: 'configure the same disks in /etc/systole/systole.yaml on each node (disks:, watchdog:), and use the agent fence_disk: docs/how-to/fencing.md',
   }));
   const values = readClusterOptions(cib.configuration);
   if (disks.length > 0 || values.get('fencing-watchdog-timeout') === 0) return disks;
@@ -133,8 +138,8 @@ function fencing(cib: Cib): readonly TakeoverFinding[] {
   return [
     {
       head: 'different',
-      text: `nodes are fenced by their watchdogs alone (stonith-watchdog-timeout=${timeout})`,
-      cure: "name the device in each node's file (watchdog:), and compare the countdown: docs/how-to/fencing.md",
+      text: `nodes are fenced only by their watchdogs (stonith-watchdog-timeout=${timeout})`,
+      cure: 'configure the watchdog device in /etc/systole/systole.yaml on each node (watchdog:), and check its timeout: docs/how-to/fencing.md',
     },
   ];
 }
@@ -143,8 +148,8 @@ const alerts = ({ configuration }: Cib): readonly TakeoverFinding[] =>
   configuration.alerts.map(({ id, path }) => ({
     head: 'different',
     about: id,
-    text: `the alert ${id} calls ${path} as before, but for one event after the other, and not for all at once`,
-    cure: `try it when this cluster has the services: systole alert test ${id}`,
+    text: `the alert ${id} still runs ${path}, but for one event at a time instead of concurrently`,
+    cure: `test it after the switch: systole alert test ${id}`,
   }));
 
 function leftovers({ configuration, status }: Cib): readonly TakeoverFinding[] {
@@ -157,7 +162,7 @@ function leftovers({ configuration, status }: Cib): readonly TakeoverFinding[] {
             head: 'known',
             about: id,
             text: `${id} is left over from a move or ban`,
-            cure: `if nobody means it any more: crm_resource --clear --resource ${resource}`,
+            cure: `if it is no longer needed: crm_resource --clear --resource ${resource}`,
           },
         ];
   });
@@ -168,15 +173,15 @@ function leftovers({ configuration, status }: Cib): readonly TakeoverFinding[] {
       return {
         head: 'known',
         about: resource,
-        text: `${resource} has failed on ${stateName(state)} (${value}); that is carried over`,
-        cure: `if it is mended: crm_resource --cleanup --resource ${resource}`,
+        text: `${resource} has failed on ${stateName(state)} (${value}); the fail count is carried over`,
+        cure: `if the cause is fixed: crm_resource --cleanup --resource ${resource}`,
       };
     });
   });
   return [...constraints, ...failures];
 }
 
-/** What daemons of the old cluster set, and rules ask for. */
+/** Reports the runtime state that is carried over: tickets, and transient attributes that rules depend on. */
 function carried(cib: Cib): readonly TakeoverFinding[] {
   const lasting = new Set(cib.status.nodes.flatMap((state: NodeState) => Object.keys(attributesOf(state))));
   const asked = cib.configuration.constraints.flatMap((one) =>
@@ -187,16 +192,16 @@ function carried(cib: Cib): readonly TakeoverFinding[] {
     about: ticket.id,
     text: `the ticket ${ticket.id} (${ticket.isGranted === true ? 'granted' : 'not granted'}) is carried over`,
     cure: isBoothTicket(ticket)
-      ? 'boothd goes on managing it, with the crm_ticket of systole-pacemaker-names'
-      : `systole site ticket grant ${ticket.id}, or revoke`,
+      ? 'boothd continues to manage it, using the crm_ticket from systole-pacemaker-names'
+      : `manage it with systole site ticket grant ${ticket.id}, or revoke`,
   }));
   const rules = asked
     .filter(({ name }) => lasting.has(name))
     .map(({ id, name }): TakeoverFinding => ({
       head: 'known',
       about: id,
-      text: `${id} asks for the attribute ${name}, which an agent or a daemon sets; its values are carried over`,
-      cure: 'see that whoever sets it is a resource of the cluster, and goes on',
+      text: `${id} depends on the attribute ${name}, which an agent or daemon sets; its values are carried over`,
+      cure: 'make sure that whatever sets it is a cluster resource and keeps running',
     }));
   return [...rules, ...tickets];
 }

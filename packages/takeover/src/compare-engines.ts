@@ -1,4 +1,7 @@
-/** Two policy engines and one cluster: what they would do otherwise, told once, with our reason. */
+/**
+ * Compares the decisions of Pacemaker's and Systole's policy engines, and reports each difference once with Systole's
+ * reason.
+ */
 import { type PlannedAction, actionText, type Difference, compareActions } from './planned-actions.ts';
 import type { TakeoverFinding } from './finding.ts';
 import { type Plan, type Question, questionText } from './questions.ts';
@@ -12,7 +15,7 @@ export interface Answers {
 const told = (actions: readonly PlannedAction[]): string =>
   actions.length === 0 ? 'nothing' : actions.map(actionText).join(', ');
 
-/** Each resource once: by the first question that shows a difference, with the number of others. */
+/** Returns one finding per resource, for the first scenario that differs, with a count of the others. */
 export function compareEngines(answers: readonly Answers[]): readonly TakeoverFinding[] {
   const found = answers.flatMap((answer) =>
     compareActions(answer.there, answer.here.actions).map((difference) => ({ answer, difference })),
@@ -31,16 +34,18 @@ function findingOf(
 ): TakeoverFinding {
   const why = plan.why(subject);
   const reason = why === undefined ? '' : ` (${why})`;
-  const more = others === 0 ? '' : `; it differs in ${others} other case${others === 1 ? '' : 's'} as well`;
+  const more = others === 0 ? '' : `; it also differs in ${others} other scenario${others === 1 ? '' : 's'}`;
   return {
     head: 'different',
     about: subject,
     text: `${questionText(question)}, Pacemaker would: ${told(there)}; Systole: ${told(here)}${reason}${more}`,
-    cure: 'if only one of the two will do, say so with a location, a stickiness or an order: both obey these',
+    cure: 'if only one of the outcomes is acceptable, enforce it with a location constraint, stickiness or an order constraint, which both managers honour',
   };
 }
 
-/** What both would do as soon as maintenance ends: the cluster is not at rest. */
+/**
+ * Reports actions that both engines would take as soon as maintenance ends, which means that the cluster is not idle.
+ */
 export function restless({ there, here }: Answers): readonly TakeoverFinding[] {
   const theirs = new Set(there.map(actionText));
   const both = here.actions.filter((action) => theirs.has(actionText(action)));
@@ -49,8 +54,8 @@ export function restless({ there, here }: Answers): readonly TakeoverFinding[] {
     : [
         {
           head: 'lost',
-          text: `the cluster is not at rest: as soon as maintenance ends, either manager would ${told(both)}`,
-          cure: 'let Pacemaker do it before: crm_attribute --name maintenance-mode --update false; crm_resource --wait',
+          text: `the cluster has pending actions: as soon as maintenance ends, either manager would ${told(both)}`,
+          cure: 'let Pacemaker complete them first: crm_attribute --name maintenance-mode --update false; crm_resource --wait',
         },
       ];
 }

@@ -1,9 +1,9 @@
-/** Reads `corosync.conf`, and says the same in the words of a node's file (`docs/reference/configuration.md`). */
+/** Parses `corosync.conf` and translates it to a Systole configuration file (`docs/reference/configuration.md`). */
 import { fail, ok, type Result } from '@systole/kernel';
 
 export const corosyncConfPath = '/etc/corosync/corosync.conf';
 
-/** A part in braces. A value that is given twice counts as given last. */
+/** A section in braces. If a key appears twice, the last value wins. */
 export interface Section {
   readonly name: string;
   readonly values: ReadonlyMap<string, string>;
@@ -16,7 +16,7 @@ interface Open {
   readonly sections: Open[];
 }
 
-/** Fails with the line that nobody can read. */
+/** Fails with the number of the first invalid line. */
 export function parseCorosyncConf(text: string): Result<Section, string> {
   const root: Open = { name: '', values: new Map(), sections: [] };
   const open = [root];
@@ -32,20 +32,20 @@ export function parseCorosyncConf(text: string): Result<Section, string> {
       open.push(section);
     } else if (line === '}' && open.length > 1) open.pop();
     else if (name !== undefined && value !== undefined) here.values.set(name, value);
-    else return fail(`line ${index + 1}: "${line}" is neither a value nor a section`);
+    else return fail(`line ${index + 1}: expected a value or a section, found "${line}"`);
   }
-  return open.length === 1 ? ok(root) : fail(`the section "${open.at(-1)?.name ?? ''}" has no end`);
+  return open.length === 1 ? ok(root) : fail(`the section "${open.at(-1)?.name ?? ''}" is never closed`);
 }
 
-/** What the file does not say: the machine does, or Pacemaker. */
+/** The inputs that are not in `corosync.conf` and come from the machine or from Pacemaker. */
 export interface Surroundings {
-  /** This machine's addresses, with what stands behind them in `ip`: 10.0.0.1/24. */
+  /** This machine's IP addresses, optionally with a prefix length: 10.0.0.1/24. */
   readonly own: readonly string[];
-  /** Addresses of host names in the file. */
+  /** Resolves a host name that appears in the file. */
   readonly resolve: (host: string) => string | undefined;
-  /** Names of nodes by their number, as Pacemaker has them. */
+  /** Pacemaker's node names by node ID. */
   readonly names: ReadonlyMap<string, string>;
-  /** For the new cluster: Corosync's is in use. */
+  /** The port for the new cluster. Corosync's port is still in use. */
   readonly port: number;
 }
 
@@ -66,7 +66,7 @@ interface NodeSettings {
 
 export interface Translated {
   readonly settings: NodeSettings;
-  /** What has no counterpart, with what to do. */
+  /** Notes on settings that have no equivalent, with advice. */
   readonly notes: readonly string[];
 }
 
@@ -74,10 +74,10 @@ const isYes = (text: string | undefined): boolean => text === '1' || text === 'y
 const all = (section: Section | undefined, name: string): readonly Section[] =>
   section?.sections.filter((one) => one.name === name) ?? [];
 
-/** Tokens that long are somebody's answer to a slow network. */
+/** A token timeout this long indicates a slow network. */
 const slowTokenMs = 10_000;
 
-/** In the order of the file. */
+/** Returns the node IDs in the order of the file. */
 export const nodeIdsOf = (conf: Section): readonly string[] =>
   all(all(conf, 'nodelist')[0], 'node').map(({ values }) => values.get('nodeid') ?? '');
 
@@ -86,16 +86,16 @@ export function translate(conf: Section, around: Surroundings): Result<Translate
   const [quorum] = all(conf, 'quorum');
   const nodes = all(all(conf, 'nodelist')[0], 'node').map((section) => readNode(section, around));
   if (nodes.length === 0)
-    return fail('it has no nodelist, as with Corosync 1 and multicast: use systole cluster init and join in its place');
+    return fail('it has no nodelist (as with Corosync 1 and multicast); use systole cluster init and join instead');
   const own = new Set(around.own.map((address) => address.replace(/\/.*$/, '')));
   const self = nodes.find(({ addresses }) => [...addresses.values()].some((address) => own.has(address)));
   if (self === undefined)
     return fail(
-      `none of its nodes has an address of this machine (${[...own].join(', ')}): is it this machine's file?`,
+      `none of its nodes has an address of this machine (${[...own].join(', ')}); check that the file belongs to this machine`,
     );
   const nameless = nodes.find(({ name }) => name === undefined);
   if (nameless !== undefined)
-    return fail(`the node ${nameless.id} has no name; start Pacemaker, which knows it, or write name: into the file`);
+    return fail(`node ${nameless.id} has no name; start Pacemaker, which knows the name, or add name: to the file`);
   const others = nodes.filter((node) => node !== self);
   const links = [...self.addresses].map(([number, address]) => {
     const priority = all(totem, 'interface')
@@ -125,7 +125,7 @@ interface CorosyncNode {
   readonly id: string;
   readonly name: string | undefined;
   readonly votes: string | undefined;
-  /** By the link's number. */
+  /** The node's address on each link, by link number. */
   readonly addresses: ReadonlyMap<string, string>;
 }
 
@@ -135,7 +135,7 @@ function readNode({ values }: Section, { resolve, names }: Surroundings): Corosy
     return number === undefined ? [] : [[number, resolve(value) ?? value]];
   });
   const id = values.get('nodeid') ?? '';
-  // Without a name Pacemaker takes what stands as address, if that is a name.
+  // Prefer Pacemaker's name: without `name:`, it uses the ring address if that is a host name.
   const name = names.get(id) ?? values.get('name');
   return { id, name, votes: values.get('quorum_votes'), addresses: new Map(addresses) };
 }
@@ -165,5 +165,5 @@ const notesOn = (quorum: Section | undefined): readonly string[] =>
   all(quorum, 'device').length === 0
     ? []
     : [
-        'its quorum device (corosync-qdevice) has a vote that the new cluster lacks: run systole-arbiter on that site, and name it in quorum.device of each node\u2019s file',
+        'the quorum device (corosync-qdevice) is not carried over, so the new cluster is missing its vote; run systole-arbiter on that host, and set quorum.device in /etc/systole/systole.yaml on each node',
       ];

@@ -8,9 +8,9 @@ import type { Section } from './corosync-conf.ts';
 const defaults = { tokenMs: 3000, coefficientMs: 650, consensusFactor: 1.2 } as const;
 
 export interface CorosyncGrace {
-  /** In whole seconds. */
+  /** Rounded up to whole seconds. */
   readonly graceMs: number;
-  /** How it was derived, for the operator. */
+  /** An explanation of the value, for the operator. */
   readonly text: string;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Goes from step to step until services have their new manager, or their old one again. What acts is given to it (`Port`), so
- * that tests let each act fail on each machine.
+ * Executes the steps of a switch or rollback until one manager has the services. All I/O goes through `Port`, so that
+ * tests can make any action fail on any node.
  */
 import {
   type Attempt,
@@ -15,17 +15,17 @@ import {
 } from './steps.ts';
 
 export interface Port {
-  /** Has machines carry out the orders, and tells how all are then. */
+  /** Sends commands to the nodes and returns the resulting state of all of them. */
   look(orders: Extract<Step, { type: 'orders' }>['orders']): Promise<World>;
-  /** The old cluster goes into maintenance, or out of it. */
+  /** Turns Pacemaker's maintenance mode on or off. */
   freeze(isOn: boolean): Promise<void>;
   adopt(): Promise<void>;
   release(): Promise<void>;
   restore(): Promise<void>;
-  /** Milliseconds, of any clock that goes on. */
+  /** A monotonic time in milliseconds. */
   now(): number;
   sleep(ms: number): Promise<void>;
-  /** A phase begins, or what it waits for is something else now. */
+  /** Reports progress: a new phase, or a change in what the phase is waiting for. */
   tell(phase: Phase, text: string): void;
 }
 
@@ -34,14 +34,14 @@ export type Outcome =
   | { readonly type: 'failed'; readonly phase: Phase; readonly reason: string };
 
 const lookAgainMs = 200;
-/** So long after its last answer a daemon may come back: systemd starts it again after a second, and it has to join. */
+/** How long to wait for an unresponsive daemon. systemd restarts it after one second, and it then has to rejoin. */
 const awaitedMs = 30_000;
 
 export async function drive(next: (world: World) => Step, port: Port): Promise<Outcome> {
   let phase: Phase | undefined;
   let [since, told] = [port.now(), ''];
   let world = await port.look([]);
-  /** When each of those that do not answer was first found so. */
+  /** When each unresponsive node was first seen not responding. */
   const silentSince = new Map<string, number>();
   for (;;) {
     const step = next({ ...world, awaited: awaitedOf(world, silentSince, port.now()) });
@@ -52,7 +52,7 @@ export async function drive(next: (world: World) => Step, port: Port): Promise<O
     if (text !== told) port.tell(step.phase, text);
     told = text;
     if (port.now() - since > patienceMs[phase])
-      return { type: 'failed', phase, reason: `${text}, after ${patienceMs[phase] / 1000} s` };
+      return { type: 'failed', phase, reason: `timed out after ${patienceMs[phase] / 1000} s: ${text}` };
     try {
       world = await perform(step, port);
     } catch (error) {
@@ -93,40 +93,43 @@ function wordsOf(step: Exclude<Step, { type: 'done' | 'fail' }>): string {
     case 'wait':
       return step.reason;
     case 'freeze':
-      return 'Pacemaker goes into maintenance: its services run on, and nobody touches them';
+      return 'putting Pacemaker in maintenance mode; its services keep running';
     case 'adopt':
-      return 'this cluster takes over the configuration, and looks what runs';
+      return 'adopting the configuration and probing the resources';
     case 'release':
-      return 'this cluster forgets the configuration; services run on';
+      return 'removing the configuration from Systole; the services keep running';
     case 'restore':
-      return 'Pacemaker gets promotion scores, fail counts and tickets, and its maintenance ends';
+      return 'restoring promotion scores, fail counts and tickets in Pacemaker, and ending its maintenance mode';
   }
 }
 
 function actInWords(act: Extract<Step, { type: 'orders' }>['orders'][number]['act']): string {
   switch (act.type) {
     case 'save':
-      return "keep Pacemaker's CIB";
+      return "save Pacemaker's CIB";
     case 'unit':
       return `${act.to === 'running' ? 'start' : 'stop'} ${act.unit}`;
     case 'boot':
-      return `${act.manager === 'systole' ? 'systoled' : 'Pacemaker'} starts at boot`;
+      return `start ${act.manager === 'systole' ? 'systoled' : 'Pacemaker'} at boot`;
     case 'close':
-      return "Pacemaker's CIB that was kept is old";
+      return 'mark the saved Pacemaker CIB as outdated';
     case 'forget':
-      return 'delete what was kept';
+      return 'delete the rollback data';
   }
 }
 
 export type SwitchOutcome =
   | { readonly type: 'done' }
-  /** `end`: where that has led. `unchanged`: all is as before; `back`: Pacemaker runs again; `maintenance`: nobody acts. */
+  /**
+   * `end` is the resulting state: `unchanged`, `back` (rolled back to Pacemaker) or `maintenance` (no manager is
+   * active).
+   */
   | {
       readonly type: 'failed';
       readonly phase: Phase;
       readonly reason: string;
       readonly end: 'unchanged' | 'back' | 'maintenance';
-      /** Why the way back has failed as well. */
+      /** Why the rollback also failed. */
       readonly backReason?: string;
     };
 
@@ -143,7 +146,7 @@ export async function switchOver(port: Port, attempt: Attempt): Promise<SwitchOu
       return { ...outcome, end: 'maintenance', backReason: (error as Error).message };
     }
   }
-  // Services are found and in maintenance: what is left is which manager starts at boot.
+  // The services are already adopted and in maintenance mode; only the choice of manager at boot remains.
   if (phase === 'boot') return { ...outcome, end: 'maintenance' };
   const back = await drive(nextOfBack, port);
   return back.type === 'done'

@@ -1,14 +1,14 @@
-/** What a team is told before it takes over a cluster of another manager. */
+/** The result type of the takeover checks. */
 
 /**
- * `lost`: it would not work afterwards, so that the takeover waits until it is settled. `different`: it works, otherwise.
- * `known`: good to know.
+ * The category of a finding. `lost`: something would not work afterwards, which blocks the takeover. `different`: it
+ * works, but differently. `known`: informational.
  */
 export type Head = 'lost' | 'different' | 'known';
 
 export interface TakeoverFinding {
   readonly head: Head;
-  /** An id or a name, or nothing. */
+  /** The ID or name that the finding is about, if any. */
   readonly about?: string;
   readonly text: string;
   readonly cure: string;

@@ -1,14 +1,18 @@
 /**
- * One operator at a time changes the manager: a second one whose switch fails would end Pacemaker's maintenance while the first
- * stops it. Each shell announces itself in a node attribute and then looks for others, so that of two at least one sees the other.
+ * A lease that lets only one operator run a takeover at a time. Otherwise, one operator's failed switch could end
+ * Pacemaker's maintenance mode while the other is stopping it. Each shell first announces itself in a node attribute
+ * and then checks for others, so at least one of two sees the other.
  */
 import type { Cib } from '@systole/cib';
 
 export const leasePrefix = 'systole-takeover-';
-/** A shell that was killed is in the way for so long. */
+/** How long the lease of a killed shell blocks others. */
 export const leaseMs = 30_000;
 
-/** The node of another shell than that with the attribute `own`. Values are the times of the last renewals, as `now` is one. */
+/**
+ * Returns the node of another shell that holds a lease. `own` is this shell's attribute. Each attribute's value is its
+ * last renewal time, on the same clock as `now`.
+ */
 export function otherLeaseHolder({ status }: Cib, own: string, now: number): string | undefined {
   const state = status.nodes.find(({ transientAttributes }) =>
     transientAttributes

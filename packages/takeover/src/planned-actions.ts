@@ -1,7 +1,7 @@
 /**
- * What a decision does, as a set that two policy engines can be compared by: what is started, stopped, promoted, demoted,
- * migrated and fenced, and where. Order, monitors and scores are left out: nobody decides by them. Instances of a clone are
- * one, since which of them is where means nothing.
+ * Reduces a transition to a set of actions by which two policy engines can be compared: what is started, stopped,
+ * promoted, demoted, migrated or fenced, and where. Ordering, monitors and scores are ignored, because they do not
+ * affect the decision to migrate. Clone instances are interchangeable.
  */
 import { type Element, parseTree } from '@systole/cib';
 import { byCodeUnit, fail, ok, type Result } from '@systole/kernel';
@@ -10,7 +10,7 @@ import type { Transition } from '@systole/pe';
 /** `stop web n1`, `fence n2 n2`. */
 export interface PlannedAction {
   readonly operation: string;
-  /** The resource's id; of a fencing, the node. */
+  /** The resource ID or, for fencing, the node. */
   readonly subject: string;
   readonly node: string;
 }
@@ -35,11 +35,11 @@ export const actionsOfTransition = ({ actions }: Transition): readonly PlannedAc
     }),
   );
 
-/** Of the graph that `crm_simulate --save-graph` writes. */
+/** Extracts the actions from the output of `crm_simulate --save-graph`. */
 export function actionsOfGraph(xml: string): Result<readonly PlannedAction[], string> {
   const tree = parseTree(xml);
   if (!tree.ok) return fail(tree.error.message);
-  if (tree.value.name !== 'transition_graph') return fail(`it begins with <${tree.value.name}>`);
+  if (tree.value.name !== 'transition_graph') return fail(`expected <transition_graph>, found <${tree.value.name}>`);
   const actions = tree.value.children
     .flatMap(({ children }) => children.filter(({ name }) => name === 'action_set'))
     .flatMap(({ children }) => children);
@@ -63,7 +63,7 @@ export interface Difference {
   readonly here: readonly PlannedAction[];
 }
 
-/** What only one of the two does, by what it is done to. */
+/** Returns the differences between two sets of actions, grouped by subject. */
 export function compareActions(there: readonly PlannedAction[], here: readonly PlannedAction[]): readonly Difference[] {
   const [thereTexts, hereTexts] = [new Set(there.map(actionText)), new Set(here.map(actionText))];
   const onlyThere = there.filter((action) => !hereTexts.has(actionText(action)));

@@ -1,4 +1,7 @@
-/** What two policy engines are asked about one cluster: as it is, with each node lost, and with each node in standby. */
+/**
+ * The scenarios on which both policy engines are compared: the current state, the loss of each node, and each node in
+ * standby.
+ */
 import type { Cib, Configuration } from '@systole/cib';
 import { inject, schedule } from '@systole/pe';
 import { withMaintenance } from './adoption.ts';
@@ -14,11 +17,11 @@ export const questionText = (question: Question): string => {
     case 'lost':
       return `when ${question.node} is lost`;
     case 'standby':
-      return `when ${question.node} goes to standby`;
+      return `when ${question.node} is put in standby`;
   }
 };
 
-/** Only members that are there are lost or sent to standby. */
+/** Only online members get loss and standby scenarios. */
 export function questionsFor({ configuration, status }: Cib): readonly Question[] {
   const online = new Set(
     status.nodes.filter(({ inCluster }) => !/^(?:false|0)?$/.test(inCluster ?? '')).map(({ id }) => id),
@@ -43,11 +46,11 @@ const inStandby = (configuration: Configuration, name: string): Configuration =>
 
 export interface Plan {
   readonly actions: readonly PlannedAction[];
-  /** Why a resource will be where it will be, or why a node is fenced. */
+  /** Explains a resource's placement, or why a node is fenced. */
   readonly why: (subject: string) => string | undefined;
 }
 
-/** Our answer. `now`: milliseconds since 1970. */
+/** Runs Systole's policy engine on a scenario. `now` is Unix time in milliseconds. */
 export function planOf(cib: Cib, question: Question, now: number, timeZone: string): Plan {
   const awake = withMaintenance(cib.configuration, false);
   const configuration = question.type === 'standby' ? inStandby(awake, question.node) : awake;

@@ -1,4 +1,4 @@
-/** Goes through a switch of managers without doing any of it: each act is told as the command that would do the same. */
+/** The `Port` for `--dry-run`: simulates a switch or rollback and records the equivalent command for each action. */
 import type { TakeoverAct, TakeoverFacts } from '@systole/api';
 import type { Port } from './drive.ts';
 import type { Attempt, Step, World } from './steps.ts';
@@ -16,7 +16,10 @@ export class Rehearsal implements Port {
   #world: World;
   #time = 0;
 
-  /** `world`: as it is now; `self`: the machine that asks. */
+  /**
+   * @param world The current state.
+   * @param self The node on which the command runs.
+   */
   constructor(world: World, self: string) {
     this.#world = world;
     this.#self = self;
@@ -58,7 +61,7 @@ export class Rehearsal implements Port {
 
   restore(): Promise<void> {
     const command =
-      'crm_attribute --node NODE --name NAME --update VALUE --lifetime reboot (for each that was known); crm_attribute --name maintenance-mode --update false';
+      'crm_attribute --node NODE --name NAME --update VALUE --lifetime reboot (for each saved attribute); crm_attribute --name maintenance-mode --update false';
     return this.#tell(command, { old: { isInMaintenance: false, isRestored: true } });
   }
 
@@ -68,18 +71,18 @@ export class Rehearsal implements Port {
 
   sleep(ms: number): Promise<void> {
     this.#time += ms;
-    // What the old cluster has under way has ended by then.
+    // Assume that Pacemaker's pending operations have finished by now.
     const { old } = this.#world;
     if (old !== undefined) this.#world = { ...this.#world, old: { isInMaintenance: old.isInMaintenance } };
     return Promise.resolve();
   }
 
   tell(): void {
-    // The acts are what is told.
+    // A dry run prints only the recorded commands.
   }
 }
 
-/** As it will be when a unit has arrived. */
+/** Returns a node's state after an action has completed. */
 function afterAct(facts: TakeoverFacts, act: TakeoverAct): TakeoverFacts {
   switch (act.type) {
     case 'save': {
@@ -102,13 +105,13 @@ function afterAct(facts: TakeoverFacts, act: TakeoverAct): TakeoverFacts {
 function commandOf(act: TakeoverAct): string {
   switch (act.type) {
     case 'save':
-      return `cibadmin --query >${kept}; systemctl enable systoled; systemctl edit pacemaker (it does not start again, and sbd ends with it)`;
+      return `cibadmin --query >${kept}; systemctl enable systoled; systemctl edit pacemaker (disable restarts, and stop sbd with it)`;
     case 'unit':
       return `systemctl ${act.to === 'running' ? 'start' : 'stop'} ${act.unit}`;
     case 'boot':
       return act.manager === 'systole'
         ? 'systemctl disable pacemaker corosync corosync-qdevice sbd dlm; systemctl enable systoled'
-        : 'systemctl enable pacemaker corosync (as far as they were)';
+        : 'systemctl enable pacemaker corosync (if they were enabled before)';
     case 'close':
       return 'rm /var/lib/systole/takeover/saved.json';
     case 'forget':

@@ -1,57 +1,59 @@
 /**
- * What comes next when services change their manager: from Pacemaker to this cluster (`nextOfSwitch`), or back (`nextOfBack`).
- * Both decide from what is found now, so that each command can be given again wherever it was interrupted: what is done
- * already is skipped. Nothing here acts, waits or knows the time.
+ * Decides the next step of a switch from Pacemaker to Systole (`nextOfSwitch`) or of a rollback (`nextOfBack`). Both
+ * decide from the observed state alone and skip completed steps, so an interrupted command can simply be run again.
+ * This module does no I/O and has no clock.
  *
- * Between the two managers lies maintenance: neither starts, stops nor fences anything. Pacemaker is stopped only when its CIB
- * is kept on every machine, and started only when this cluster's configuration is empty again.
+ * The handover happens in maintenance mode, in which neither manager starts, stops or fences anything. Pacemaker is
+ * stopped only after its CIB is saved on every node, and started only after Systole's configuration is empty again.
  */
 import type { OldUnit, TakeoverAct, TakeoverFacts, TakeoverOrder } from '@systole/api';
 
 export interface World {
-  /** Members of this cluster, by name; undefined: its daemon does not answer. */
+  /** The state of each member by name; undefined if its daemon is not responding. */
   readonly machines: ReadonlyMap<string, TakeoverFacts | undefined>;
-  /** Of those that do not answer: who may do so in a moment, since a daemon that dies is started again. */
+  /** The unresponsive nodes that are still worth waiting for, because a crashed daemon is restarted. */
   readonly awaited?: readonly string[];
-  /** The old cluster as it answers here; absent where it does not. */
+  /** Pacemaker's state as seen from this node; absent if it is not responding. */
   readonly old?: OldCluster;
-  /** Corosync still has a controller of Pacemaker among its members, though all machines that answer have stopped theirs. */
+  /** Whether Corosync still lists a Pacemaker controller although all responding nodes have stopped theirs. */
   readonly hasStrayController?: boolean;
-  /** This cluster has the old one's configuration. */
+  /** Whether Systole has adopted Pacemaker's configuration. */
   readonly isAdopted: boolean;
 }
 
 export interface OldCluster {
   readonly isInMaintenance: boolean;
-  /** What it has not ended yet, in words. */
+  /** A description of Pacemaker's unfinished work, if any. */
   readonly waitsFor?: string;
-  /** Its attributes and tickets are those that this cluster had; false until they have been set. */
+  /** Whether Systole's attributes and tickets have been restored in Pacemaker. */
   readonly isRestored?: boolean;
 }
 
-/** In the order in which a switch goes through them. */
+/** The phases of a switch, followed by those of a rollback, in order. */
 export type Phase = 'freeze' | 'save' | 'stop' | 'adopt' | 'boot' | 'release' | 'start' | 'restore';
 
 export type Step =
-  /** Machines are to do something. */
+  /** Send commands to nodes. */
   | { readonly type: 'orders'; readonly phase: Phase; readonly orders: readonly TakeoverOrder[] }
-  /** The old cluster goes into maintenance. */
+  /** Put Pacemaker in maintenance mode. */
   | { readonly type: 'freeze'; readonly phase: 'freeze' }
-  /** This cluster takes over the configuration that was kept, and what was known of running services. */
+  /** Import the saved configuration and runtime state into Systole. */
   | { readonly type: 'adopt'; readonly phase: 'adopt' }
-  /** This cluster forgets the configuration; what it knows of running services is kept for the old one. */
+  /** Remove the configuration from Systole, saving its runtime state for Pacemaker. */
   | { readonly type: 'release'; readonly phase: 'release' }
-  /** The old cluster gets attributes and tickets, then its maintenance ends, unless it was in maintenance before. */
+  /**
+   * Restore attributes and tickets in Pacemaker, then end its maintenance mode unless that was on before the switch.
+   */
   | { readonly type: 'restore'; readonly phase: 'restore' }
   | { readonly type: 'wait'; readonly phase: Phase; readonly reason: string }
   | { readonly type: 'fail'; readonly phase: Phase; readonly reason: string }
   | { readonly type: 'done' };
 
-/** In a phase nothing may take longer. */
+/** The timeout of each phase. */
 export const patienceMs: Readonly<Record<Phase, number>> = {
   freeze: 60_000,
   save: 30_000,
-  stop: 180_000, // what Debian's unit of Corosync gives sbd, and more than Pacemaker takes in maintenance
+  stop: 180_000, // the time that Debian's Corosync unit allows sbd, and more than Pacemaker needs in maintenance mode
   adopt: 300_000,
   boot: 60_000,
   release: 60_000,
@@ -64,19 +66,19 @@ type Machines = readonly (readonly [string, TakeoverFacts])[];
 const present = ({ machines }: World): Machines =>
   [...machines].flatMap(([name, facts]) => (facts === undefined ? [] : [[name, facts] as const]));
 
-/** Machines whose daemon does not answer. */
+/** Returns the nodes whose daemon is not responding. */
 export const silent = ({ machines }: World): readonly string[] =>
   [...machines].flatMap(([name, facts]) => (facts === undefined ? [name] : []));
 
-/** What nobody was asked to do on a machine stays undone there, so that all are waited for as long as they may come back. */
+/** Waits for unresponsive nodes while they may still return, because a step that skips a node is never made up for. */
 function waitForSilent({ awaited = [] }: World, phase: Phase): Step | undefined {
   if (awaited.length === 0) return undefined;
-  return { type: 'wait', phase, reason: `the daemon of the new cluster does not answer on ${awaited.join(', ')}` };
+  return { type: 'wait', phase, reason: `systoled is not responding on ${awaited.join(', ')}` };
 }
 
 const namesOf = (machines: Machines): string => machines.map(([name]) => name).join(', ');
 
-/** An act for each of these machines. */
+/** Builds a step that runs the same action on each of the given nodes. */
 const order = (phase: Phase, machines: Machines, act: TakeoverAct): Step => ({
   type: 'orders',
   phase,
@@ -84,22 +86,22 @@ const order = (phase: Phase, machines: Machines, act: TakeoverAct): Step => ({
 });
 
 export interface Attempt {
-  /** Its name: a CIB that an earlier one has kept is old news. */
+  /** Identifies the attempt. A CIB saved by an earlier attempt is stale. */
   readonly run: string;
-  /** The old cluster was in maintenance before it. */
+  /** Whether Pacemaker was in maintenance mode before the attempt. */
   readonly wasInMaintenance: boolean;
 }
 
 export function nextOfSwitch(world: World, attempt: Attempt): Step {
   const machines = present(world);
   const unsaved = machines.filter(([, { saved }]) => saved?.run !== attempt.run);
-  // Nothing is stopped before all have kept the CIB, and nothing is adopted before all is stopped.
+  // Nothing is stopped until all nodes have saved the CIB, and nothing is adopted until everything is stopped.
   const hasBegun =
     world.isAdopted || (unsaved.length === 0 && machines.some(([, { units }]) => units.pacemaker !== 'running'));
   const silence = waitForSilent(world, hasBegun ? 'stop' : 'freeze');
   if (silence !== undefined) return silence;
   if (machines.length === 0)
-    return { type: 'fail', phase: hasBegun ? 'boot' : 'freeze', reason: 'no daemon of the new cluster answers' };
+    return { type: 'fail', phase: hasBegun ? 'boot' : 'freeze', reason: 'systoled is not responding on any node' };
   if (!hasBegun) {
     const step = beforeStop(world, machines, unsaved, attempt);
     if (step !== undefined) return step;
@@ -113,24 +115,36 @@ export function nextOfSwitch(world: World, attempt: Attempt): Step {
   );
 }
 
-/** Without the others' Corosync that machine would lose quorum: sbd would reset it, or with `two_node` it would act alone. */
+/**
+ * Keeps Corosync running while Pacemaker is still active on some node. That node would otherwise lose quorum: sbd would
+ * reset it or, with `two_node`, it would act alone.
+ */
 function waitForStray(world: World): Step | undefined {
   if (world.hasStrayController !== true) return undefined;
-  const where = silent(world).join(', ') || 'a machine that is no node of the new cluster';
-  return { type: 'wait', phase: 'stop', reason: `Pacemaker still runs where systoled does not answer: ${where}` };
+  const where = silent(world).join(', ') || 'a machine that is not in the new cluster';
+  return {
+    type: 'wait',
+    phase: 'stop',
+    reason: `Pacemaker is still running where systoled is not responding: ${where}`,
+  };
 }
 
-/** Whatever fails here has changed nothing but the old cluster's maintenance. Undefined: Pacemaker may be stopped. */
+/**
+ * The steps before Pacemaker is stopped. A failure here has changed only its maintenance mode. Returns undefined once
+ * it can be stopped.
+ */
 function beforeStop(world: World, machines: Machines, unsaved: Machines, attempt: Attempt): Step | undefined {
   const fail = (reason: string): Step => ({ type: 'fail', phase: 'freeze', reason });
   const missing = silent(world);
-  if (missing.length > 0) return fail(`the daemon of the new cluster does not answer on ${missing.join(', ')}`);
+  if (missing.length > 0) return fail(`systoled is not responding on ${missing.join(', ')}`);
   const closed = machines.filter(([, { isOpen }]) => !isOpen);
-  if (closed.length > 0) return fail(`no takeover has begun on ${namesOf(closed)}: systole takeover begin`);
+  if (closed.length > 0)
+    return fail(`the takeover has not been started on ${namesOf(closed)}; run systole takeover begin there`);
   const stopped = machines.filter(([, { units }]) => units.pacemaker !== 'running');
-  if (stopped.length > 0) return fail(`Pacemaker does not run on ${namesOf(stopped)}: nobody can tell what runs there`);
+  if (stopped.length > 0)
+    return fail(`Pacemaker is not running on ${namesOf(stopped)}, so the state of the resources there is unknown`);
   const { old } = world;
-  if (old === undefined) return fail('Pacemaker does not answer on this machine');
+  if (old === undefined) return fail('Pacemaker is not responding on this machine');
   if (!old.isInMaintenance) return { type: 'freeze', phase: 'freeze' };
   if (old.waitsFor !== undefined) return { type: 'wait', phase: 'freeze', reason: old.waitsFor };
   return unsaved.length === 0 ? undefined : order('save', unsaved, { type: 'save', ...attempt });
@@ -142,17 +156,17 @@ function afterStop(world: World, machines: Machines): Step {
   return others.length > 0 ? order('boot', others, { type: 'boot', manager: 'systole' }) : { type: 'done' };
 }
 
-/** Brings a unit there on all machines before anything else happens; undefined once it is. */
+/** Brings a systemd unit to the given state on all nodes. Returns undefined once that is done. */
 function towards(to: 'running' | 'stopped', phase: Phase, machines: Machines, unit: OldUnit): Step | undefined {
   const others = machines.filter(([, { units }]) => units[unit] !== to);
   const resting = others.filter(([, { units }]) => units[unit] !== 'moving');
   if (resting.length > 0) return order(phase, resting, { type: 'unit', unit, to });
   return others.length === 0
     ? undefined
-    : { type: 'wait', phase, reason: `${unit} is not ${to} yet on ${namesOf(others)}` };
+    : { type: 'wait', phase, reason: `waiting for ${unit} to be ${to} on ${namesOf(others)}` };
 }
 
-/** Machines whose daemon does not answer are left out: the old cluster judges them, as it does with any that is missing. */
+/** Unresponsive nodes are skipped. Pacemaker then handles them like any other missing node. */
 export function nextOfBack(world: World): Step {
   const machines = present(world);
   const silence = waitForSilent(world, 'start');
@@ -170,19 +184,19 @@ export function nextOfBack(world: World): Step {
 }
 
 /**
- * What was kept of Pacemaker's cluster is old as soon as that goes on. A later switch must not take it for its own, should it
- * find Pacemaker stopped somewhere.
+ * Invalidates the saved state, which is stale once Pacemaker resumes. Otherwise a later switch that finds Pacemaker
+ * stopped on some node could mistake it for its own.
  */
 function closing(machines: Machines): Step {
   const open = machines.filter(([, { saved }]) => saved !== undefined);
   return open.length === 0 ? { type: 'done' } : order('restore', open, { type: 'close' });
 }
 
-/** After a switch that has stopped nothing. */
+/** Cleans up after a switch that failed before stopping anything. */
 export const nextOfClosing = (world: World): Step => closing(present(world));
 
 function afterStart({ old }: World, machines: Machines): Step {
-  if (old === undefined) return { type: 'wait', phase: 'start', reason: 'Pacemaker does not answer yet' };
+  if (old === undefined) return { type: 'wait', phase: 'start', reason: 'waiting for Pacemaker to respond' };
   if (old.isRestored === true) return closing(machines);
   if (old.waitsFor !== undefined) return { type: 'wait', phase: 'restore', reason: old.waitsFor };
   return { type: 'restore', phase: 'restore' };

@@ -42,8 +42,8 @@ describe('what a CIB tells about a takeover', () => {
     const pending = state('1', 'n1', record('web', 'apache', 'start', 193, -1));
     const found = checkCib(cibOf(web + remote, pending + state('2', 'n2')), now);
     expect(found).toMatchObject([
-      { head: 'lost', about: 'far', text: expect.stringContaining('pacemaker-remoted does not understand') as string },
-      { head: 'lost', about: 'web', text: 'start of web on n1 has not ended: nobody could tell what becomes of it' },
+      { head: 'lost', about: 'far', text: expect.stringContaining('not compatible with Systole') as string },
+      { head: 'lost', about: 'web', text: 'start of web on n1 is still in progress, and its result would be lost' },
     ]);
     expect(found.every(({ cure }) => cure !== '')).toBe(true);
   });
@@ -84,7 +84,7 @@ describe('what a CIB tells about a takeover', () => {
       'known web',
       'known net',
     ]);
-    expect(found[1]?.text).toContain('calls /usr/local/bin/pager as before');
+    expect(found[1]?.text).toContain('still runs /usr/local/bin/pager');
   });
 });
 
@@ -101,7 +101,7 @@ describe('two policy engines', () => {
       ok: true,
       value: [action('fence', 'n1', 'n1'), action('start', 'web', 'n2')],
     });
-    expect(actionsOfGraph('<cib/>')).toEqual({ ok: false, error: 'it begins with <cib>' });
+    expect(actionsOfGraph('<cib/>')).toEqual({ ok: false, error: 'expected <transition_graph>, found <cib>' });
     expect(actionsOfGraph('').ok).toBe(false);
   });
 
@@ -127,7 +127,7 @@ describe('two policy engines', () => {
         head: 'different',
         about: 'web',
         text: expect.stringMatching(
-          /^when n1 is lost, Pacemaker would: nothing; Systole: start web on n2 \(web will run on n2.*\); it differs in 1 other case as well$/u,
+          /^when n1 is lost, Pacemaker would: nothing; Systole: start web on n2 \(web will run on n2.*\); it also differs in 1 other scenario$/u,
         ) as string,
         cure: expect.any(String) as string,
       },

@@ -64,9 +64,9 @@ test('two nodes stay two nodes', () => {
 });
 
 test.for([
-  ['totem {\n version 2\n}', 'line 2: "version 2" is neither a value nor a section'],
-  ['totem {\n version: 2', 'the section "totem" has no end'],
-  ['}', 'line 1: "}" is neither a value nor a section'],
+  ['totem {\n version 2\n}', 'line 2: expected a value or a section, found "version 2"'],
+  ['totem {\n version: 2', 'the section "totem" is never closed'],
+  ['}', 'line 1: expected a value or a section, found "}"'],
 ] as const)('%j is no corosync.conf', ([text, problem]) => {
   expect(parseCorosyncConf(text)).toEqual({ ok: false, error: problem });
 });
@@ -74,7 +74,7 @@ test.for([
 test.for([
   ['totem {\n}', 'no nodelist'],
   [`nodelist {\n${node(1, 'name: a\n ring0_addr: 10.9.9.9')}}`, 'none of its nodes has an address of this machine'],
-  [`nodelist {\n${node(9, 'ring0_addr: 10.0.0.2')}}`, 'the node 9 has no name'],
+  [`nodelist {\n${node(9, 'ring0_addr: 10.0.0.2')}}`, 'node 9 has no name'],
 ] as const)('%j is refused with the reason', ([text, problem]) => {
   const conf = parseCorosyncConf(text);
   expect(conf.ok && translate(conf.value, around)).toMatchObject({

@@ -33,7 +33,7 @@ test('fence_sbd is relied on only where each node reads its disks and has a watc
 test('the way back needs the watchdog free wherever sbd ran', () => {
   const free = [machine(false, false), machine(true, false, [])];
   expect(takenWatchdogProblem(worldOf(...free))).toBeUndefined();
-  expect(takenWatchdogProblem(worldOf(...free, machine(true, false)))).toContain('systoled has on n3.');
+  expect(takenWatchdogProblem(worldOf(...free, machine(true, false)))).toContain('systoled holds on n3.');
 });
 
 test.for([

@@ -178,7 +178,7 @@ test('Corosync is not stopped while Pacemaker runs on a machine whose daemon is 
   const cluster = Object.assign(new Interrupted(3, ['n2']), { silentLooks: Infinity });
   expect(await switchOver(cluster, attempt)).toMatchObject({
     end: 'back',
-    reason: 'Pacemaker still runs where systoled does not answer: n2, after 180 s',
+    reason: 'timed out after 180 s: Pacemaker is still running where systoled is not responding: n2',
   });
   expect(unitsOf(cluster)).toEqual(['running']);
 });
@@ -255,7 +255,7 @@ describe('a switch of managers', () => {
     const port = Object.assign(new VirtualCluster(), { look: () => Promise.resolve(busy) });
     expect(await switchOver(port, attempt)).toMatchObject({
       end: 'unchanged',
-      reason: 'start of db on n2, after 60 s',
+      reason: 'timed out after 60 s: start of db on n2',
     });
   });
 });

@@ -96,7 +96,7 @@ describe('what was made so on purpose', () => {
       {
         level: 'note',
         text: 'node n2 is in standby: it runs no resources',
-        cures: [{ label: 'Bring n2 back', command: 'systole node online n2' }],
+        cures: [{ label: 'Take n2 out of standby', command: 'systole node online n2' }],
       },
     ]);
     expect(simpleStatus(standby)).toMatch(/^OK/);

@@ -102,9 +102,9 @@ describe('a draft', () => {
   });
 
   test.for([
-    [{ lines: ['configure filter "rm -rf /"'] }, 400, /does not do "filter": it runs a program/],
+    [{ lines: ['configure filter "rm -rf /"'] }, 400, /does not support "filter": it runs/],
     [{ lines: ['node standby n9'] }, 404, /there is no node "n9"/],
-    [{ lines: ['quorum force'] }, 400, /the console does not do "quorum force"/],
+    [{ lines: ['quorum force'] }, 400, /the console does not support "quorum force"/],
     [{ lines: ['configure primitive web ocf:systole:dummy', 'configure group g nosuch'] }, 404, /nosuch/],
     [{ lines: [] }, 400, /request/],
     [{ lines: ['node standby n1'], more: 1 }, 400, /request/],

@@ -1,8 +1,10 @@
-/** What cures a trouble: a label for a button, a draft, and the same for a shell. */
+/**
+ * Remedies for findings. Each has a button label, a draft that the console can apply, and the equivalent shell command.
+ */
 import { sh } from '@systole/kernel';
 import type { Cure, Draft } from '@systole/api';
 
-/** What does in a shell what a draft does. */
+/** Returns the shell command that is equivalent to a draft. */
 export function commandOf(draft: Draft): string {
   if ('lines' in draft) return draft.lines.map((line) => line.replace(/^(?:\s*#.*\n)*/, '$&systole ')).join('\n');
   if ('undo' in draft) return `systole history restore ${draft.undo}`;
@@ -21,21 +23,21 @@ export function commandOf(draft: Draft): string {
   }
 }
 
-/** What an action is for: it has no difference that would say so. */
+/** Describes the effect of an action. Unlike an edit, an action has no configuration diff to show. */
 export function effectOf(draft: Extract<Draft, { act: string }>): string {
   switch (draft.act) {
     case 'cleanUp':
-      return `The cluster forgets the failures of ${draft.resource}${draft.node === undefined ? '' : ` on ${draft.node}`}: they no longer keep it from a node.`;
+      return `Clears the failures of ${draft.resource}${draft.node === undefined ? '' : ` on ${draft.node}`}, so that they no longer prevent it from running.`;
     case 'testDevice':
-      return `${draft.device} is asked whether it works. No node is fenced.`;
+      return `Checks that ${draft.device} works. No node is fenced.`;
     case 'fence':
       return draft.action === 'on'
-        ? `A fence device switches ${draft.node} on. It joins when its daemon starts.`
-        : `A fence device ${draft.action === 'off' ? 'switches off' : 'resets'} ${draft.node}. Its services are not stopped first.`;
+        ? `A fence device powers ${draft.node} on. The node rejoins when its daemon starts.`
+        : `A fence device ${draft.action === 'off' ? 'powers off' : 'reboots'} ${draft.node}. Its resources are not stopped first.`;
     case 'confirmDown':
-      return `The cluster takes your word that ${draft.node} is off. If it is not, its services run twice and may damage their data.`;
+      return `The cluster treats ${draft.node} as powered off without checking. If it is still running, its resources will run twice and may corrupt their data.`;
     case 'forgetFencing':
-      return `The status no longer tells of the fencing of ${draft.node}.`;
+      return `Clears the fencing history of ${draft.node} from the status.`;
   }
 }
 
@@ -65,12 +67,13 @@ export const cleanUp = (resource: string, node?: string): Cure =>
   });
 
 export const testDevice = (device: string): Cure => cure(`Test ${device}`, { act: 'testDevice', device });
-export const fenceAgain = (node: string): Cure => cure('Fence again', { act: 'fence', node, action: 'reboot' });
+export const fenceAgain = (node: string): Cure => cure('Retry fencing', { act: 'fence', node, action: 'reboot' });
 export const fenceNow = (node: string): Cure => cure('Fence now', { act: 'fence', node, action: 'reboot' });
-export const switchOn = (node: string): Cure => cure('Switch it on', { act: 'fence', node, action: 'on' });
-export const certainlyOff = (node: string): Cure => cure(`${node} is certainly off…`, { act: 'confirmDown', node });
-export const forgetFencing = (node: string): Cure => cure('Forget it', { act: 'forgetFencing', node });
-export const endStandby = (node: string): Cure => cureByLine(`Bring ${node} back`, sh`node online ${node}`);
+export const switchOn = (node: string): Cure => cure('Power on', { act: 'fence', node, action: 'on' });
+export const certainlyOff = (node: string): Cure =>
+  cure(`Confirm that ${node} is powered off…`, { act: 'confirmDown', node });
+export const forgetFencing = (node: string): Cure => cure('Dismiss', { act: 'forgetFencing', node });
+export const endStandby = (node: string): Cure => cureByLine(`Take ${node} out of standby`, sh`node online ${node}`);
 export const endNodeMaintenance = (node: string): Cure => cureByLine('End maintenance', sh`node ready ${node}`);
 export const endMaintenance = cureByLine('End maintenance', 'maintenance off');
 export const startAll = cureByLine('Start all', 'configure property stop-all-resources=false');
@@ -79,4 +82,4 @@ export const manage = (resource: string): Cure => cureByLine(`Manage ${resource}
 export const endResourceMaintenance = (resource: string): Cure =>
   cureByLine('End maintenance', sh`resource maintenance ${resource} off`);
 export const takeBack = (what: 'ban' | 'preference', resource: string): Cure =>
-  cureByLine(`Take the ${what} back`, sh`resource clear ${resource}`);
+  cureByLine(`Remove the ${what}`, sh`resource clear ${resource}`);

@@ -1,4 +1,4 @@
-/** What single commands of the shell change of nodes and of the cluster. */
+/** Edits that change node attributes and cluster-wide maintenance mode. */
 import type { Draft } from '../draft.ts';
 import { defaultSetIds } from '../items.ts';
 import { withValue } from '../values.ts';
@@ -13,7 +13,7 @@ export function setNodeAttribute(
   for (const node of nodes) draft.update(withValue(nodeItem(draft, node), 'attributes', name, value));
 }
 
-/** Of the whole cluster. */
+/** Turns cluster-wide maintenance mode on or off. */
 export function setMaintenance(draft: Draft, isOn: boolean): void {
   const id = defaultSetIds.options;
   draft.add({ kind: 'options', id, value: { id, pairs: [{ name: 'maintenance-mode', value: String(isOn) }] } });

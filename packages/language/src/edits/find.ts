@@ -1,4 +1,4 @@
-/** Things of a configuration by their names, as commands mean them. */
+/** Looks up nodes and resources in a draft by the names used in commands. */
 import { isRemoteAgent } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import type { Draft } from '../draft.ts';
@@ -23,11 +23,11 @@ export const findResource: Find = (draft, name) => {
   return item;
 };
 
-/** Each connection to a remote node is the node, too. */
+/** A remote node's connection resource also defines the node. */
 const isRemoteNode = (draft: Draft, name: string): boolean =>
   draft.items.some((each) => each.kind === 'primitive' && each.id === name && isRemoteAgent(each.value.agent ?? {}));
 
-/** The node of the configuration; one that has joined, or is a remote node, and is not in it yet is added. */
+/** Returns a node's item, or a new one for a member or remote node that is not in the configuration yet. */
 export function nodeItem(draft: Draft, name: string): ItemOf<'node'> {
   const item = draft.items.find((each): each is ItemOf<'node'> => each.kind === 'node' && each.id === name);
   const type = isRemoteNode(draft, name) ? ({ type: 'remote' } as const) : {};
@@ -35,7 +35,7 @@ export function nodeItem(draft: Draft, name: string): ItemOf<'node'> {
   return item ?? { kind: 'node', id: name, value, hasId: false };
 }
 
-/** With the resources of each tag in its place. */
+/** Expands each tag to its members. */
 export function untagged(draft: Draft, ids: readonly string[]): readonly string[] {
   const named = ids.flatMap((id) => {
     const item = draft.find(id);
@@ -44,7 +44,7 @@ export function untagged(draft: Draft, ids: readonly string[]): readonly string[
   return [...new Set(named)];
 }
 
-/** The resources and all that is in them. */
+/** Returns the given IDs and, recursively, those of their members. */
 export function namesWithin(draft: Draft, ids: readonly string[]): readonly string[] {
   return ids.flatMap((id) => {
     const item = draft.find(id);

@@ -1,9 +1,9 @@
-/** What ends a command that changes something only for a while, and what leads back from it. */
+/** Follow-up steps for commands with a temporary effect: how to complete a restart or move, and how to undo a move. */
 import type { Draft, Plan } from '@systole/api';
 import { parseDuration } from '@systole/kernel';
 import { restartIsOver } from './line.ts';
 
-/** `placesOf`: where a resource runs now. */
+/** @param placesOf Returns the nodes on which a resource is currently running. */
 export function finishOf(
   draft: Draft,
   placesOf: (resource: string) => readonly string[],

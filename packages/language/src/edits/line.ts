@@ -1,4 +1,4 @@
-/** Commands of the shell that only edit the configuration, for those who have no shell: a line of a draft. */
+/** Runs the shell commands that only edit the configuration, for the console. Each line of a draft is one command. */
 import { type Configuration, INFINITY } from '@systole/cib';
 import { parseDuration, SystoleError } from '@systole/kernel';
 import type { Draft } from '../draft.ts';
@@ -13,33 +13,36 @@ import { findResource, namesWithin, untagged } from './find.ts';
 import { banResource, clearPlacement, moveResource } from './placement.ts';
 import { setResourceMeta, setRole } from './resource-meta.ts';
 
-/** What a line may have to know. */
+/** The cluster state that a command may need. */
 export interface LineFacts {
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly now: number;
   readonly nodes: () => readonly string[];
   /** How long the last stop of a resource took, in milliseconds. */
   readonly stopMs: (resource: string) => number | undefined;
-  /** Where a resource runs, or is promoted. */
+  /** Returns the nodes on which a resource is running or promoted. */
   readonly placesOf: (resource: string) => readonly string[];
 }
 
-/** Statements that reach outside of the configuration, and why none of them is done here. */
+/**
+ * Statements that the console does not support because they have effects outside the configuration, with the reason for
+ * each.
+ */
 const outside: Readonly<Record<string, string>> = {
   filter: 'it runs a program',
-  load: 'it reads a file of this node',
-  save: 'it writes a file of this node',
+  load: 'it reads a file on the node',
+  save: 'it writes a file on the node',
   edit: 'it starts an editor',
   erase: 'it deletes everything',
-  commit: 'a draft is done as a whole',
-  refresh: 'a draft is dropped as a whole',
+  commit: 'a draft is always applied as a whole',
+  refresh: 'a draft is always discarded as a whole',
 };
 
-/** @throws SystoleError, LanguageProblem or LanguageProblems; then nothing of the lines is to be used. */
+/** @throws SystoleError, LanguageProblem or LanguageProblems, in which case none of the lines may be applied. */
 export function editByLines(base: Configuration, lines: readonly string[], facts: LineFacts): Draft {
   const session = new Session(base, {
     readFile: (path) => {
-      throw new LanguageProblem(`the console reads no file: ${path}`, { code: 'refused' });
+      throw new LanguageProblem(`the console cannot read files: ${path}`, { code: 'refused' });
     },
   });
   for (const [index, line] of lines.entries()) {
@@ -57,9 +60,9 @@ function execute(session: Session, statement: Statement, line: string, facts: Li
   if (level === 'configure') {
     const word = completeWord(command) ?? command;
     const why = outside[word];
-    if (why !== undefined) throw new SystoleError('invalid', `the console does not do "${word}": ${why}`);
+    if (why !== undefined) throw new SystoleError('invalid', `the console does not support "${word}": ${why}`);
     const [id = ''] = args;
-    // A page shows a statement to be changed, and gets it back changed.
+    // The console edits an existing definition by sending it back modified.
     if (isDefinition(word) && session.draft.find(id) !== undefined)
       session.load(line.replace(/^[ \t]*configure\s+/m, ''), statement.source.name, 'update');
     else session.execute({ ...statement, words: statement.words.slice(1) });
@@ -68,11 +71,11 @@ function execute(session: Session, statement: Statement, line: string, facts: Li
   if (act === undefined) {
     const known = [...Object.keys(commands), 'configure'];
     const given = `${level} ${command}`.trim();
-    throw new SystoleError('invalid', `the console does not do "${given}"${didYouMean(given, known)}`);
+    throw new SystoleError('invalid', `the console does not support "${given}"${didYouMean(given, known)}`);
   }
   const [min, max] = act.count;
   if (args.length < min || args.length > max)
-    throw new SystoleError('invalid', `${level} ${command} is used so: ${level} ${command} ${act.usage}`);
+    throw new SystoleError('invalid', `usage: ${level} ${command} ${act.usage}`);
   act.edit(session.draft, args, facts);
 }
 
@@ -86,7 +89,7 @@ interface LineCommand {
 
 const many = 64;
 
-/** @throws SystoleError `notFound` with the nearest name. */
+/** @throws SystoleError `notFound`, suggesting the closest name. */
 function checkNodes(names: readonly string[], { nodes }: LineFacts): void {
   for (const name of names)
     if (!nodes().includes(name))
@@ -141,7 +144,7 @@ const commands: Readonly<Record<string, LineCommand>> = {
     count: [1, 2],
     edit: (draft, [id = '', state = 'on']) => {
       if (state !== 'on' && state !== 'off')
-        throw new SystoleError('invalid', `maintenance is on or off, not "${state}"`);
+        throw new SystoleError('invalid', `maintenance: expected on or off, found "${state}"`);
       setResourceMeta(draft, [id], 'maintenance', String(state === 'on'));
     },
   },
@@ -150,7 +153,7 @@ const commands: Readonly<Record<string, LineCommand>> = {
     count: [3, 4],
     edit: (draft, [id = '', verb, name = '', value]) => {
       if (verb !== (value === undefined ? 'delete' : 'set'))
-        throw new SystoleError('invalid', 'a parameter is changed by "set NAME VALUE" or "delete NAME"');
+        throw new SystoleError('invalid', 'expected "set NAME VALUE" or "delete NAME"');
       const item = findResource(draft, id);
       if (!hasField(item, 'parameters')) throw new SystoleError('invalid', `${id} has no parameters`);
       draft.update(withValue(item, 'parameters', name, value));
@@ -172,7 +175,8 @@ const commands: Readonly<Record<string, LineCommand>> = {
       const { node, until } = targetOf(args, facts);
       const places = node === undefined ? facts.placesOf(id) : [node];
       const [only] = places;
-      if (only === undefined || places.length > 1) throw new SystoleError('invalid', `name the node to ban ${id} from`);
+      if (only === undefined || places.length > 1)
+        throw new SystoleError('invalid', `specify the node to ban ${id} from`);
       banResource(draft, id, { node: only, ...(until === undefined ? {} : { until }) });
     },
   },
@@ -187,19 +191,19 @@ const commands: Readonly<Record<string, LineCommand>> = {
 
 // --- restarting ------------------------------------------------------------------------------------------------
 
-/** After the names: what the restart has stopped may start. */
+/** The final argument of `resource restart` that ends the stop phase and lets the resources start again. */
 export const restartIsOver = '(done)';
 const restartSet = (id: string): string => `cli-restart-${id}`;
 const restartMinMs = 60_000;
 
 /**
- * One change, so that a restart ends though nobody looks any more: stopped until a rule ends by itself. Who sees that the
- * resource is down may start it earlier.
+ * Restarts a resource with a single change, so that it completes even if the client disconnects: the resource is
+ * stopped by a rule that expires. A client that sees it stopped can end the rule early.
  */
 function restart(draft: Draft, id: string, { now, stopMs }: LineFacts): void {
   const until = now + Math.max(restartMinMs, 2 * (stopMs(id) ?? 0));
   for (const each of namesWithin(draft, [id])) {
-    // A role of its own would count more.
+    // A member's own target-role would override the container's.
     if (each === id || readValue(findResource(draft, each), 'meta', 'target-role') !== undefined)
       stopUntil(draft, each, until);
   }
@@ -235,7 +239,7 @@ function endRestarts(draft: Draft, ids: readonly string[]): void {
   for (const id of namesWithin(draft, untagged(draft, ids))) endRestart(draft, id);
 }
 
-/** Without what a restart has left. */
+/** Removes the rule that a restart added. */
 function endRestart(draft: Draft, id: string): void {
   const item = findResource(draft, id);
   if (!('meta' in item.value)) return;

@@ -1,6 +1,7 @@
 /**
- * Whether a change only operates what is configured: starts, stops, moves it, or has it left alone. Who can write a resource's
- * definition can run programs as root on all nodes, so this is all that the console may do unless it is allowed more.
+ * Decides whether a change only operates existing resources: starts, stops, moves or unmanages them. Anyone who can
+ * change a resource's definition can run programs as root on all nodes, so the console is limited to such changes
+ * unless it has the `configure` permission.
  */
 import type { AttributeSet, Configuration } from '@systole/cib';
 import { fromConfiguration, type Item, keyOf } from '../items.ts';
@@ -20,7 +21,7 @@ const isDrainList = ({ kind, value: resource }: Item, { name, value = '' }: Attr
   name === 'drain' &&
   /^[\da-f.:[\] ,]*$/i.test(value);
 
-/** The first thing that is more than that; undefined: nothing is. */
+/** Returns the ID of the first item whose change goes beyond operating, or undefined if there is none. */
 export function beyondOperating(before: Configuration, after: Configuration): string | undefined {
   const [old, now] = [before, after].map(definitions) as [Map<string, Definition>, Map<string, Definition>];
   for (const [key, { id, text }] of now) if (old.get(key)?.text !== text) return id;
@@ -33,7 +34,7 @@ interface Definition {
   readonly text: string;
 }
 
-/** Everything that only who configures may touch. */
+/** Serializes the parts of a configuration that require the `configure` permission. */
 const definitions = (configuration: Configuration): Map<string, Definition> =>
   new Map(
     fromConfiguration(configuration).flatMap((item) => {
@@ -44,7 +45,7 @@ const definitions = (configuration: Configuration): Map<string, Definition> =>
     }),
   );
 
-/** Undefined: nothing is left. */
+/** Strips the operational attributes from an item. Returns undefined if nothing else is left. */
 function withoutFree(item: Item): unknown {
   const isOperation = (owner: string): boolean => owner !== item.id && item.kind !== 'node';
   const { value } = mapSets(item, (set, kind, owner) => {
@@ -57,7 +58,7 @@ function withoutFree(item: Item): unknown {
   });
   const rest = withoutEmptySets(value);
   if (item.kind === 'options') return (rest as AttributeSet).pairs.length === 0 ? undefined : rest;
-  // A node that has joined and is not configured yet is entered with its first attribute.
+  // Setting the first attribute of a node that has just joined also creates its entry.
   if (item.kind === 'node') {
     const { attributes, utilization, ...others } = rest as { attributes: unknown[]; utilization: unknown[] };
     const isBare =

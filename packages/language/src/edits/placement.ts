@@ -1,4 +1,4 @@
-/** Where a resource is wanted for a while, as constraints: `resource move`, `ban` and `clear`. */
+/** Temporary placement with location constraints: `resource move`, `ban` and `clear`. */
 import { type Constraint, INFINITY, optionValue, resourceMeta, type Rule } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import type { Draft } from '../draft.ts';
@@ -6,18 +6,21 @@ import type { Item } from '../items.ts';
 import { readValue } from '../values.ts';
 import { findResource, namesWithin } from './find.ts';
 
-/** The same ids as other shells use, so that either clears what the other set. */
+/** The same IDs as crmsh and pcs use, so that each tool can clear the others' constraints. */
 export const preferId = (resource: string): string => `cli-prefer-${resource}`;
 export const banId = (resource: string, node: string): string => `cli-ban-${resource}-on-${node}`;
 
 export interface Placement {
-  /** Milliseconds since 1970; absent: until it is cleared. */
+  /** The expiry as Unix time in milliseconds. If absent, the constraint lasts until it is cleared. */
   readonly until?: number | undefined;
   /** The role that the constraint applies to. If it is given, the resource may also be a member of a group or clone. */
   readonly role?: 'Started' | 'Promoted';
 }
 
-/** To `node`, or without one away from where it is (`at`). Answers with the ids of the constraints that say so. */
+/**
+ * Moves a resource to `node` or, if none is given, away from its current nodes (`at`). Returns the IDs of the new
+ * constraints.
+ */
 export function moveResource(
   draft: Draft,
   id: string,
@@ -33,7 +36,10 @@ export function moveResource(
   return constraints.map((constraint) => constraint.id);
 }
 
-/** An earlier move, and a ban of where it is to go. Other bans stay, unless they leave it no node to go to. */
+/**
+ * Returns the constraints that conflict with a move: an earlier move, and a ban from the target node. Other bans are
+ * kept unless they leave no node to move to.
+ */
 function inTheWay(draft: Draft, id: string, node: string | undefined, at: readonly string[]): readonly string[] {
   const earlier = temporary(draft, id);
   const others = draft.items.filter((item) => item.kind === 'node' && !at.includes(item.id));
@@ -50,12 +56,12 @@ export function banResource(
   draft.update({ kind: 'constraint', id: constraint.id, value: constraint });
 }
 
-/** Takes back what move and ban have left; with a node, what is about that one. */
+/** Removes the constraints created by move and ban, optionally only those for one node. */
 export function clearPlacement(draft: Draft, id: string, node?: string): void {
   findResource(draft, id);
   const leftFor = (names: readonly string[]): readonly string[] =>
     names.flatMap((name) => placementsOf(draft, name, node));
-  // Other shells leave constraints on members; and what keeps a member somewhere may be its group's.
+  // Other tools put constraints on members, and a member may also be held in place by its group's constraint.
   const own = leftFor(namesWithin(draft, [id]));
   const ids = own.length > 0 ? own : leftFor(containersOf(draft, id));
   if (ids.length > 0) draft.remove(ids);
@@ -77,14 +83,14 @@ function nodeOf(draft: Draft, id: string): string | undefined {
   return item?.kind === 'constraint' ? nodeNamedBy(item.value) : undefined;
 }
 
-/** The node of a move or ban. */
+/** Returns the node that a move or ban constraint refers to. */
 export function nodeNamedBy(constraint: Constraint): string | undefined {
   if (constraint.kind !== 'location') return undefined;
   const expression = constraint.rules[0]?.expressions.find((each) => each.type === 'attribute');
   return constraint.node ?? (expression?.type === 'attribute' ? expression.value : undefined);
 }
 
-/** Constraints that move and ban made. */
+/** Returns the IDs of the constraints that move and ban created for a resource. */
 const temporary = (draft: Draft, resource: string): readonly string[] =>
   draft.items.flatMap((item) =>
     item.kind === 'constraint' && (item.id === preferId(resource) || item.id.startsWith(`cli-ban-${resource}-on-`))
@@ -92,17 +98,20 @@ const temporary = (draft: Draft, resource: string): readonly string[] =>
       : [],
   );
 
-/** What is to be moved: a member of a group or clone moves with the whole. */
+/** Returns the resource to move. A member of a group or clone cannot be moved on its own. */
 function subjectOf(draft: Draft, id: string, { role }: Placement): Item {
   const item = findResource(draft, id);
   const container = draft.containerOf(id);
   if (role === undefined && container !== undefined && container.kind !== 'bundle') {
-    throw new SystoleError('refused', `${id} is in ${container.id}, which moves as a whole: name ${container.id}`);
+    throw new SystoleError(
+      'refused',
+      `${id} is a member of ${container.id} and cannot be moved on its own; specify ${container.id}`,
+    );
   }
   return item;
 }
 
-/** A promotable clone or bundle moves its promoted instance. */
+/** For a promotable clone or bundle, a move applies to the promoted instance. */
 const roleOf = (item: Item): { readonly role?: 'Promoted' } =>
   (item.kind === 'bundle' && Number(item.value.container['promoted-max'] ?? item.value.container['masters']) > 0) ||
   (item.kind === 'clone' && optionValue(resourceMeta.promotable, readValue(item, 'meta', 'promotable')))

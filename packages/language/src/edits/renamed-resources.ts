@@ -1,14 +1,14 @@
 /**
- * A resource that runs and gets another name is a new resource to the cluster: it would be started while the old one still runs.
- * That holds for a rename, and for whatever comes to the same: an edited id, a file, a shadow copy; or one resource that is given
- * the address of another, which gets a new one by the same change.
+ * Prevents a running resource from being renamed. The cluster would treat the new name as a new resource and start it
+ * while the old one is still running. The check covers `rename` and everything equivalent: an edited ID, a loaded file,
+ * a shadow copy, or one resource taking over another's address in the same change.
  */
 import { allPrimitives, type Cib, type Primitive } from '@systole/cib';
 import type { Finding } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import { readClusterState } from '@systole/pe';
 
-/** Where the primitives of a resource run: of a bundle, its containers as well. */
+/** Returns the nodes on which a primitive, or the containers and primitive of a bundle, are running. */
 function placesOf({ instances }: ReturnType<typeof readClusterState>, id: string): readonly string[] {
   const isOf = (instance: (typeof instances)[number]): boolean => {
     for (let at: typeof instance | undefined = instance; at !== undefined; at = at.parent)
@@ -27,11 +27,14 @@ function placesOf({ instances }: ReturnType<typeof readClusterState>, id: string
 const secondCopy = (from: string, to: string, places: readonly string[]): Finding => ({
   level: 'error',
   id: from,
-  text: `${from} runs on ${places.join(', ')}: as ${to} it would be started a second time while it does`,
+  text: `${from} is running on ${places.join(', ')}; renaming it to ${to} would start a second copy`,
   advice: `Stop it first: systole --wait resource stop ${from}`,
 });
 
-/** @throws SystoleError `refused` if `from` runs. Members of a group or clone keep their names when that gets another. */
+/**
+ * @throws SystoleError `refused` if `from` is running. Renaming a group or clone is safe, because its members keep
+ * their names.
+ */
 export function refuseRename(cib: Cib, from: string, to: string): void {
   const places = placesOf(readClusterState(cib, Date.now()), from);
   const { text, advice } = secondCopy(from, to, places);
@@ -54,7 +57,7 @@ export function secondNames(before: Cib, after: Cib, now: number): readonly Find
   });
 }
 
-/** Of the primitives of `cib`, without those in resources that it shares with `other`. */
+/** Returns the identities of the primitives in `cib`, skipping resources that are unchanged in `other`. */
 function identities(cib: Cib, other: Cib): ReadonlyMap<string, string | undefined> {
   const shared = new Set(other.configuration.resources);
   const resources = cib.configuration.resources.filter((resource) => !shared.has(resource));
@@ -62,8 +65,8 @@ function identities(cib: Cib, other: Cib): ReadonlyMap<string, string | undefine
 }
 
 /**
- * What makes two resources the same thing on a machine: the agent and its parameters. An OCF agent without any tells its
- * instances apart by their names.
+ * Identifies the real service behind a primitive by its agent and parameters. An OCF agent without parameters
+ * distinguishes its instances by name, so it has no identity.
  */
 function identityOf({ agent, parameters }: Primitive): string | undefined {
   if (agent === undefined || agent.class === 'stonith') return undefined;

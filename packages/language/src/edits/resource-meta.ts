@@ -1,7 +1,7 @@
 /**
- * Stops, starts, unmanages, …: one meta attribute of a resource, set so that it counts. What is inside a resource has the last
- * word, and configurations of Pacemaker are full of `target-role=Started` on members; what is around it has the word where it
- * says nothing.
+ * Sets `target-role`, `is-managed` or `maintenance` on a resource so that the value takes effect. A member's own value
+ * overrides its container's, and Pacemaker configurations often have `target-role=Started` on members. A resource
+ * without its own value inherits the container's.
  */
 import { parseBoolean } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
@@ -12,7 +12,10 @@ import { findResource, namesWithin, untagged } from './find.ts';
 
 export type ResourceRole = 'Started' | 'Stopped' | 'Promoted' | 'Unpromoted';
 
-/** Each with what holds if nobody sets it, what holds a resource back, and how an operator ends that. */
+/**
+ * For each attribute: its default, the value that holds a resource back, the name of that state, and the command that
+ * ends it.
+ */
 const attributes = {
   'target-role': { usual: 'Started', holding: 'Stopped', state: 'stopped', end: (id: string) => `start ${id}` },
   'is-managed': { usual: 'true', holding: 'false', state: 'unmanaged', end: (id: string) => `manage ${id}` },
@@ -37,7 +40,10 @@ function needPromotable(item: Item): void {
   if (!isPromotable) throw new SystoleError('refused', `${item.id} is not a promotable clone`);
 }
 
-/** The usual value is written only where another would be inherited: else a later order to what is around would not reach it. */
+/**
+ * The default value is written only if a different one would be inherited. Otherwise it would shield the resource from
+ * later changes to its container.
+ */
 export function setResourceMeta(draft: Draft, ids: readonly string[], name: Attribute, value: string): void {
   const resources = untagged(draft, ids);
   for (const id of resources) {
@@ -54,10 +60,13 @@ function write(draft: Draft, id: string, name: Attribute, value: string): void {
   draft.update(withValue(item, 'meta', name, isImplied ? undefined : value));
   const byRule = valuesByRule(item, 'meta', name).find((other) => !isSame(other, value));
   if (byRule !== undefined)
-    draft.remark(`a rule sets ${name}=${byRule} for ${id}, and may count more: systole configure show ${id}`);
+    draft.remark(`a rule sets ${name}=${byRule} for ${id} and may take precedence; see systole configure show ${id}`);
 }
 
-/** A member of a group that is held back by itself stays so. */
+/**
+ * Overrides a member's conflicting value. A group member that was individually stopped, unmanaged or put in maintenance
+ * stays that way.
+ */
 function overrule(draft: Draft, id: string, name: Attribute, value: string): void {
   const item = findResource(draft, id);
   const own = readValue(item, 'meta', name);
@@ -66,13 +75,13 @@ function overrule(draft: Draft, id: string, name: Attribute, value: string): voi
   if (counts === undefined || isSame(counts, value)) return;
   const { holding, state, end } = attributes[name];
   if (isSame(counts, holding) && draft.containerOf(id)?.kind === 'group') {
-    draft.remark(`${id} stays ${state} by a setting of its own: systole resource ${end(id)}`);
+    draft.remark(`${id} stays ${state} because of its own setting; to change that: systole resource ${end(id)}`);
     return;
   }
   draft.update(withValue(item, 'meta', name, isSame(ofTemplate ?? value, value) ? undefined : value));
 }
 
-/** What counts for a resource that says nothing itself. */
+/** Returns the value that a resource inherits from its template, its container or the defaults. */
 function inherited(draft: Draft, item: Item, name: Attribute): string | undefined {
   const outer = draft.containerOf(item.id);
   const around =

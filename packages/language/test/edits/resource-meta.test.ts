@@ -42,7 +42,7 @@ describe('a group', () => {
     const script = `${dummy('a')}${dummy('b', 'target-role=Stopped')}group g a b meta target-role=Stopped`;
     expect(after(script, (draft) => setRole(draft, ['g'], 'Started'))).toMatchObject({
       stopped: ['b'],
-      remarks: ['b stays stopped by a setting of its own: systole resource start b'],
+      remarks: ['b stays stopped because of its own setting; to change that: systole resource start b'],
     });
     expect(after(script, (draft) => setRole(draft, ['g', 'b'], 'Started'))).toMatchObject({ stopped: [], remarks: [] });
   });
@@ -84,7 +84,7 @@ test("a resource is started although another's set says that it is stopped", () 
 test('a rule that may count more than the order is named', () => {
   const script = dummy('a', '10: rule #uname eq n1 target-role=Started');
   expect(after(script, (draft) => setRole(draft, ['a'], 'Stopped')).remarks).toEqual([
-    'a rule sets target-role=Started for a, and may count more: systole configure show a',
+    'a rule sets target-role=Started for a and may take precedence; see systole configure show a',
   ]);
 });
 
