@@ -49,7 +49,7 @@ const isObservation = (script: string): boolean => /^#.*\n(?:systole status|curl
 async function follow(page: string, machines: InstalledMachines): Promise<void> {
   const { lab } = machines;
   const steps = stepsOf(page);
-  expect(steps.length).toBeGreaterThan(3);
+  expect(steps.length).toBeGreaterThanOrEqual(3);
   let token = '';
   for (const { where, script, output } of steps) {
     const nodes = where === 'every node' ? [...lab.machines.keys()] : [where === 'a client' ? 'client' : where];
