@@ -73,9 +73,25 @@ test.skipIf(reason !== undefined)(
     const shell = (script: string): Promise<string> =>
       lab.machine('n1').run('sh', '-ec', `export XDG_STATE_HOME=/run PATH=/usr/sbin:$PATH; ${script}`);
     await shell('crm_shadow --batch --create next; CIB_shadow=next crm configure primitive extra Dummy');
-    expect(await shell('CIB_shadow=next cibadmin --query')).toContain('id="extra"');
-    expect(await shell('cibadmin --query')).not.toContain('id="extra"');
+    await shell('CIB_shadow=next crm_attribute --name batch-limit --update 77');
+    expect(await shell('CIB_shadow=next cibadmin --query')).toMatch(/value="77"[^]*id="extra"/u);
+    expect(await shell('cibadmin --query')).not.toMatch(/value="77"|id="extra"/u);
     expect(await shell('crm_shadow --force --commit next; crm configure show xml')).toMatch(/<cib [^]*id="extra"/u);
+
+    // A restart on one node leaves the promoted instance on the other node alone.
+    const promoted = /on: (\w+) Promoted/u.exec(await shell('crm_resource --wait; crm_resource --locate -r st-clone'))?.[1] ?? '';
+    const other = promoted === 'n1' ? 'n2' : 'n1';
+    const history = (node: string): Promise<string> => shell(`crm_resource --list-all-operations -r st -N ${node}`);
+    const [untouched, restarted] = [await history(promoted), await history(other)];
+    await done(`resource restart st-clone ${other}`);
+    expect(await history(promoted)).toBe(untouched);
+    expect(await history(other)).not.toBe(restarted);
+
+    expect((await call('resource debug-monitor st')).stdout).toMatch(/Operation force-check for st .* returned [08] /u);
+    await shell('crm_resource --fail -r late -N n2; crm_resource --wait');
+    expect(await shell('crm_failcount --query --quiet -r late -N n2')).toMatch(/^1$/mu);
+    await done('resource cleanup pair');
+    expect(await shell('crm_failcount --query --quiet -r late -N n2')).toMatch(/^0$/mu);
 
     await done('resource delete late');
     const status = await done('status');

@@ -188,8 +188,9 @@ export { editCib, editCibTree, expandIncrement, type XmlEdit, type XmlEditProble
 export { exportCib, exportConfiguration, pacemakerFeatureSet, schemaWritten, treeOf } from './xml/export.ts';
 export { importCib, type Imported, lossesOf } from './xml/import.ts';
 export { parseRole } from './xml/reading.ts';
+export { newDuplicateId } from './xml/duplicate-ids.ts';
 export { applyPatch, patchChanges } from './xml/patch.ts';
-export { findSection } from './xml/sections.ts';
+export { findSection, sectionPath, unknownSection } from './xml/sections.ts';
 export { pathsIn, selectXml } from './xml/select.ts';
 export type { Element } from './xml/element.ts';
 export { parseTree } from './xml/tree.ts';

@@ -1,19 +1,19 @@
 /**
- * Agents read their own definition through the helper programs, and refuse to work if it is not what they expect. An agent that
- * stops a deleted or changed resource is therefore shown the definition that the resource was started with. Everything else in
- * the CIB stays current.
+ * Agents read their own definition through Pacemaker's tools, and refuse to work if it is not what they expect. An
+ * agent that stops a deleted or changed resource therefore sees the definition that the resource was started with. The
+ * rest of the CIB is current.
  */
 import { resourceIdOf, allPrimitives, type Cib, type Configuration, membersOf, type Resource } from '@systole/cib';
 import type { StartedConfiguration } from '@systole/node';
 
 export interface Past {
-  /** Absent if this daemon has given no order for the resource since it started. */
+  /** Undefined if this daemon has not run an operation for the resource since it started. */
   readonly started: StartedConfiguration | undefined;
-  /** From the history of changes, newest first. */
+  /** Earlier configurations from the change history, newest first. */
   readonly earlier: () => Iterable<Configuration>;
 }
 
-/** The configuration to answer the agent of `instance` from; undefined if that is the current one. */
+/** The configuration that the agent of `instance` should see; undefined if that is the current one. */
 export function configurationAsStarted(
   current: Configuration,
   instance: string,
@@ -28,7 +28,7 @@ export function configurationAsStarted(
     return definitionIn(old, id).length > 0 && summary(old, id) !== summary(current, id) ? old : undefined;
   }
   if (started !== undefined && definitionIn(started.configuration, id).length > 0) return started.configuration;
-  // The orders of a stop are always seen, so this search is made only for resources that really run here.
+  // A stop always passes through this daemon, so the history is searched only for resources that run on this node.
   if (started === undefined) return undefined;
   for (const old of past.earlier()) if (definitionIn(old, id).length > 0) return old;
   return undefined;
@@ -46,7 +46,10 @@ export function withDefinition(cib: Cib, instance: string, old: Configuration): 
 
 const idsIn = (resource: Resource): readonly string[] => [resource.id, ...membersOf(resource).flatMap(idsIn)];
 
-/** The outermost resource that contains the primitive, after the templates that it uses; nothing if there is none. */
+/**
+ * The outermost resource that contains the primitive, preceded by the templates that it uses. Empty if the primitive
+ * does not exist.
+ */
 function definitionIn({ resources }: Configuration, id: string): readonly Resource[] {
   const outer = resources.find((resource) => idsIn(resource).includes(id));
   if (outer === undefined) return [];
@@ -54,10 +57,13 @@ function definitionIn({ resources }: Configuration, id: string): readonly Resour
   return [...resources.filter((resource) => templates.has(resource.id)), outer];
 }
 
-/** These tell the cluster what to do with a resource, and some agents read them to learn why they are stopped. */
+/**
+ * These meta attributes control a resource rather than define it. Some agents read them to find out why they are being
+ * stopped.
+ */
 const commands: ReadonlySet<unknown> = new Set(['target-role', 'is-managed', 'maintenance']);
 
-/** A definition as text to compare, without the commands. */
+/** A definition as comparable text, without the controlling meta attributes. */
 function summary(configuration: Configuration, id: string): string {
   const parts = [definitionIn(configuration, id), configuration.resourceDefaults, configuration.operationDefaults];
   return JSON.stringify(parts, (key, value: unknown) =>

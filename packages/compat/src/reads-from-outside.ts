@@ -1,4 +1,7 @@
-/** What a remote or guest node may read: the CIB without the credentials of fence devices, and without secrets that it does not need. */
+/**
+ * The CIB as a remote or guest node may read it: without fence device credentials, and without secrets that the node
+ * does not need.
+ */
 import {
   resourceIdOf,
   allPrimitives,
@@ -13,7 +16,7 @@ import {
 } from '@systole/cib';
 import { nodeState } from '@systole/crm';
 
-/** Agents ask many times in each monitor, and most parts of the CIB stay the same objects in between. */
+/** Caches. Agents call the tools many times in each monitor, and most of the CIB keeps its identity between calls. */
 const maskedConfigurations = new WeakMap<Configuration, Map<string, Configuration>>();
 const maskedStates = new WeakMap<NodeState, NodeState>();
 
@@ -33,7 +36,7 @@ export function cibForOutside(cib: Cib, node: string): Cib {
   return { ...cib, configuration: masked, status: { ...status, nodes } };
 }
 
-/** `own`: the resources that run on the node, whose agents are given their secrets anyway. */
+/** `own` has the resources that run on the node. Their agents receive their secrets anyway. */
 function maskedConfiguration(configuration: Configuration, own: ReadonlySet<string>): Configuration {
   const needsSecrets = (resource: Resource): boolean => allPrimitives([resource]).some(({ id }) => own.has(id));
   const resources = configuration.resources.map((one) => (needsSecrets(one) ? one : maskSecrets(one)));
@@ -46,11 +49,11 @@ function maskedConfiguration(configuration: Configuration, own: ReadonlySet<stri
   };
 }
 
-/** A probe alone does not count: every resource is probed everywhere. */
+/** A probe does not count, because every resource is probed on every node. */
 const hasRun = ({ operations }: NodeState['history'][number]): boolean =>
   operations.some(({ operation, intervalMs }) => operation !== 'monitor' || intervalMs > 0);
 
-/** Hides every parameter of a fence device but the cluster's own `pcmk_…`, also where it is shared by reference. */
+/** Masks every parameter of a fence device except `pcmk_*`, including those that it shares by reference. */
 function withoutCredentials(configuration: Configuration, resources: readonly Resource[]): readonly Resource[] {
   const templates = configuration.resources.filter(
     (resource) => resource.kind === 'template' && resource.agent.class === 'stonith',
@@ -82,7 +85,7 @@ function withoutCredentials(configuration: Configuration, resources: readonly Re
   return resources.map(hide);
 }
 
-/** A digest of parameters lets a password be guessed offline. */
+/** Parameter digests would allow offline password guessing. */
 const withoutDigests = (state: NodeState): NodeState => ({
   ...state,
   transientAttributes: state.transientAttributes.map((set) => ({

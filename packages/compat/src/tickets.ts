@@ -1,8 +1,8 @@
 /**
- * `crm_ticket`: which tickets this site holds, for booth, crmsh, pcs and people. boothd writes through it and reads back
- * what it wrote, so words, exit statuses and the empty line before the XML are those of Pacemaker.
+ * `crm_ticket`: the tickets that this site holds. boothd writes tickets through it and parses the result, so the
+ * wording, the exit statuses and the empty line before the XML match Pacemaker's.
  *
- * All that one call says is one change: a ticket that is granted without its `expires` must never be seen.
+ * Each call is one atomic change, because a granted ticket must never be visible without its `expires` attribute.
  */
 import {
   type Cib,
@@ -23,12 +23,12 @@ import { calendarDate } from './call/dates.ts';
 import { withCibFile } from './call/offline-cib.ts';
 import { type Call, defineProgram } from './call/program.ts';
 
-/** Each is copied to every member at each renewal of any of them. */
+/** Limits on the ticket state, all of which is sent to every member whenever a ticket is renewed. */
 export const ticketsMax = 64;
 export const ticketAttributesMax = 32;
 export const ticketValueMax = 1024;
 
-/** XML's: what is written here is read as an attribute. `id` is the ticket's own. */
+/** A name must be valid as an XML attribute. `id` is reserved for the ticket's id. */
 const attributeName = /^(?!id$)[A-Za-z_][\w.-]{0,63}$/;
 
 const options = {
@@ -68,17 +68,18 @@ function run({ args }: Call<keyof typeof options>, live: CommandContext): Comman
   const edits = readEdits(args);
   if (!edits.ok) return failure(exitCodes.usage, edits.error);
   if (query === undefined && edits.value.length === 0) {
-    return failure(exitCodes.usage, 'what is to be done? --help lists what there is');
+    return failure(exitCodes.usage, 'specify a command, such as --grant or --info; see --help');
   }
-  if (id === undefined || id === '') return failure(exitCodes.usage, 'which ticket? use --ticket');
+  if (id === undefined || id === '') return failure(exitCodes.usage, 'specify the ticket with --ticket');
   const before = context.cib.status.tickets.find((ticket) => ticket.id === id);
   if (!args.has('force')) {
-    const at = Math.floor(context.wall / 1000);
-    const after = query === 'cleanup' ? undefined : edited(before, id, edits.value, at);
-    const refused = whyNot(before, after, at);
-    if (refused !== undefined) return failure(exitCodes.denied, ...refused(id));
+    // Two sites with the same ticket run its services twice, and losing a ticket can fence nodes.
+    const isHeld = before !== undefined && isTicketHeld(before, Math.floor(context.wall / 1000));
+    const grant = query === 'cleanup' ? undefined : edits.value.findLast(({ name }) => name === 'granted');
+    if (parseBoolean(grant?.value ?? '') === true) return failure(exitCodes.denied, ...grantNeedsForce(id));
+    if (grant !== undefined || (query === 'cleanup' && isHeld)) return failure(exitCodes.denied, ...revokeNeedsForce(id));
   }
-  if (query === 'cleanup') return forget(context, id);
+  if (query === 'cleanup') return forget(context, id, args.has('force'));
   return change(context, id, edits.value);
 }
 
@@ -88,7 +89,7 @@ export const crmTicket = defineProgram({
   run,
 });
 
-// ---- what is asked ------------------------------------------------------------------------------------------------
+// ---- queries ----
 
 function answer(
   context: CommandContext,
@@ -102,16 +103,16 @@ function answer(
     one.kind === 'ticket' && isMeant(one.ticket) ? [one] : [],
   );
   const known = status.tickets.filter((ticket) => isMeant(ticket.id));
-  const unknown = failure(exitCodes.noSuch, id === undefined ? 'there are no tickets' : `there is no ticket ${id}`);
+  const unknown = failure(exitCodes.noSuch, id === undefined ? 'no tickets exist' : `ticket ${id} does not exist`);
   if (query === 'get') {
     const name = args.value('get') ?? '';
-    if (id === undefined) return failure(exitCodes.usage, 'which ticket? use --ticket');
+    if (id === undefined) return failure(exitCodes.noSuch, 'specify the ticket with --ticket');
     const value = attributeOf(known[0], name) ?? args.value('default');
-    return value === undefined ? failure(exitCodes.noSuch, `the ticket ${id} has no ${name}`) : success(value);
+    return value === undefined ? failure(exitCodes.noSuch, `ticket ${id} has no attribute ${name}`) : success(value);
   }
   if (query === 'state') return known.length === 0 ? unknown : stateXml(known, id !== undefined);
   if (query === 'constraints') return asking.length === 0 ? unknown : constraintsXml(asking);
-  // Those that a constraint asks for and nobody has granted yet are there, too.
+  // Tickets that a constraint requires are listed even if they have never been granted.
   const mentioned = new Set(asking.map(({ ticket }) => ticket));
   for (const ticket of known) mentioned.delete(ticket.id);
   const all = [...[...mentioned].map((ticket): TicketState => ({ id: ticket })), ...known];
@@ -156,9 +157,9 @@ const stateXml = (tickets: readonly TicketState[], isOne: boolean): CommandOutpu
 const constraintsXml = (constraints: readonly TicketDependency[]): CommandOutput =>
   xmlAnswer('Constraints', { ...emptyCib, configuration: { ...emptyCib.configuration, constraints } }, '//rsc_ticket');
 
-// ---- what is changed ----------------------------------------------------------------------------------------------
+// ---- changes ----
 
-/** An attribute of a ticket, and what it is to be; without a value it goes. */
+/** Sets an attribute of a ticket, or deletes it if `value` is absent. */
 interface AttributeEdit {
   readonly name: string;
   readonly value?: string;
@@ -171,7 +172,7 @@ const shorthands: Readonly<Record<string, AttributeEdit>> = {
   activate: { name: 'standby', value: 'false' },
 };
 
-/** In the order in which they were said: `-S` and `-v` belong together, whichever comes first. */
+/** The edits in command-line order. `-S` and `-v` form a pair, in either order. */
 function readEdits(args: TicketArguments): Result<readonly AttributeEdit[], string> {
   const edits: AttributeEdit[] = [];
   let open: { name?: string; value?: string } = {};
@@ -195,20 +196,20 @@ function readEdits(args: TicketArguments): Result<readonly AttributeEdit[], stri
       open = {};
     }
   }
-  if (open.name !== undefined) return fail(`--set-attr ${open.name} needs a value: --attr-value`);
-  if (open.value !== undefined) return fail(`--attr-value ${open.value} needs a name: --set-attr`);
+  if (open.name !== undefined) return fail(`--set-attr ${open.name} requires --attr-value`);
+  if (open.value !== undefined) return fail(`--attr-value ${open.value} requires --set-attr`);
   for (const { name, value = '' } of edits) {
-    if (!attributeName.test(name)) return fail(`"${name}" cannot be the name of an attribute`);
+    if (!attributeName.test(name)) return fail(`"${name}" is not a valid attribute name`);
     const isYesOrNo = name === 'granted' || name === 'standby';
     if (isYesOrNo && value !== '' && parseBoolean(value) === undefined)
-      return fail(`${name} is true or false, not "${value}"`);
+      return fail(`${name} must be true or false, not "${value}"`);
     if (Buffer.byteLength(value) > ticketValueMax)
       return fail(`the value of ${name} is longer than ${ticketValueMax} bytes`);
   }
   return ok(edits);
 }
 
-/** `at` is the present, in seconds since 1970. */
+/** `at` is the current time, in seconds since the Unix epoch. */
 function edited(before: TicketState | undefined, id: string, edits: readonly AttributeEdit[], at: number): TicketState {
   const isNew = before === undefined || !isTicketHeld(before, at);
   const isGrant = isNew && edits.some(({ name, value = '' }) => name === 'granted' && parseBoolean(value) === true);
@@ -233,22 +234,15 @@ function edited(before: TicketState | undefined, id: string, edits: readonly Att
 
 type Warning = (id: string) => readonly string[];
 
-/** What only `--force` does: two sites with one ticket run its services twice, and its loss may fence nodes. */
-function whyNot(before: TicketState | undefined, after: TicketState | undefined, at: number): Warning | undefined {
-  const [was, is] = [before, after].map((ticket) => ticket !== undefined && isTicketHeld(ticket, at));
-  if (was === is) return undefined;
-  return was === true ? revokeNeedsForce : grantNeedsForce;
-}
-
 const grantNeedsForce: Warning = (id) => [
-  `whether another site holds ${id} cannot be seen from here, and if one does its services run twice.`,
-  'To grant it to this site all the same, add --force.',
+  `cannot verify that no other site holds ${id}. If one does, the services that depend on the ticket will run at both sites.`,
+  'To grant it to this site anyway, add --force.',
 ];
 
 const revokeNeedsForce: Warning = (id) => [
-  `without ${id} what needs it is stopped, demoted or fenced, as its loss-policy says.`,
-  `To see what that is: crm_ticket --ticket ${id} --constraints. To stop it in order first: crm_ticket --ticket ${id} --standby.`,
-  'To revoke it all the same, add --force.',
+  `revoking ${id} stops, demotes or fences the resources that depend on it, according to their loss-policy.`,
+  `To list them: crm_ticket --ticket ${id} --constraints. To stop them gracefully first: crm_ticket --ticket ${id} --standby.`,
+  'To revoke it anyway, add --force.',
 ];
 
 function change(context: CommandContext, id: string, edits: readonly AttributeEdit[]): Promise<CommandOutput> {
@@ -260,18 +254,18 @@ function change(context: CommandContext, id: string, edits: readonly AttributeEd
     const after = edited(before, id, edits, at);
     if (before === undefined && Object.keys(after).length === 1) return cib;
     if (before === undefined && tickets.length >= ticketsMax)
-      return failure(exitCodes.error, `there are ${ticketsMax} tickets already, and no more can be`);
+      return failure(exitCodes.error, `the limit of ${ticketsMax} tickets has been reached`);
     if (Object.keys(after.other ?? {}).length > ticketAttributesMax)
-      return failure(exitCodes.error, `a ticket has at most ${ticketAttributesMax} attributes`);
+      return failure(exitCodes.error, `a ticket can have at most ${ticketAttributesMax} attributes`);
     const changed = before === undefined ? [...tickets, after] : tickets.map((one) => (one === before ? after : one));
     return { ...cib, status: { ...cib.status, tickets: changed } };
   });
 }
 
-async function forget(context: CommandContext, id: string): Promise<CommandOutput> {
+async function forget(context: CommandContext, id: string, isForced: boolean): Promise<CommandOutput> {
   const isMentioned = context.cib.configuration.constraints.some((one) => one.kind === 'ticket' && one.ticket === id);
   const isKnown = context.cib.status.tickets.some((ticket) => ticket.id === id);
-  if (!isKnown) return isMentioned ? success() : failure(exitCodes.noSuch, `there is no ticket ${id}`);
+  if (!isKnown) return isMentioned || isForced ? success() : failure(exitCodes.noSuch, `ticket ${id} does not exist`);
   const output = await changeCib(context, { command: `ticket ${id} cleaned up` }, (cib) => ({
     ...cib,
     status: { ...cib.status, tickets: cib.status.tickets.filter((ticket) => ticket.id !== id) },

@@ -1,7 +1,7 @@
 /**
- * What agents may write from a remote or guest node: the node's own attributes, clean-ups on it, and the little that the agents of
- * replicated databases need to coordinate with their peers. More would make root on one such node root on every member, since
- * whoever configures resources decides what is run there.
+ * What agents on a remote or guest node may write: the node's own attributes, cleanups on that node, and the few values
+ * that the agents of replicated databases need to coordinate with their peers. Anything more would give root on that
+ * node root on every member, because the configuration decides which programs run there.
  */
 import { applyChange, type AttributeSet, type Cib, type ConfiguredNode } from '@systole/cib';
 import { type ClusterState, type Instance, topOf } from '@systole/pe';
@@ -11,14 +11,14 @@ export interface OutsideWriter {
   /** The remote or guest node. */
   readonly node: string;
   readonly cib: Cib;
-  /** Read only for attributes of other nodes. */
+  /** Called only when the attributes of another node are written. */
   readonly clusterState: () => ClusterState;
 }
 
-/** How the agents of Redis, MySQL and MariaDB end the name of the cluster option in which they note whom to follow. */
+/** The suffix of the cluster option in which the Redis, MySQL and MariaDB agents record the current primary. */
 const replicationNote = '_REPL_INFO';
 
-/** Why the request is refused; undefined if it is allowed. */
+/** The reason for refusing the request; undefined if it is allowed. */
 export function refusalFromOutside(request: NodeRequest, writer: OutsideWriter): string | undefined {
   if (request.type === 'setAttributes') return attributeRefusal(writer, request.node, Object.keys(request.values));
   if (request.type === 'cleanUp') return request.node === writer.node ? undefined : 'may clean up only on itself';
@@ -53,7 +53,9 @@ const newRemote = (name: string): ConfiguredNode => ({
 const identity = ({ attributes: _attributes, utilization: _utilization, ...rest }: ConfiguredNode): string =>
   JSON.stringify(Object.entries(rest).toSorted(([a], [b]) => (a < b ? -1 : 1)));
 
-/** A reference to another set or pair has no name, and counts as `#`: it could stand for anything. */
+/**
+ * A reference to another set or pair could stand for any attribute, so it is reported as `#`, which is never allowed.
+ */
 function changedNames(before: ConfiguredNode, after: ConfiguredNode): readonly string[] {
   const entries = (kind: string, sets: readonly AttributeSet[]): readonly (readonly [string, string])[] =>
     sets.flatMap(({ pairs, ...set }, index) =>
@@ -67,7 +69,7 @@ function changedNames(before: ConfiguredNode, after: ConfiguredNode): readonly s
   return [...old, ...now].filter(([key]) => !old.has(key) || !now.has(key)).map(([, name]) => name);
 }
 
-/** Attributes by which the cluster fences, empties or judges a node. */
+/** Attributes that make the cluster fence or evacuate a node, or that record failures on it. */
 const controlsNode = (name: string): boolean =>
   /^(?:terminate$|standby$|maintenance$|shutdown$|resource-discovery-enabled$|fail-count-|last-failure-|#)/i.test(name);
 
@@ -83,8 +85,9 @@ function attributeRefusal(writer: OutsideWriter, target: string, names: readonly
 type Node = ClusterState['nodes'][number];
 
 /**
- * A resource with `container-attribute-target=host` keeps its attributes on the host of its guest node. And an instance of a
- * promotable clone sets those that are named after the resource, such as the promotion score, for its peers (Galera, PostgreSQL).
+ * A resource with `container-attribute-target=host` stores its attributes on the host of its guest node. An instance of
+ * a promotable clone may also set attributes named after the resource, such as the promotion score, for its peers
+ * (Galera, PostgreSQL).
  */
 function isShared(writer: OutsideWriter, target: string, name: string): boolean {
   const state = writer.clusterState();
@@ -114,7 +117,7 @@ function isShared(writer: OutsideWriter, target: string, name: string): boolean 
   });
 }
 
-/** The cluster's options without such notes, as text to compare. */
+/** The cluster options without the replication options, as comparable text. */
 const optionsProper = ({ configuration }: Cib): string =>
   JSON.stringify(
     configuration.options

@@ -10,7 +10,7 @@ const text = ({ out }: CommandOutput): string => out.join('\n');
 const constraint = '<rsc_location id="keep-off" rsc="web" node="beta" score="-INFINITY"/>';
 
 describe('cibadmin', () => {
-  test('places and removes a constraint', async () => {
+  test('creates and deletes a constraint', async () => {
     const context = new VirtualContext();
     expect(await run(context, 'cibadmin', '-M', '--allow-create', '-o', 'constraints', '-X', constraint)).toMatchObject(
       {
@@ -47,18 +47,18 @@ describe('cibadmin', () => {
     expect(context.cib.status).toBe(status);
   });
 
-  test('says by its exit code what was wrong', async () => {
+  test('reports each kind of error by its exit status', async () => {
     const context = new VirtualContext();
     await run(context, 'cibadmin', '-C', '-X', constraint);
     expect((await run(context, 'cibadmin', '-C', '-o', 'constraints', '-X', constraint)).code).toBe(108);
     expect((await run(context, 'cibadmin', '-R', '-X', constraint.replace('keep', 'send'))).code).toBe(105);
     expect((await run(context, 'cibadmin', '-C', '-X', '<rsc_location')).code).toBe(78);
-    expect((await run(context, 'cibadmin', '-C')).code).toBe(2);
+    expect((await run(context, 'cibadmin', '-C')).code).toBe(64);
     expect((await run(context, 'cibadmin', '--patch', '-X', '<diff format="1"/>')).code).toBe(65);
     expect((await run(context, 'cibadmin', '--patch', '-X', '<diff format="systole" change="%7B"/>')).code).toBe(65);
   });
 
-  test('edits a copy, whose difference is sent, and refused with 103 where somebody was quicker', async () => {
+  test('applies the patch of an edited copy, and exits with 103 after a concurrent change', async () => {
     const context = new VirtualContext();
     const before = text(await run(context, 'cibadmin', '-Q'));
     expect(before).toMatch(/^<cib [^>]*have-quorum="1"/u);
@@ -75,7 +75,7 @@ describe('cibadmin', () => {
   });
 });
 
-test('cibadmin finds parents, and removes what a path selects', async () => {
+test('cibadmin selects parent elements, and deletes by XPath', async () => {
   const context = new VirtualContext();
   const bare = ['cibadmin', '-Q', '-n', '--xpath'] as const;
   expect(text(await run(context, ...bare, '//clone/primitive[@id="db"]/..'))).toBe('<clone id="dbs"/>');
@@ -89,7 +89,7 @@ test('cibadmin finds parents, and removes what a path selects', async () => {
   expect(context.cib.configuration.resources).toEqual([]);
 });
 
-test('cibadmin takes a whole CIB that was changed elsewhere, unless the configuration has changed since', async () => {
+test('cibadmin replaces the whole CIB, unless the copy is outdated', async () => {
   const context = new VirtualContext();
   const before = text(await run(context, 'cibadmin', '-Q'));
   const after = (await run(context, 'cibadmin', '--edit-cib-text', before, '-C', '-X', constraint)).files?.cib ?? '';
@@ -99,21 +99,21 @@ test('cibadmin takes a whole CIB that was changed elsewhere, unless the configur
   expect(context.cib.configuration.constraints).toHaveLength(1);
 });
 
-test('crmadmin says who leads, and that a member’s daemon is at work', async () => {
+test('crmadmin reports the DC and the state of a member', async () => {
   const context = new VirtualContext();
   expect(text(await run(context, 'crmadmin', '-D'))).toBe('Designated Controller is: beta');
   expect(text(await run(context, 'crmadmin', '-t', '200ms', '-S', 'alpha'))).toMatch(/: ok$/u);
   expect((await run(context, 'crmadmin', '-S', 'gamma')).code).toBe(102);
 });
 
-test('corosync-cmapctl has the names and numbers that fence_scsi looks for', async () => {
+test('corosync-cmapctl has the keys that fence_scsi reads', async () => {
   const context = new VirtualContext();
   expect(text(await run(context, 'corosync-cmapctl', 'totem.cluster_name'))).toBe('totem.cluster_name (str) = test');
   expect(`${text(await run(context, 'corosync-cmapctl', 'nodelist'))}\n`).toMatch(/\.2\.name \(str\) = beta\n/u);
 });
 
 describe('cibadmin --xpath', () => {
-  test('deletes the element that it selects, not one that looks the same', async () => {
+  test('deletes the selected element, not an identical one elsewhere', async () => {
     const context = new VirtualContext();
     for (const id of ['web', 'db']) {
       const xml = `<operations><op id="${id}-op" name="monitor" interval="10s"/></operations>`;
@@ -124,7 +124,7 @@ describe('cibadmin --xpath', () => {
     expect(text(await run(context, 'cibadmin', '-Q')).match(/\w+-op\b/gu)).toEqual(['web-op']);
   });
 
-  test('replaces a clone that is found by what is in it', async () => {
+  test('replaces a clone that is selected by its member', async () => {
     const context = new VirtualContext();
     const around = (id: string): readonly string[] => ['--xpath', `//clone[descendant::primitive[@id='${id}']]`];
     const xml = text(await run(context, 'cibadmin', '-Q', ...around('db'))).replace('id="dbs"', 'id="pair"');
@@ -134,7 +134,7 @@ describe('cibadmin --xpath', () => {
   });
 });
 
-test('Puppet finds the cluster ready, and may raise the version of its CIB', async () => {
+test('Puppet sees the cluster as ready, and can increment admin_epoch', async () => {
   const context = new VirtualContext();
   expect(text(await run(context, 'crm_attribute', '-Gq', '-n', 'dc-version'))).toBe('2.1.5-systole');
   expect(await run(context, 'cibadmin', '-M', '-X', '<cib admin_epoch="admin_epoch++"/>')).toMatchObject({ code: 0 });

@@ -5,7 +5,7 @@ import { VirtualContext } from './virtual-context.ts';
 
 const words = (line: string): readonly string[] => line.split(' ').filter((word) => word !== '');
 
-/** Runs `program arguments…` on behalf of an instance. */
+/** Runs a command line as the agent of `instance` would. */
 const run = (context: VirtualContext, line: string, instance = ''): Promise<CommandOutput> => {
   const [program = '', ...argv] = words(line);
   return runAgentCommand({ program, instance, argv }, context);
@@ -15,7 +15,7 @@ const out = async (context: VirtualContext, line: string, instance = ''): Promis
   (await run(context, line, instance)).out;
 
 describe('promotion scores', () => {
-  test('are the attribute master-RESOURCE of this node, without the number of the instance', async () => {
+  test('are stored as master-RESOURCE on the local node, without the instance number', async () => {
     const context = new VirtualContext();
     await run(context, 'crm_attribute --promotion -v 10', 'db:1');
     expect(context.requests).toEqual([{ type: 'setAttributes', node: 'alpha', values: { 'master-db': '10' } }]);
@@ -23,7 +23,7 @@ describe('promotion scores', () => {
     expect(await out(context, 'crm_master -l reboot -G --quiet', 'db:0')).toEqual(['10']);
   });
 
-  test('by the older program are the same, for any node', async () => {
+  test('are the same through crm_master, for any node', async () => {
     const context = new VirtualContext();
     await run(context, 'crm_master -N beta -l reboot -v 7', 'db');
     expect(await out(context, 'crm_attribute -N beta --promotion=db -G')).toEqual([
@@ -33,14 +33,14 @@ describe('promotion scores', () => {
     expect((await run(context, 'crm_master -N beta -l reboot -G --quiet', 'db')).code).toBe(105);
   });
 
-  test('by the older program last for good unless it says otherwise', async () => {
+  test('are permanent by default with crm_master', async () => {
     const context = new VirtualContext();
     await run(context, 'crm_master -v 7', 'db');
     expect(await out(context, 'crm_attribute -N alpha -l forever -n master-db -G -q')).toEqual(['7']);
     expect((await run(context, 'crm_attribute -p -G', 'db')).code).toBe(105);
   });
 
-  test('that are the same as before ask nobody', async () => {
+  test('cause no request if they are unchanged', async () => {
     const context = new VirtualContext();
     await run(context, 'crm_attribute --promotion -v 10', 'db');
     await run(context, 'crm_attribute --promotion -v 10', 'db');
@@ -48,8 +48,8 @@ describe('promotion scores', () => {
   });
 });
 
-describe('attributes of nodes', () => {
-  test('last until the node leaves, or for good, as the caller says', async () => {
+describe('node attributes', () => {
+  test('are transient or permanent, depending on --lifetime', async () => {
     const context = new VirtualContext();
     await run(context, 'crm_attribute -N beta -l reboot --name state --update LATEST');
     await run(context, 'crm_attribute -N beta -l forever -n state -v STREAMING');
@@ -62,7 +62,7 @@ describe('attributes of nodes', () => {
     ]);
   });
 
-  test('of a node that has just left are set without failure, since agents try for ever', async () => {
+  test('can be set without an error for a node that has just left, because agents retry indefinitely', async () => {
     const context = new VirtualContext();
     context.request = () => Promise.resolve({ ok: false, code: 'notFound', message: 'it is not a member now' });
     expect((await run(context, 'crm_attribute -N beta -l reboot -n pgsql-status -v DISCONNECT')).code).toBe(0);
@@ -70,7 +70,7 @@ describe('attributes of nodes', () => {
     expect((await run(context, 'crm_attribute -N nobody -l reboot -n pgsql-status -v DISCONNECT')).code).toBe(105);
   });
 
-  test('may be empty, and are missing with code 105 otherwise', async () => {
+  test('can be empty, and exit with 105 if they are not set', async () => {
     const context = new VirtualContext();
     await run(context, 'crm_attribute -l reboot --name x --update=');
     expect(await run(context, 'crm_attribute -l reboot --name x -G -q')).toMatchObject({
@@ -82,7 +82,7 @@ describe('attributes of nodes', () => {
     expect(await out(context, 'crm_attribute -l reboot --name y -G -q -d none')).toEqual(['none']);
   });
 
-  test('of the cluster are its options, in a set of the caller’s if it names one', async () => {
+  test('are cluster options if no node is given, in the named set', async () => {
     const context = new VirtualContext();
     await run(context, 'crm_attribute --type crm_config --name db_REPL_INFO -s redis_replication -v beta');
     expect(context.cib.configuration.options).toMatchObject([
@@ -94,15 +94,15 @@ describe('attributes of nodes', () => {
     expect((await run(context, 'crm_attribute -t crm_config -n db_REPL_INFO -s other -G -q')).code).toBe(105);
   });
 
-  test('can be utilization', async () => {
+  test('can be utilization attributes', async () => {
     const context = new VirtualContext();
     await run(context, 'crm_attribute -N alpha -n memory -v 512 -z');
     expect(context.cib.configuration.nodes[0]?.utilization[0]?.pairs).toMatchObject([{ name: 'memory', value: '512' }]);
   });
 });
 
-describe('options of the whole cluster', () => {
-  test('are written into the section that is named, and read from there', async () => {
+describe('cluster-wide options', () => {
+  test('are written to and read from the named section', async () => {
     const context = new VirtualContext();
     expect(await run(context, 'crm_attribute -t rsc_defaults -n resource-stickiness -v 100')).toMatchObject({
       code: 0,
@@ -136,7 +136,7 @@ describe('options of the whole cluster', () => {
     expect(context.cib.configuration.resourceDefaults[0]?.pairs).toMatchObject([{ value: '100' }]);
   });
 
-  test('of a section that is not there are refused, and nothing is written', async () => {
+  test('are refused for an unknown section', async () => {
     const context = new VirtualContext();
     const answer = await run(context, 'crm_attribute -t rsc_default -n resource-stickiness -v 100');
     expect(answer).toMatchObject({ code: 64, errors: [expect.stringContaining('rsc_defaults, op_defaults')] });
@@ -145,7 +145,7 @@ describe('options of the whole cluster', () => {
 });
 
 describe('attrd_updater', () => {
-  test('sets at once, or when the value has come to rest', async () => {
+  test('updates immediately, or after the delay', async () => {
     const context = new VirtualContext();
     await run(context, 'attrd_updater -n pingd -v 100 -d 5s');
     expect(context.requests).toEqual([
@@ -158,16 +158,16 @@ describe('attrd_updater', () => {
     ]);
   });
 
-  test('does what it was told last, and tells the value where there is nothing to do', async () => {
+  test('runs the last command on the line, and queries by default', async () => {
     const context = new VirtualContext();
-    // As fence_compute has it.
+    // This is how fence_compute calls it.
     expect(await out(context, 'attrd_updater -p -n evacuate -Q -N beta -U yes')).toEqual([]);
     expect(await out(context, 'attrd_updater -p -n evacuate -N beta')).toEqual([
       'name="evacuate" host="beta" value="yes"',
     ]);
   });
 
-  test('counts up, and answers for all nodes or none', async () => {
+  test('increments values, and queries all nodes', async () => {
     const context = new VirtualContext();
     await run(context, 'attrd_updater -n c -U value++');
     await run(context, 'attrd_updater -n c -U value+=5 -N alpha');
@@ -182,12 +182,12 @@ describe('attrd_updater', () => {
   });
 });
 
-test('what another agent was quicker to change is changed again', async () => {
+test('a change that conflicts with that of another agent is retried', async () => {
   const context = new VirtualContext();
   const request = context.request;
   context.request = async (asked) => {
     context.request = request;
-    // Both find no set of options yet, and each makes one.
+    // Both agents find no option set, and each creates one.
     await run(context, 'crm_attribute --type crm_config --name db_REPL_INFO -s replication -v beta');
     return request(asked);
   };
@@ -200,7 +200,7 @@ test('what another agent was quicker to change is changed again', async () => {
   expect(await out(context, 'crm_attribute -t crm_config -n kv_REPL_INFO -s replication -G -q')).toEqual(['alpha']);
 });
 
-test('crm_simulate tells booth whether a site could run what needs a ticket', async () => {
+test('crm_simulate tells booth whether a site can run the resources that depend on a ticket', async () => {
   const context = new VirtualContext();
   const { configuration } = context.cib;
   const constraint = { kind: 'ticket', id: 'web-in-T', ticket: 'T', resource: 'web' } as const;
@@ -229,7 +229,7 @@ describe('crm_node', () => {
     expect(await out(new VirtualContext(), `crm_node ${options}`)).toEqual([answer]);
   });
 
-  test('has a number for every node, also where nodes have names only', async () => {
+  test('has a numeric id for every node, even if the CIB has only names', async () => {
     const context = new VirtualContext();
     const nodes = context.cib.configuration.nodes.map((node) => ({ ...node, id: node.name }));
     context.cib = { ...context.cib, configuration: { ...context.cib.configuration, nodes } };
@@ -245,7 +245,7 @@ describe('crm_node', () => {
 });
 
 describe('cibadmin', () => {
-  test('prints the whole, or what a path selects', async () => {
+  test('prints the whole CIB, or the elements that an XPath selects', async () => {
     const context = new VirtualContext();
     await run(context, 'crm_attribute -N beta -l reboot -n cookie -v rabbit@beta');
     expect((await out(context, 'cibadmin -Q'))[0]).toMatch(/^<cib /);
@@ -265,8 +265,8 @@ describe('cibadmin', () => {
     expect((await run(context, 'cibadmin -Q --xpath //nvpair[position(]')).code).toBe(64);
   });
 
-  test('does not write', async () => {
-    expect((await run(new VirtualContext(), 'cibadmin --replace')).code).toBe(2);
+  test('refuses --replace without XML', async () => {
+    expect((await run(new VirtualContext(), 'cibadmin --replace')).code).toBe(64);
   });
 });
 
@@ -281,7 +281,7 @@ describe('crm_resource', () => {
     expect((await run(context, 'crm_resource -r nothing -g delay')).code).toBe(105);
   });
 
-  test('tells a meta attribute of what holds the resource, and its default', async () => {
+  test('reads meta attributes that are inherited from a clone or the defaults', async () => {
     const context = new VirtualContext();
     const { configuration } = context.cib;
     const [web] = configuration.resources;
@@ -313,7 +313,7 @@ describe('crm_resource', () => {
     ]);
   });
 
-  test('bans a resource from a node, and clears that', async () => {
+  test('bans a resource from a node, and clears the ban', async () => {
     const context = new VirtualContext();
     await run(context, 'crm_resource --ban -r web -N beta -Q');
     expect(context.cib.configuration.constraints).toMatchObject([
@@ -323,7 +323,7 @@ describe('crm_resource', () => {
     expect(context.cib.configuration.constraints).toEqual([]);
   });
 
-  test('moves one to a node, or away from where it is; of a promotable clone the promoted instance', async () => {
+  test('moves a resource to a node or away from its node, optionally only in the promoted role', async () => {
     const context = new VirtualContext();
     await run(context, 'crm_resource --ban -r web -N beta');
     await run(context, 'crm_resource --move -r web -N beta');
@@ -337,23 +337,23 @@ describe('crm_resource', () => {
     expect((await run(context, 'crm_resource -M -r web')).code).toBe(64);
   });
 
-  test('says where a resource runs', async () => {
+  test('locates a resource', async () => {
     const context = new VirtualContext();
     expect((await run(context, 'crm_resource -W -r nothing')).code).toBe(105);
     expect(await out(context, 'crm_resource -W -r db')).toEqual(['resource db is running on: beta Promoted']);
-    expect(await out(context, 'crm_resource --locate --resource web')).toEqual(['resource web is NOT running']);
+    expect(await run(context, 'crm_resource --locate --resource web')).toMatchObject({ code: 0, out: [], errors: ['resource web is NOT running'] });
   });
 });
 
-describe('the rest', () => {
-  test('standby is off unless it is on', async () => {
+describe('other tools', () => {
+  test('crm_standby reports off by default', async () => {
     const context = new VirtualContext();
     expect(await out(context, 'crm_standby -G -Q')).toEqual(['off']);
     await run(context, 'crm_standby -v on -N beta');
     expect(await out(context, 'crm_standby -N beta -G -Q')).toEqual(['on']);
   });
 
-  test('fail counts of all operations are added', async () => {
+  test('crm_failcount sums the counts of all operations', async () => {
     const context = new VirtualContext();
     await run(context, 'attrd_updater -n fail-count-web#monitor_10000 -U 2');
     await run(context, 'attrd_updater -n fail-count-web#start_0 -U INFINITY');
@@ -368,7 +368,7 @@ describe('the rest', () => {
     expect((await run(context, 'crm_failcount -r web -v 5')).code).toBe(64);
   });
 
-  test('tickets, errors, fencing and what does not exist', async () => {
+  test('crm_ticket, crm_error, stonith_admin and unknown programs', async () => {
     const context = new VirtualContext();
     expect(await out(context, 'crm_ticket -t gold -G granted')).toEqual(['true']);
     expect(await out(context, 'crm_error -X 105')).toEqual(['No such object']);
@@ -379,7 +379,7 @@ describe('the rest', () => {
   });
 });
 
-test('a move or ban with a lifetime ends, and is cleared when it has expired or its node is named', async () => {
+test('a move or ban with a lifetime is cleared by --expired after it expires, or by its node', async () => {
   const context = new VirtualContext();
   const ids = (): readonly string[] => context.cib.configuration.constraints.map(({ id }) => id);
   expect((await run(context, 'crm_resource -r web --ban -N beta --lifetime soon')).code).toBe(64);
@@ -394,7 +394,7 @@ test('a move or ban with a lifetime ends, and is cleared when it has expired or 
   expect(ids()).toEqual([]);
 });
 
-test('dlm_tool lists only lockspaces of this machine, so that lvmlockd stops while others go on', async () => {
+test('dlm_tool lists only local lockspaces, so that lvmlockd can stop while other nodes keep theirs', async () => {
   const context = new VirtualContext();
   const status = context.status();
   const lockspaces = [

@@ -1,20 +1,21 @@
-/** The shell programs themselves, against a socket. */
+/** Tests of the helper scripts, against a socket. */
 import { execFile } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { exportCib } from '@systole/cib';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { readCall, runAgentCommand, encodeOutput } from '../src/run.ts';
 import { VirtualContext } from './virtual-context.ts';
 
 const helpers = join(import.meta.dirname, '../../ra/helpers');
 const context = new VirtualContext();
-let folder = '';
+let directory = '';
 let server: Server;
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'systole-helpers-'));
+  directory = mkdtempSync(join(tmpdir(), 'systole-helpers-'));
   server = createServer((request, response) => {
     const chunks: Buffer[] = [];
     request.on('data', (chunk: Buffer) => chunks.push(chunk));
@@ -28,12 +29,12 @@ beforeAll(async () => {
     });
   });
   await new Promise<void>((resolve) => {
-    server.listen(join(folder, 'socket'), resolve);
+    server.listen(join(directory, 'socket'), resolve);
   });
 });
 afterAll(() => {
   server.close();
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
 interface Ended {
@@ -50,7 +51,7 @@ const call = (
   new Promise((resolve) => {
     const env = {
       PATH: `${helpers}:/usr/sbin:/usr/bin:/sbin:/bin`,
-      SYSTOLE_SOCKET: join(folder, 'socket'),
+      SYSTOLE_SOCKET: join(directory, 'socket'),
       SYSTOLE_NODE: process.execPath,
       OCF_RESOURCE_INSTANCE: 'db:0',
       ...environment,
@@ -60,8 +61,8 @@ const call = (
     });
   });
 
-describe('a helper program', () => {
-  test('hands its arguments over as they are, blanks, quotes and letters beyond ASCII included', async () => {
+describe('a helper script', () => {
+  test('passes its arguments unchanged, including spaces, quotes and non-ASCII characters', async () => {
     const value = `two  words, "quoted" $HOME \\ ünï:5,`;
     expect(await call('crm_attribute', ['-l', 'reboot', '-n', 'odd', '-v', value])).toEqual({
       code: 0,
@@ -74,12 +75,12 @@ describe('a helper program', () => {
     });
   });
 
-  test('speaks for the resource that called it', async () => {
+  test('passes the resource instance of the calling agent', async () => {
     await call('crm_master', ['-l', 'reboot', '-v', '42']);
     expect((await call('crm_attribute', ['--promotion', '-G', '-Q'])).stdout).toBe('42\n');
   });
 
-  test('ends with the code of the answer, and complains on standard error', async () => {
+  test('exits with the status of the response, and prints errors on standard error', async () => {
     expect(await call('crm_attribute', ['-l', 'reboot', '-n', 'none', '-G'])).toEqual({
       code: 105,
       stdout: '',
@@ -87,21 +88,21 @@ describe('a helper program', () => {
     });
   });
 
-  test('prints answers of many lines', async () => {
+  test('prints multi-line output', async () => {
     const { stdout } = await call('crm_mon', ['-1', '--output-as=xml']);
     expect(stdout.split('\n').length).toBeGreaterThan(10);
     expect(stdout).toContain('<node name="beta"');
   });
 
-  test('edits the CIB in a file, and sends what that changed', async () => {
-    const onFile = { CIB_file: join(folder, 'cib.xml') };
-    const original = join(folder, 'cib.orig.xml');
+  test('edits a CIB file, and applies the difference to the cluster', async () => {
+    const onFile = { CIB_file: join(directory, 'cib.xml') };
+    const original = join(directory, 'cib.orig.xml');
     const { stdout } = await call('cibadmin', ['-Q']);
     writeFileSync(original, stdout);
     writeFileSync(onFile.CIB_file, stdout);
     const xml = '<rsc_location id="off" rsc="web" node="beta" score="-INFINITY"/>\n';
-    writeFileSync(join(folder, 'constraint.xml'), xml);
-    expect(await call('cibadmin', ['--create', '-x', join(folder, 'constraint.xml')], onFile)).toMatchObject({
+    writeFileSync(join(directory, 'constraint.xml'), xml);
+    expect(await call('cibadmin', ['--create', '-x', join(directory, 'constraint.xml')], onFile)).toMatchObject({
       code: 0,
     });
     expect((await call('cibadmin', ['-Q', '-o', 'constraints'], onFile)).stdout).toContain('id="off"');
@@ -117,8 +118,8 @@ describe('a helper program', () => {
     expect(context.cib.configuration.constraints).toMatchObject([{ id: 'off' }]);
   });
 
-  test('moves a resource in a file, and writes what would come of it into others', async () => {
-    const [file, after, graph] = [join(folder, 'moved.xml'), join(folder, 'after.xml'), join(folder, 'graph.xml')];
+  test('moves a resource in a file, and saves the simulated result', async () => {
+    const [file, after, graph] = [join(directory, 'moved.xml'), join(directory, 'after.xml'), join(directory, 'graph.xml')];
     const { cib } = context;
     writeFileSync(file, (await call('cibadmin', ['-Q'])).stdout);
     await call('crm_attribute', ['-n', 'stonith-enabled', '-v', 'false'], { CIB_file: file });
@@ -130,19 +131,19 @@ describe('a helper program', () => {
     expect(readFileSync(graph, 'utf8')).toMatch(/operation="start" [^>]*on_node="alpha"[^>]*>\s*<primitive id="web"/u);
     expect((await call('crm_resource', ['-r', 'web', '-WQ'], { CIB_file: after })).stdout).toBe('alpha\n');
     expect(context.cib).toBe(cib);
-    expect(await call('crm_simulate', ['-x', join(folder, 'none.xml')])).toMatchObject({ code: 66 });
+    expect(await call('crm_simulate', ['-x', join(directory, 'none.xml')])).toMatchObject({ code: 66 });
     expect(await call('crm_simulate', ['-x', graph])).toMatchObject({ code: 65 });
-    expect(await call('crm_simulate', ['-L', '-O', folder])).toMatchObject({ code: 73 });
+    expect(await call('crm_simulate', ['-L', '-O', directory])).toMatchObject({ code: 73 });
   });
 
-  test('says so when no daemon answers', async () => {
-    const lost = await call('crm_node', ['-l'], { SYSTOLE_SOCKET: join(folder, 'nobody') });
+  test('reports that the daemon is unreachable', async () => {
+    const lost = await call('crm_node', ['-l'], { SYSTOLE_SOCKET: join(directory, 'nobody') });
     expect(lost.code).toBe(102);
     expect(lost.stderr).toContain('no answer from the cluster');
   });
 
-  test('tells programs that watch over machines, in their format, that no daemon answers', async () => {
-    const nobody = { SYSTOLE_SOCKET: join(folder, 'nobody') };
+  test('reports an unreachable daemon in the format that monitoring requested', async () => {
+    const nobody = { SYSTOLE_SOCKET: join(directory, 'nobody') };
     expect(await call('crm_mon', ['-s'], nobody)).toMatchObject({
       code: 2,
       stdout: 'CLUSTER CRIT: the daemon does not answer\n',
@@ -151,10 +152,10 @@ describe('a helper program', () => {
     expect(xml).toMatchObject({ code: 102, stdout: expect.stringContaining('<status code="102"') as string });
   });
 
-  test('lists and describes services of this machine, whether systemd or an init script starts them', async () => {
+  test('lists and describes systemd units and init scripts', async () => {
     const unit = 'echo "systole-test.service enabled enabled"';
-    writeFileSync(join(folder, 'systemctl'), `#!/bin/sh\n${unit}\n`, { mode: 0o755 });
-    const machine = { PATH: `${folder}:/usr/bin:/bin` };
+    writeFileSync(join(directory, 'systemctl'), `#!/bin/sh\n${unit}\n`, { mode: 0o755 });
+    const machine = { PATH: `${directory}:/usr/bin:/bin` };
     for (const standard of ['systemd', 'service']) {
       const { stdout } = await call('crm_resource', ['--list-agents', standard], machine);
       expect(stdout.split('\n')).toContain('systole-test');
@@ -165,20 +166,20 @@ describe('a helper program', () => {
     }
   });
 
-  test('knows the node’s name without asking', async () => {
-    const alone = { SYSTOLE_SOCKET: join(folder, 'nobody'), SYSTOLE_NODE_NAME: 'gamma' };
+  test('prints the node name without contacting the daemon', async () => {
+    const alone = { SYSTOLE_SOCKET: join(directory, 'nobody'), SYSTOLE_NODE_NAME: 'gamma' };
     expect(await call('crm_node', ['-n'], alone)).toMatchObject({ code: 0, stdout: 'gamma\n' });
     expect((await call('pacemakerd', ['-$'])).stdout).toMatch(/^Pacemaker 2\.1/);
   });
 
-  test('crm_mon keeps a page up to date in the background, as the agents named ClusterMon want it', async () => {
-    const [page, number] = [join(folder, 'page.html'), join(folder, 'page.pid')];
+  test('crm_mon refreshes a page in the background, as the ClusterMon agents require', async () => {
+    const [page, number] = [join(directory, 'page.html'), join(directory, 'page.pid')];
     const argv = ['-p', number, '-d', '-i', '1', '-r', '--output-as=html', `--output-to=${page}`];
     expect(await call('crm_mon', argv)).toMatchObject({ code: 0, stderr: '' });
     const pid = Number(readFileSync(number, 'utf8'));
     try {
-      const said = readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ');
-      expect(said).toMatch(new RegExp(`crm_mon.*${number}`, 'u'));
+      const commandLine = readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ');
+      expect(commandLine).toMatch(new RegExp(`crm_mon.*${number}`, 'u'));
       await expect.poll(() => existsSync(page) && readFileSync(page, 'utf8')).toContain('  * Online: [');
       const first = statSync(page).ino;
       await expect.poll(() => statSync(page).ino, { timeout: 8000 }).not.toBe(first);
@@ -188,14 +189,58 @@ describe('a helper program', () => {
   });
 });
 
-describe('work on a file', () => {
+describe('a command on a file', () => {
   test('needs no daemon', async () => {
-    const file = join(folder, 'offline.xml');
-    const environment = { SYSTOLE_SOCKET: join(folder, 'nobody-listens') };
+    const file = join(directory, 'offline.xml');
+    const environment = { SYSTOLE_SOCKET: join(directory, 'nobody-listens') };
     writeFileSync(file, (await call('cibadmin', ['--empty'], environment)).stdout);
     const onFile = { ...environment, CIB_file: file };
     expect((await call('crm_attribute', ['-n', 'stonith-enabled', '-v', 'false'], onFile)).code).toBe(0);
     expect(readFileSync(file, 'utf8')).toContain('value="false"');
     expect(await call('crm_verify', ['-x', file], environment)).toEqual({ code: 0, stdout: '', stderr: '' });
   }, 30_000);
+});
+
+describe('crm_resource runs an agent as the caller', { timeout: 60_000 }, () => {
+  const agent = `#!/bin/sh
+echo "$1 $OCF_RESOURCE_INSTANCE $OCF_RESKEY_delay $OCF_CHECK_LEVEL"
+[ "$OCF_RESKEY_delay" != never ] || { echo 'ocf-exit-reason:delay is not a number' >&2; exit 6; }
+`;
+
+  function environment(): Readonly<Record<string, string>> {
+    const [provider, file] = [join(directory, 'ocf/resource.d/test'), join(directory, 'agent.xml')];
+    mkdirSync(provider, { recursive: true });
+    writeFileSync(join(provider, 'echo'), agent, { mode: 0o755 });
+    writeFileSync(file, exportCib(new VirtualContext().cib).replace('"systole" type="dummy"', '"test" type="echo"'));
+    return { OCF_ROOT: join(directory, 'ocf'), CIB_file: file, SYSTOLE_CONFIG: join(directory, 'absent.yaml') };
+  }
+
+  test('with the configured parameters', async () => {
+    expect(await call('crm_resource', ['-r', 'web', '--force-check=10'], environment())).toEqual({
+      code: 0,
+      stdout: 'Operation force-check for web (ocf:test:echo) returned 0 (ok)\nmonitor web 5 10\n',
+      stderr: '',
+    });
+  });
+
+  test('with the parameters on the command line, and exits with its status', async () => {
+    const argv = '--validate --output-as xml --class ocf --provider test --agent echo --option delay=never'.split(' ');
+    const { code, stdout } = await call('crm_resource', argv, environment());
+    expect(code).toBe(6);
+    expect(stdout).toMatch(/<agent-status code="6" .*reason="delay is not a number"/);
+  });
+
+  test('but does not start a second copy', async () => {
+    const { code, stderr } = await call('crm_resource', ['-r', 'dbs', '--force-start'], environment());
+    expect([code, stderr]).toEqual([107, expect.stringContaining('it is active on beta')]);
+  });
+});
+
+test('the daemon gets the content of an input file from the helper script, and names the output file', async () => {
+  const [input, output] = [join(directory, 'fragment.xml'), join(directory, 'result.xml')];
+  writeFileSync(input, '<primitive id="web" description="from a file"/>');
+  expect(await call('cibadmin', [`-Mx${input}`])).toEqual({ code: 0, stdout: '', stderr: '' });
+  const argv = ['-r', 'web', '-G', 'description', `--output-to=${output}`];
+  expect(await call('crm_resource', argv)).toEqual({ code: 0, stdout: '', stderr: '' });
+  expect(readFileSync(output, 'utf8')).toBe('from a file\n');
 });

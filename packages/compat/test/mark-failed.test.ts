@@ -4,7 +4,7 @@ import { OneNode } from '../../daemon/test/http/one-node.ts';
 
 const netstrings = (...texts: readonly string[]): string => texts.map((text) => `${text.length}:${text},`).join('');
 
-test('crm_resource --fail makes the cluster recover what runs, and is refused for what does not', async () => {
+test('crm_resource --fail triggers recovery of a running resource, and is refused otherwise', async () => {
   const one = new OneNode();
   const call = async (...argv: readonly string[]): Promise<string> => {
     const body = netstrings('crm_resource', '', ...argv);

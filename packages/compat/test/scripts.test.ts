@@ -1,4 +1,4 @@
-/** What people's scripts, playbooks and monitoring ask of the helper programs, beyond what agents do. */
+/** The commands that scripts, playbooks and monitoring use, in addition to those of agents. */
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { CommandOutput } from '../src/call/command-context.ts';
 import { runAgentCommand } from '../src/run.ts';
@@ -16,13 +16,13 @@ const run = (line: string): Promise<CommandOutput> => {
 const out = async (line: string): Promise<string> => (await run(line)).out.join('\n');
 
 test.for(['cibadmin', 'crm_resource', 'crm_attribute', 'crm_node', 'crmadmin', 'stonith_admin', 'attrd_updater'])(
-  '%s tells a version, by which scripts judge what it can do',
+  '%s prints a version, which scripts use to detect features',
   async (program) => {
     expect(await out(`${program} --version`)).toBe('Pacemaker 2.1.5');
   },
 );
 
-test('help lists the options, in which tools look for what they may use', async () => {
+test('--help lists the options, which tools use to detect features', async () => {
   expect(await out('stonith_admin --help-all')).toContain('-H, --history VALUE');
   expect(await out('cibadmin -?')).not.toContain('--cib-text');
 });
@@ -36,7 +36,7 @@ describe('crm_resource', () => {
     expect(await out('crm_resource -W -r db --output-as=xml')).toContain('<node state="promoted">beta</node>');
   });
 
-  test('shows how a resource is written, and what binds it', async () => {
+  test('shows the definition and the constraints of a resource', async () => {
     expect(await out('crm_resource -q -r dbs')).toMatch(/Resource XML:\n<clone id="dbs">/u);
     await run('crm_resource --ban -r web -N beta');
     expect(await out('crm_resource -a -r web')).toBe(
@@ -45,19 +45,19 @@ describe('crm_resource', () => {
     expect(await run('crm_resource -q -r nobody')).toMatchObject({ code: 105 });
   });
 
-  test('says why one does not run', async () => {
+  test('explains why a resource is not running', async () => {
     await run('crm_resource -m -p target-role -v Stopped -r web');
     expect(await out('crm_resource -Y -r web')).toMatch(/^Resource web is not running\n.*stopped/iu);
     expect(await out('crm_resource --why -r db -N beta')).toBe('Resource db is running on host beta');
   });
 
-  test('sets meta attributes of groups and clones as well', async () => {
+  test('sets meta attributes of groups and clones', async () => {
     expect(await run('crm_resource -m -p target-role -v Stopped -r dbs')).toMatchObject({ code: 0 });
     expect(await out('crm_resource -m -g target-role -r dbs')).toBe('Stopped');
     expect(await run('crm_resource -z -p cpu -v 2 -r dbs')).toMatchObject({ code: 78 });
   });
 
-  test('waits until the cluster has nothing left to do, and no longer than it is told', async () => {
+  test('waits until the cluster is idle or the timeout expires', async () => {
     expect(await run('crm_resource --wait')).toMatchObject({ code: 0 });
     const asked: number[] = [];
     context.untilIdle = (timeoutMs) => {
@@ -69,14 +69,14 @@ describe('crm_resource', () => {
     expect(await run('crm_resource --wait -T soon')).toMatchObject({ code: 64 });
   });
 
-  test('restarts by the target role, which is afterwards as it was', async () => {
+  test('restarts through target-role, and restores its previous value', async () => {
     const roles: (string | undefined)[] = [];
     context.untilIdle = () => {
       const [, dbs] = context.cib.configuration.resources;
       roles.push(dbs?.meta.flatMap(({ pairs }) => pairs).find(({ name }) => name === 'target-role')?.value);
       return Promise.resolve(true);
     };
-    // Nothing carries it out here, so it still runs: that is told, and the role is put back.
+    // No cluster executes the stop here. The command reports that, and restores the role.
     expect(await run('crm_resource --restart -r dbs')).toMatchObject({
       code: 1,
       errors: [expect.stringContaining('dbs is still running on beta')],
@@ -86,7 +86,7 @@ describe('crm_resource', () => {
     expect(await run('crm_resource --restart -r web')).toMatchObject({ code: 105 });
   });
 
-  test('cleans up only what there is', async () => {
+  test('refuses to clean up an unknown resource', async () => {
     expect(await run('crm_resource -C -r nobody')).toMatchObject({ code: 105 });
     await run('crm_resource -C -r web -n monitor -I 10s');
     expect(context.requests.at(-1)).toEqual({
@@ -99,7 +99,7 @@ describe('crm_resource', () => {
   });
 });
 
-test('crmadmin tells only the state where it is asked to be quiet: exporters compare it with S_IDLE', async () => {
+test('crmadmin --quiet prints only the state, which exporters compare with S_IDLE', async () => {
   expect(await out('crmadmin -qS beta')).toBe('S_IDLE');
   expect(await out('crmadmin -qS alpha')).toBe('S_NOT_DC');
   const status = context.status();
@@ -109,7 +109,7 @@ test('crmadmin tells only the state where it is asked to be quiet: exporters com
   expect(await out('crmadmin -BN')).toBe('export alpha=1\nexport beta=2');
 });
 
-test('stonith_admin does not fence again what has just been fenced, if told so', async () => {
+test('stonith_admin --tolerance skips a node that was just fenced', async () => {
   const row = { id: '1', devices: [], originator: 'alpha', client: 'te', reason: '', startedAt: 0 };
   const status = context.status();
   const ended = (msAgo: number): void => {
@@ -137,7 +137,7 @@ test('stonith_admin confirms, cleans its history and lists devices', async () =>
   expect(await run('stonith_admin -L')).toMatchObject({ code: 0, out: ['0 fence devices found'] });
 });
 
-test('cibadmin compares by digests, prints an empty CIB, and upgrades nothing without being forced', async () => {
+test('cibadmin computes digests, prints an empty CIB, and requires --force to upgrade', async () => {
   const digest = (xml: string): Promise<CommandOutput> =>
     runAgentCommand({ program: 'cibadmin', instance: '', argv: ['-5', '-X', xml] }, context);
   const [a, b] = [await digest('<a> <b/> </a>'), await digest('<a><b/></a>')];
@@ -148,7 +148,7 @@ test('cibadmin compares by digests, prints an empty CIB, and upgrades nothing wi
   expect(await run('cibadmin -u -f')).toMatchObject({ code: 0 });
 });
 
-test('cibadmin tells where elements are, whether it could write, and erases only when it is forced', async () => {
+test('cibadmin prints element paths, accepts --bump, and requires --force to erase', async () => {
   expect(await out('cibadmin -Q --node-path --xpath //primitive[@id="db"]')).toBe(
     "/cib/configuration/resources/clone[@id='dbs']/primitive[@id='db']",
   );
@@ -160,7 +160,7 @@ test('cibadmin tells where elements are, whether it could write, and erases only
   expect(context.cib.configuration.resources).toEqual([]);
 });
 
-test('crm_resource shows by which digests a change of parameters is noticed', async () => {
+test('crm_resource --digests shows the parameter digests', async () => {
   await run('crm_resource -r web -p password -v secret');
   await run('crm_resource -r web -p ip -v 10.0.0.9');
   const lines = (await out('crm_resource --digests -r web -N beta')).split('\n');
@@ -176,7 +176,7 @@ test('crm_resource shows by which digests a change of parameters is noticed', as
   expect(await run('crm_resource --digests -r nobody -N beta')).toMatchObject({ code: 105 });
 });
 
-test('pcs is told which options and parameters there are', async () => {
+test('the daemon metadata lists the options and parameters for pcs', async () => {
   const options = await out('pacemaker-schedulerd metadata');
   expect(options).toContain('<parameter name="stonith-enabled">');
   expect(options).toMatch(
@@ -187,14 +187,14 @@ test('pcs is told which options and parameters there are', async () => {
   expect(await run('pacemaker-controld')).toMatchObject({ code: 64 });
 });
 
-test('crm_attribute knows the cluster by name, and answers in XML', async () => {
+test('crm_attribute reports the cluster name, and supports XML output', async () => {
   expect(await out('crm_attribute -G -n cluster-name -q')).toBe('test');
   expect(await out('crm_attribute -G -n cluster-name --output-as=xml')).toContain(
     '<attribute name="cluster-name" value="test" scope="crm_config"/>',
   );
 });
 
-test('crm_verify says by its exit status whether the policy engine finds errors', async () => {
+test('crm_verify reports errors of the policy engine by its exit status', async () => {
   expect(await run('crm_verify -L')).toMatchObject({ code: 78 });
   expect((await run('crm_verify -LV')).errors[0]).toContain('no fence device is configured');
   await run('crm_attribute -n stonith-enabled -v false');

@@ -21,8 +21,8 @@ function withConstraint(): VirtualContext {
   return context;
 }
 
-describe('what boothd does', () => {
-  test('asks whether changes are made whole: the answer is 4, and nothing is written', async () => {
+describe('boothd', () => {
+  test('probes for atomic updates: the command exits with 4 and writes nothing', async () => {
     const context = new VirtualContext();
     expect(await words(context, '-g -t any-ticket-name')).toMatchObject({ code: 4 });
     expect(context.requests).toEqual([]);
@@ -43,13 +43,13 @@ describe('what boothd does', () => {
     });
   });
 
-  test('revokes, and nobody is the owner', async () => {
+  test('revokes a ticket and clears its owner', async () => {
     const context = new VirtualContext();
     await words(context, '-t gold -r --force -S owner --attr-value=-1 -S expires -v0');
     expect(ticket(context, 'gold')).toEqual({ id: 'gold', isGranted: false, other: { owner: '-1', expires: '0' } });
   });
 
-  test('reads a ticket back as XML after two lines', async () => {
+  test("parses the ticket's XML after two header lines", async () => {
     const context = new VirtualContext();
     await words(context, '-t T -g --force -S owner -v 4');
     const { code, out } = await words(context, '-t T -q');
@@ -63,8 +63,8 @@ describe('what boothd does', () => {
   });
 });
 
-describe('what people do', () => {
-  test('standby and activate need no force; grant, revoke and cleanup do', async () => {
+describe('an operator', () => {
+  test('needs --force for grant, revoke and cleanup, but not for standby and activate', async () => {
     const context = new VirtualContext();
     expect((await words(context, '--ticket gold --standby')).code).toBe(0);
     expect(ticket(context, 'gold')).toEqual({ id: 'gold', isGranted: true, isStandby: true });
@@ -78,7 +78,7 @@ describe('what people do', () => {
     expect((await words(context, '-t gold -C')).code).toBe(105);
   });
 
-  test('lists tickets, also those that only a constraint asks for', async () => {
+  test('lists tickets, including those that only a constraint names', async () => {
     const context = withConstraint();
     await words(context, '-t gold -s -S owner -v 4');
     expect((await words(context, '-l')).out).toEqual(['T\trevoked', 'gold\tgranted [standby]']);
@@ -97,7 +97,7 @@ describe('what people do', () => {
     expect((await words(context, '-t gold -G owner -d none')).out).toEqual(['none']);
   });
 
-  test('a ticket whose time is over is not granted any more', async () => {
+  test('sees an expired ticket as revoked', async () => {
     const context = new VirtualContext();
     await words(context, `-t gold --force -S expires -v ${noon}`);
     expect((await words(context, '-t gold -l')).out).toEqual(['gold\trevoked']);
@@ -106,13 +106,13 @@ describe('what people do', () => {
 
 describe('bad input is refused, and nothing is written', () => {
   test.each([
-    ['-g', /which ticket/],
-    ['-t gold', /what is to be done/],
-    ['-t gold -S owner', /needs a value/],
-    ['-t gold -v 4', /needs a name/],
+    ['-g', /specify the ticket/],
+    ['-t gold', /specify a command/],
+    ['-t gold -S owner', /requires --attr-value/],
+    ['-t gold -v 4', /requires --set-attr/],
     ['-t gold -S', /requires a value/],
-    ['-t gold -S 4x -v 1', /"4x" cannot be the name/],
-    ['-t gold -S id -v 1', /"id" cannot be the name/],
+    ['-t gold -S 4x -v 1', /"4x" is not a valid attribute name/],
+    ['-t gold -S id -v 1', /"id" is not a valid attribute name/],
     ['-t gold -S standby -v perhaps', /true or false/],
     [`-t gold -S a -v ${'x'.repeat(ticketValueMax + 1)}`, /longer than 1024 bytes/],
   ])('%s', async (line, message) => {
@@ -123,7 +123,7 @@ describe('bad input is refused, and nothing is written', () => {
     expect(context.requests).toEqual([]);
   });
 
-  test('more tickets, or attributes of one, than every member can hold', async () => {
+  test('more tickets or attributes than the limits allow', async () => {
     const context = new VirtualContext();
     const many = Array.from({ length: ticketAttributesMax + 1 }, (_, index) => ['-S', `a${index}`, '-v', '1']).flat();
     expect(await run(context, '-t', 'gold', ...many)).toMatchObject({ code: 1 });

@@ -1,4 +1,4 @@
-/** A cluster of two nodes, as far as the commands of agents can see it: changes are applied at once. */
+/** A two-node cluster for the tools, which applies changes immediately. */
 import type { StatusReport } from '@systole/api';
 import { applyChange, type Cib, emptyCib, withQuorum } from '@systole/cib';
 import type { Answer } from '@systole/crm';

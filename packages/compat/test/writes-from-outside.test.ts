@@ -22,7 +22,7 @@ const dummy = 'class="ocf" provider="heartbeat" type="Dummy"';
 const remote = 'class="ocf" provider="pacemaker" type="remote"';
 const ipmi = 'class="stonith" type="fence_ipmilan"';
 
-/** The remote node r1 and the member n1 run the promotable clone db; n2 runs web. */
+/** The remote node r1 and the member n1 run the promotable clone db. The member n2 runs web. */
 function cluster({
   options = {},
   nodes = '',
@@ -75,7 +75,7 @@ describe('a remote node', () => {
     expect(mayChange(cluster({ nodes }))).toBe(isAllowed);
   });
 
-  test('cannot put a member into standby permanently, rename it or add one', () => {
+  test('cannot put a member into standby permanently, rename it, or add a member', () => {
     expect(mayChange(cluster({ nodes: `<node id="n2" uname="n2">${pairs('a', { standby: 'on' })}</node>` }))).toBe(
       false,
     );
@@ -89,7 +89,7 @@ describe('a remote node', () => {
     expect(mayChange(cluster({ options: { 'maintenance-mode': 'true' } }))).toBe(false);
   });
 
-  test('cleans up only on itself, and fences nobody', () => {
+  test('can clean up only on itself, and cannot fence', () => {
     expect(may({ type: 'cleanUp', isWhole: false, node: 'r1' })).toBe(true);
     expect(may({ type: 'cleanUp', isWhole: false, node: 'n1' })).toBe(false);
     expect(may({ type: 'fence', target: 'n1', action: 'off', user: 'root' })).toBe(false);

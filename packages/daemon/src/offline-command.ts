@@ -1,6 +1,7 @@
 /**
- * Runs a helper program's work on a file (`CIB_file`, `crm_simulate -x`, `crm_verify -x`, `crm_diff`) in the caller's own process.
- * It needs no daemon, and no file can stall one. Input and output are those of the daemon's route for the same commands.
+ * Runs a tool in the caller's own process, for commands that work on a file (`CIB_file`, `crm_simulate -x`, `crm_diff`)
+ * or run an agent (`crm_resource --force-start`). No daemon is needed, and no file can stall one. The request and the
+ * response have the format of the daemon's route.
  */
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';

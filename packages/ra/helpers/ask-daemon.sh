@@ -1,9 +1,8 @@
-# What the helper programs share: they ask the daemon, which answers for all of them (packages/compat/src).
+# The shared part of the helper scripts: sends the command line to the daemon, which implements every tool (packages/compat/src).
 #
-# Sourced, not run: `. "${0%/*}/ask-daemon.sh"; ask_daemon "$@"`. Nothing is decided here, so that a helper costs a
-# shell and one connection, about 5 ms. The question is an HTTP request whose body is a row of netstrings (LENGTH:BYTES,):
-# the program's name, the resource on whose behalf it was called, its arguments. Work on a file is done without the daemon, by
-# a program of the caller's own that takes the same body and gives the same answer.
+# Source it: `. "${0%/*}/ask-daemon.sh"; ask_daemon "$@"`. A call costs one shell and one connection, about 5 ms. The request is an
+# HTTP POST whose body is a list of netstrings (LENGTH:BYTES,): the program's name, the calling resource, and the arguments. Commands
+# that work on a file send the same body to a program that runs as the caller, without the daemon.
 
 LC_ALL=C
 export LC_ALL
@@ -15,19 +14,19 @@ wanted=
 # Set by a program whose command must run in the caller's process.
 offline=
 
-# A shadow copy that its user keeps as a file, as Puppet does for pcs.
+# A shadow copy that is an XML file, as Puppet creates for pcs.
 if [ -n "$CIB_shadow_dir" ] && [ -f "$CIB_shadow_dir/shadow.$CIB_shadow" ]; then
 	CIB_file=$CIB_shadow_dir/shadow.$CIB_shadow CIB_shadow=
 fi
 
-# The shell of the same installation.
+# Runs the systole shell of the same installation.
 run_systole() {
 	systole=${0%/*}/../../../bin/systole
 	[ -x "$systole" ] || systole=systole
 	"$systole" "$@"
 }
 
-# save MARK FILE: the lines of the answer with that mark. In place, since pcs has the file open meanwhile.
+# save MARK FILE: writes the lines of the response that have this mark. It writes in place, because pcs keeps the file open.
 save() {
 	[ -z "$2" ] || printf '%s\n' "$answer" | sed -n "s/^$1 //p" >"$2" || exit 73
 }
@@ -39,7 +38,7 @@ netstrings() {
 	done
 }
 
-# Whether these arguments need no cluster: they bring their own CIB, or ask about the program itself.
+# Whether the command needs no cluster, because it has its own CIB or is about the program itself.
 is_offline() {
 	[ -z "$offline" ] || return 0
 	case ${0##*/} in
@@ -58,7 +57,7 @@ is_offline() {
 	return 1
 }
 
-# Prints the answer to $body after an empty header. As built, or from the sources.
+# Prints the response to $body after an empty header, using the built program or the sources.
 run_offline() {
 	daemon=${0%/*}/../../daemon
 	for program in "$daemon/src/offline-command.js" "$daemon/bin/offline-command.js"; do [ ! -e "$program" ] || break; done
@@ -69,8 +68,25 @@ run_offline() {
 	printf '%s' "$body" | "$node" "$program"
 }
 
+# Runs the command on an export of the shell's shadow copy, and imports the configuration again if it has changed.
+run_on_shadow() {
+	copy=$(mktemp) || exit 73
+	trap 'rm -f "$copy"' EXIT
+	before=$(run_systole --cib "$shadow" cib export) || exit 105
+	printf '%s\n' "$before" >"$copy"
+	(CIB_file=$copy CIB_shadow= SYSTOLE_SHADOW= && ask_daemon "$@") || exit
+	after=$(cat "$copy")
+	[ "$after" != "$before" ] || exit 0
+	if [ "${after#*</configuration>}" != "${before#*</configuration>}" ]; then
+		echo "${0##*/}: only the configuration of the shadow copy $shadow can be changed, not its status" >&2
+		exit 3
+	fi
+	run_systole --cib "$shadow" --force cib import "$copy" >/dev/null || exit 78
+	exit 0
+}
+
 ask_daemon() {
-	# Who means a copy must not change the cluster.
+	# A command that is meant for a copy must never change the cluster.
 	case ${CIB_file:+${0##*/}} in
 	cibadmin | crm_attribute | crm_failcount | crm_master | crm_resource | crm_standby | crm_ticket | crm_rule | crm_simulate | crm_verify | crmadmin)
 		cib=$(cat "$CIB_file") || exit 66
@@ -83,8 +99,10 @@ ask_daemon() {
 		;;
 	esac
 	shadow=${CIB_shadow:-$SYSTOLE_SHADOW}
+	[ -z "$CIB_file$offline" ] || shadow=
 	case ${shadow:+${0##*/}} in
-	attrd_updater | cibadmin | crm_attribute | crm_failcount | crm_master | crm_resource | crm_standby | crm_ticket | stonith_admin)
+	cibadmin | crm_attribute | crm_failcount | crm_master | crm_resource | crm_standby) run_on_shadow "$@" ;;
+	attrd_updater | crm_ticket | stonith_admin)
 		echo "${0##*/}: works on the cluster, and the shadow copy $shadow is in use: unset CIB_shadow and SYSTOLE_SHADOW, or use systole --cib $shadow" >&2
 		exit 3
 		;;
@@ -96,13 +114,13 @@ ask_daemon() {
 		{ answer=$(run_offline); } 3<&0
 	else
 		source="the cluster's daemon at $socket"
-		# For the history. The daemon believes this name only from root.
+		# The user name for the history. The daemon accepts it only from root.
 		user=${CIB_user:-$SUDO_USER}
 		case $user in *[!A-Za-z0-9_.@-]*) user= ;; esac
 		answer=$(printf 'POST /v1/agent-command HTTP/1.0\r\nHost: local\r\nX-Systole-User: %s\r\nContent-Type: text/plain\r\nContent-Length: %d\r\n\r\n%s' "$user" ${#body} "$body" | "${0%/*}/socket-ask" "$socket" 2>/dev/null)
 	fi
 	cr=$(printf '\r')
-	# The last line says how it went; without it the daemon was lost on the way.
+	# The last line has the exit status. If it is missing, the connection was lost.
 	code=
 	in_body= has_cib= wanted=
 	while IFS= read -r line; do

@@ -8,10 +8,11 @@ import type { Cib } from '../model/cib.ts';
 import { INFINITY, parseScore } from '../model/score.ts';
 import { withFencingAlias } from '../options/fencing-alias.ts';
 import type { Element } from './element.ts';
-import { exportCib } from './export.ts';
+import { newDuplicateId } from './duplicate-ids.ts';
+import { exportCib, treeOf } from './export.ts';
 import { importCib, lossesOf } from './import.ts';
 import { describe } from './reading.ts';
-import { findSection, sectionNames, sectionOf, sectionPath } from './sections.ts';
+import { findSection, sectionOf, sectionPath, unknownSection } from './sections.ts';
 import { makeElement, parseTree } from './tree.ts';
 import { writeXml } from './writer.ts';
 import { selectNodes } from './xpath.ts';
@@ -49,11 +50,17 @@ type Warn = (text: string) => void;
 
 /** Returns the same object if nothing changes. */
 export function editCib(cib: Cib, edit: XmlEdit, warn?: Warn): Result<Cib, XmlEditProblem> {
+  if (edit.section !== undefined && sectionPath(edit.section) === undefined) warn?.(unknownSection(edit.section));
   const input = edit.xml === undefined ? undefined : parseTree(edit.xml);
   if (input?.ok === false) return fail({ code: 'invalid', message: input.error.message });
   const apply = (root: Element): XmlEditProblem | undefined => {
-    if (edit.xpath !== undefined) return editSelected(root, edit.xpath, edit, input?.value);
-    return input === undefined ? needsInput : editSection(root, edit, input.value);
+    const xml = input?.value;
+    const problem = edit.xpath === undefined ? (xml === undefined ? needsInput : editSection(root, edit, xml)) : editSelected(root, edit.xpath, edit, xml);
+    // In elements that were added, an increment starts from 0.
+    for (const { attributes } of xml === undefined ? [] : [xml, ...descendants(xml)]) {
+      for (const [name, value] of Object.entries(attributes)) attributes[name] = expandIncrement(name, value);
+    }
+    return problem;
   };
   return editCibTree(cib, apply, { warn, isStrict: edit.isForced !== true });
 }
@@ -75,7 +82,7 @@ export function editCibTree<Problem>(
   if (!tree.ok) return invalid(tree.error.message);
   const problem = edit(tree.value);
   if (problem !== undefined) return fail(problem);
-  const misplaced = structureProblem(tree.value);
+  const misplaced = structureProblem(tree.value) ?? newDuplicateId(() => treeOf(cib), tree.value);
   if (misplaced !== undefined) return invalid(misplaced);
   // Both sides are imported, so that a mere difference in notation is not a change.
   const [before, after] = [importCib(original), importCib(writeXml(tree.value))];
@@ -94,23 +101,23 @@ export function editCibTree<Problem>(
   return ok(isSame('version') ? withHeader : { ...withHeader, version: edited.version });
 }
 
-/** The importer tolerates a missing or repeated section, but an edit that causes one is a mistake. */
+/** Mistakes that the importer tolerates in a whole document, but that an edit must not introduce. */
 function structureProblem(root: Element): string | undefined {
   const required = ['configuration', 'crm_config', 'nodes', 'resources', 'constraints'];
   const missing = required.find((name) => findSection(root, name) === undefined);
   if (missing !== undefined) return `the CIB must have a <${missing}> section`;
+  const ambiguous = descendants(findSection(root, 'resources') ?? root).find(
+    ({ name, attributes }) => name === 'primitive' && 'template' in attributes && ['class', 'provider', 'type'].some((key) => key in attributes),
+  );
+  if (ambiguous !== undefined) return `${describe(ambiguous)} cannot have both a template and an agent`;
   const names = [...root.children, ...(findSection(root, 'configuration')?.children ?? [])].map(({ name }) => name);
   const repeated = names.find((name, index) => names.indexOf(name) !== index);
   return repeated === undefined ? undefined : `the CIB would have two <${repeated}> sections`;
 }
 
 function editSection(root: Element, edit: XmlEdit, input: Element): XmlEditProblem | undefined {
-  const name = edit.section === undefined || edit.section === 'all' || input.name === 'cib' ? 'cib' : edit.section;
-  const section = ensureSection(root, name);
-  if (section === undefined) {
-    const message = `"${name}" is not a section; use one of ${sectionNames.join(', ')}`;
-    return { code: edit.action === 'replace' ? 'missing' : 'argument', message };
-  }
+  const name = edit.section === undefined || input.name === 'cib' ? 'cib' : edit.section;
+  const section = ensureSection(root, name) ?? root;
   // An empty section is not stored, so an edit must be able to address it as if it existed.
   const own = sectionOf(input.name);
   if (own === input.name && edit.action !== 'delete') ensureSection(root, own);
@@ -241,8 +248,7 @@ function modify(scope: Element, update: Element): boolean {
 
 function merge(element: Element, update: Element): void {
   for (const [name, value] of Object.entries(update.attributes)) {
-    const old = element.attributes[name];
-    element.attributes[name] = old === undefined ? value : expandIncrement(name, value, old);
+    element.attributes[name] = expandIncrement(name, value, element.attributes[name]);
   }
   for (const child of update.children) {
     const own = counterpart(element, child);
@@ -252,7 +258,7 @@ function merge(element: Element, update: Element): void {
 }
 
 /** `NAME++` and `NAME+=N`, as the new value of the attribute NAME, add to its old value. Any other text is returned unchanged. */
-export function expandIncrement(name: string, text: string, old: string): string {
+export function expandIncrement(name: string, text: string, old = '0'): string {
   if (!text.startsWith(`${name}++`) && !text.startsWith(`${name}+=`)) return text;
   const amount = text[name.length + 1] === '+' ? 1 : (parseScore(text.slice(name.length + 2)) ?? 0);
   const start = parseScore(old) ?? (Number.parseInt(old, 10) || 0);

@@ -24,7 +24,9 @@ const paths: ReadonlyMap<string, readonly string[]> = new Map([
   ...ofConfiguration.map((name): [string, readonly string[]] => [name, ['configuration', name]]),
 ]);
 
-export const sectionNames: readonly string[] = [...paths.keys()];
+/** As in Pacemaker, an unknown name stands for the whole CIB. */
+export const unknownSection = (name: string): string =>
+  `"${name}" is not a section, so the whole CIB is used; the sections are ${[...paths.keys()].slice(2).join(', ')}`;
 
 export const sectionPath = (name: string): readonly string[] | undefined => paths.get(name);
 

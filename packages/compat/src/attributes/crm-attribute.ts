@@ -100,7 +100,9 @@ async function runAttribute(call: Call<Name>, context: CommandContext): Promise<
         : effectiveValue(context, place, name, matches.length);
     const found =
       effective === undefined ? matches.filter(({ idRef }) => idRef === undefined) : [{ name, value: effective }];
-    const fallback = args.value('default');
+    // As in Pacemaker, a pattern gets the default only if there is no attribute at all.
+    const isEmpty = setsAt(context.cib, place).every(({ pairs }) => pairs.length === 0);
+    const fallback = pattern === undefined || isEmpty ? args.value('default') : undefined;
     if (found.length === 0 && fallback === undefined)
       return failure(
         exitCodes.noSuch,
@@ -111,7 +113,7 @@ async function runAttribute(call: Call<Name>, context: CommandContext): Promise<
             ]),
       );
     const scope = place.section === 'utilization' ? 'nodes' : place.section;
-    const host = found.length === 0 && 'node' in place ? place.node : undefined;
+    const host = found.length > 0 || place.section === 'crm_config' ? undefined : (args.value('node') ?? context.self);
     const rows = found.length === 0 ? [{ name: args.value('pattern') ?? name, value: fallback }] : found;
     const line = (row: (typeof rows)[number]): string =>
       `scope=${scope} ${pairId === undefined ? '' : `id=${pairId}`} ${row.name === undefined ? '' : `name=${row.name}`} value=${row.value ?? '(null)'}`;
@@ -126,7 +128,7 @@ async function runAttribute(call: Call<Name>, context: CommandContext): Promise<
     return failure(exitCodes.usage, '--pattern can change only attributes with --lifetime reboot');
   const names =
     pattern === undefined
-      ? [name ?? (value === undefined ? undefined : (matches[0]?.name ?? pairId))]
+      ? [name ?? (value === undefined || pairId === undefined ? undefined : (matches[0]?.name ?? pairId))]
       : matches.map((pair) => pair.name);
   if (!names.every((one) => one !== undefined)) return failure(exitCodes.usage, 'specify the attribute with --name');
   if (place.section === 'status' && context.saveFile === undefined)

@@ -7,8 +7,10 @@ import {
   expandIncrement,
   maskValue,
   metaAttribute,
+  newDuplicateId,
   nodesOutside,
   resourceIdOf,
+  treeOf,
 } from '@systole/cib';
 import { nodeState, transientAttributes } from '@systole/crm';
 import { findPairs, type FoundPair, type PairAddress, withPair } from '@systole/language/edits/named-values';
@@ -94,11 +96,11 @@ export async function writeAt(
   const output = await changeCib(context, { command }, (cib) => {
     const matches = findAt(cib, place, address);
     if (matches.length > 1) return multipleMatches(name, matches, '--id');
-    const old = matches[0]?.pair.value;
-    const expanded = value === undefined || old === undefined ? value : expandIncrement('value', value, old);
-    return withSets(cib, place, (sets, defaultSetId) =>
-      withPair(sets, withTable(place, address), expanded, defaultSetId),
-    );
+    const expanded = value && expandIncrement('value', value, matches[0]?.pair.value);
+    const after = withSets(cib, place, (sets, defaultSetId) => withPair(sets, withTable(place, address), expanded, defaultSetId));
+    const hasNewId = matches.length === 0 && (address.setId ?? address.pairId) !== undefined;
+    const duplicate = hasNewId && !('code' in after) ? newDuplicateId(() => treeOf(cib), treeOf(after)) : undefined;
+    return duplicate === undefined ? after : failure(exitCodes.invalidConfiguration, duplicate);
   });
   const isWarned = output.code === exitCodes.ok && value !== undefined && found !== undefined;
   return isWarned ? { ...output, errors: ruleWarnings(name, [found]) } : output;
@@ -149,7 +151,7 @@ export async function writeTransient(
   const current = transientAttributes(nodeState(context.cib, node));
   const changes = names
     .map(
-      (name) => [name, value === undefined ? null : expandIncrement('value', value, current.get(name) ?? '0')] as const,
+      (name) => [name, value === undefined ? null : expandIncrement('value', value, current.get(name))] as const,
     )
     // Agents write the same promotion score at every monitor, which needs no replication.
     .filter(([name, next]) => !context.isCurrent || (current.get(name) ?? null) !== next);

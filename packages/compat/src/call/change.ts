@@ -1,4 +1,5 @@
 /** How the tools change the CIB: on the cluster through the node's admission control, or in the file that `CIB_file` names. */
+import type { Override } from '@systole/api';
 import { type Cib, diff } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft';
@@ -20,7 +21,7 @@ export interface ChangeOptions {
   /** Describes the change in the history. */
   readonly command: string;
   /** Overrides admission control (`--force`). */
-  readonly override?: 'force' | 'import' | undefined;
+  readonly override?: Override | undefined;
 }
 
 /**
@@ -36,7 +37,7 @@ export async function changeCib(
     const { cib } = context;
     const after = edit(cib);
     if ('code' in after) return after;
-    if (context.saveFile !== undefined) return context.saveFile(after);
+    if (context.saveFile !== undefined) return context.saveFile(after, override);
     const request = { type: 'change', change: diff(cib, after), user: unnamedCaller, command } as const;
     const answer = await context.request(override === undefined ? request : { ...request, override });
     if (answer.ok || answer.code !== 'conflict' || attempt === attemptsMax) return outputOf(answer);

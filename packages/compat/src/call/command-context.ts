@@ -1,5 +1,5 @@
-/** What the commands of agents may ask of the node, and what they answer with. */
-import type { StatusReport } from '@systole/api';
+/** The interface between Pacemaker's tools and the node: what a command can read and request, and what it returns. */
+import type { Override, StatusReport } from '@systole/api';
 import type { AttributeSet, Cib, Pair, XmlOutput } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import type { Result } from '@systole/kernel';
@@ -9,50 +9,50 @@ import type { Membership } from '@systole/status/membership';
 import type { LocalAgents } from './local-agents.ts';
 
 export interface CommandContext {
-  /** The node that is asked. */
+  /** The name of the local node. */
   readonly self: string;
-  /** Where that is a guest node or a replica: the member that it runs on. */
+  /** On a guest node or bundle replica: the member that hosts it. */
   readonly host?: string;
-  /** As it is at the moment of reading. */
+  /** A getter: each read returns the latest CIB. */
   readonly cib: Cib;
   readonly isQuorate: boolean;
-  /** Set where the caller must not make the daemon work on a CIB of their own: there is no bound on what that costs. */
+  /** Set for callers who may not pass their own CIB to the daemon, because processing it has no bounded cost. */
   readonly refusesFiles?: boolean;
   /** Reads a file of the caller; `-` is standard input. Absent in the daemon, which asks the helper script for the content. */
   readonly readFile?: (path: string) => Result<string, string>;
   /** Present if `cib` is a file (`CIB_file`): replaces its content. */
-  readonly saveFile?: (cib: Cib) => CommandOutput;
+  readonly saveFile?: (cib: Cib, override?: Override) => CommandOutput;
   readonly agents?: LocalAgents;
-  /** For dates in rules. */
+  /** The time zone for dates in rules and in output. */
   readonly timeZone: string;
-  /** The CIB is the cluster's present one; while the node starts it is what was left on its disk. */
+  /** False while the node is starting and `cib` is still the copy from its disk. */
   readonly isCurrent: boolean;
-  /** Read from the CIB by the policy engine; costs a few milliseconds. */
+  /** Derived from the CIB by the policy engine, which takes a few milliseconds. */
   readonly status: () => StatusReport;
   readonly clusterState: () => ClusterState;
-  /** Milliseconds since 1970. */
+  /** The time of the call, in milliseconds since the Unix epoch. */
   readonly wall: number;
-  /** For Corosync's programs; absent where a CIB in a file is asked. */
+  /** For Corosync's tools. Absent for a CIB file. */
   readonly membership?: () => Membership;
-  /** The last change of the configuration; absent where none is remembered, or the caller may not know. */
+  /** The last configuration change. Returns undefined if none is recorded, or if the caller may not read it. */
   readonly lastChange?: () => LastChange | undefined;
-  /** What the policy engine would do now; costs as much as a decision. */
+  /** The actions that the policy engine would schedule now. This runs the scheduler. */
   readonly changes: () => readonly Change[];
   /** The unmasked CIB, for simulations on behalf of a remote node. It must not be shown to the caller. */
   readonly planningCib?: () => Cib;
   readonly request: (request: NodeRequest) => Promise<Answer>;
-  /** Fulfilled when the cluster has nothing left to do, or with false after so long. */
+  /** Resolves to true when the cluster is idle, or to false after the timeout. */
   readonly untilIdle: (timeoutMs: number) => Promise<boolean>;
 }
 
 export interface LastChange {
-  /** Seconds since 1970. */
+  /** Seconds since the Unix epoch. */
   readonly at: number;
   readonly user: string;
   readonly command?: string;
 }
 
-/** A command as it was called. */
+/** One invocation of a tool. */
 export interface AgentCall {
   readonly program: string;
   /** `OCF_RESOURCE_INSTANCE` of the caller; empty outside an agent. */
@@ -64,7 +64,7 @@ export interface AgentCall {
 
 export interface CommandOutput {
   readonly code: number;
-  /** Lines without their ends. */
+  /** The lines of standard output, without line terminators. */
   readonly out: readonly string[];
   readonly errors: readonly string[];
   /** What `--output-as=xml` prints instead of `out`, inside `<pacemaker-result>`. */
@@ -75,13 +75,13 @@ export interface CommandOutput {
   readonly destination?: string;
   /** Asks the helper script to repeat the call with the content of this file. */
   readonly wantedFile?: string;
-  /** XML that the helper program writes into the files which its caller has named. */
+  /** The new content of the file that `CIB_file` names. */
   readonly files?: { readonly cib?: string };
   /** The content of files that the helper script writes for its caller, by path. */
   readonly writes?: ReadonlyMap<string, string>;
 }
 
-/** Exit codes of Pacemaker's programs that agents look at, by their meaning. */
+/** The exit statuses of Pacemaker's tools, which agents and scripts check. */
 export const exitCodes = {
   ok: 0,
   error: 1,
@@ -103,7 +103,7 @@ export const exitCodes = {
   timeout: 124,
 } as const;
 
-/** The user in a request of a command. Whoever forwards the request replaces it with the caller's real name. */
+/** Placeholder for the user in a request. The route that forwards the request replaces it with the caller's name. */
 export const unnamedCaller = 'unknown';
 
 export const success = (...out: readonly string[]): CommandOutput => ({ code: exitCodes.ok, out, errors: [] });
@@ -132,10 +132,10 @@ export const ruleWarnings = (name: string, matches: readonly { readonly set: Att
     .filter(({ set }) => set.rule !== undefined)
     .map(({ set }) => `warning: ${name} is in the set ${set.id ?? ''}, which applies only while its rule is satisfied`);
 
-/** The release of Pacemaker whose programs these are like. */
+/** The Pacemaker release whose tools these imitate. */
 export const likeVersion = '2.1.5';
 
-/** An answer of the node as an exit code: 0, or the code that fits and the reason. */
+/** Converts the node's response to an exit status and an error message. */
 export function outputOf(answer: Answer, ...out: readonly string[]): CommandOutput {
   if (answer.ok) return success(...out);
   // Refused by admission control; Pacemaker uses this code for an update that fails validation.

@@ -1,6 +1,7 @@
-/** Commands that are asked about a CIB in a file (`CIB_file`) instead of the cluster's own. */
+/** Contexts for commands that work on a CIB file (`CIB_file`) instead of the cluster. */
+import type { Override } from '@systole/api';
 import { applyChange, type Cib, diff, emptyCib, exportCib, formatVersion, importCib } from '@systole/cib';
-import { checkChangedCib } from '@systole/cib/schema';
+import { admitChange } from '@systole/diagnostics/admission/admit-change';
 import { fail, ok, type Result } from '@systole/kernel';
 import { type ClusterState, readClusterState } from '@systole/pe';
 import { statusRows } from '@systole/status/status-rows';
@@ -13,13 +14,13 @@ import {
   success,
 } from './command-context.ts';
 
-/** What the command is told as the CIB in `text` shows it; the live one without a text. */
+/** A read-only context for the CIB in `text`; the live context if there is no text. */
 export function withCibFile(live: CommandContext, text: string | true | undefined): Result<CommandContext, string> {
   if (typeof text !== 'string') return ok(live);
   if (live.refusesFiles === true)
-    return fail('the daemon does not work on files; upgrade the helper programs, which do');
+    return fail('the daemon does not process CIB files for this caller; set CIB_file, or upgrade the tools on this node');
   const imported = importCib(text);
-  if (!imported.ok) return fail(`the CIB in the file cannot be read: ${imported.error.message}`);
+  if (!imported.ok) return fail(`cannot parse the CIB file: ${imported.error.message}`);
   const { cib } = imported.value;
   const clusterState = (): ClusterState => readClusterState(cib, Date.now(), live);
   return ok({
@@ -38,11 +39,11 @@ export function withCibFile(live: CommandContext, text: string | true | undefine
     },
     changes: () => [],
     untilIdle: () => Promise.resolve(true),
-    request: () => Promise.resolve({ ok: false, code: 'invalid', message: 'that cannot be done to a file' }),
+    request: () => Promise.resolve({ ok: false, code: 'invalid', message: 'this command cannot be applied to a file' }),
   });
 }
 
-/** The context of a command that runs without a daemon: an empty cluster, in whose place the command puts its file. */
+/** The context of a command that runs without a daemon: an empty cluster, which the command replaces with its file. */
 export function offlineContext(
   place: Pick<CommandContext, 'self' | 'timeZone' | 'wall' | 'readFile' | 'agents'>,
 ): CommandContext {
@@ -68,11 +69,11 @@ export function offlineContext(
     }),
     changes: () => [],
     untilIdle: () => Promise.resolve(true),
-    request: () => Promise.resolve({ ok: false, code: 'invalid', message: 'that cannot be done to a file' }),
+    request: () => Promise.resolve({ ok: false, code: 'invalid', message: 'this command requires a running cluster' }),
   };
 }
 
-/** Runs a command whose changes of the configuration go into the file; the answer has the file as it is to be. */
+/** Runs a command whose changes go into the file. The output has the new content if anything changed. */
 export async function editCibFile(
   live: CommandContext,
   text: string,
@@ -82,16 +83,12 @@ export async function editCibFile(
   if (!given.ok) return failure(exitCodes.unreadable, given.error);
   let { cib } = given.value;
   let hasRequested = false;
-  const saveFile = (edited: Cib): CommandOutput => {
+  const saveFile = (edited: Cib, override: Override = 'force'): CommandOutput => {
     const applied = applyChange(cib, diff(cib, edited));
     const after = applied.ok ? applied.value : edited;
-    // A file never reaches admission control, but it must stay valid.
-    const checked = checkChangedCib(cib, after);
-    if (!checked.ok)
-      return failure(
-        exitCodes.invalidConfiguration,
-        ...checked.error.map(({ path, message }) => `${path}: ${message}`),
-      );
+    // A value that is only suspicious, such as an unknown node, may become valid by a later edit of the file.
+    const { errors } = admitChange(cib, after, { now: live.wall, override });
+    if (errors.length > 0) return failure(exitCodes.invalidConfiguration, ...errors.map(({ text, advice }) => `${text}\n  → ${advice}`));
     const isSame = after === cib && edited.header === cib.header && edited.version === cib.version;
     if (!isSame)
       cib = {

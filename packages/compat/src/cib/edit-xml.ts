@@ -4,7 +4,7 @@ import type { Result } from '@systole/kernel';
 import { type CommandContext, type CommandOutput, exitCodes, failure } from '../call/command-context.ts';
 
 const codes: Readonly<Record<XmlEditProblem['code'], number>> = {
-  argument: exitCodes.invalidArgument,
+  argument: exitCodes.usage,
   invalid: exitCodes.invalidConfiguration,
   exists: exitCodes.exists,
   missing: exitCodes.noSuch,

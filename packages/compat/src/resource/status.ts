@@ -33,10 +33,10 @@ export function listIds({ state }: ResourceCall): CommandOutput {
   const ids = state.roots.flatMap(primitivesIn).map(({ id }) => id);
   if (ids.length === 0) return failure(exitCodes.noSuch, 'no resources are configured');
   const items = ids.map((id) => textElement('item', id, { name: 'resource' }));
-  return { ...success(...ids), xml: [element('list', { name: 'resources', count: String(ids.length) }, items)] };
+  return { ...success(...ids), xml: [element('list', { name: 'resource names', count: String(ids.length) }, items)] };
 }
 
-export function locate({ args, name, resource, instance }: CallAbout): CommandOutput {
+export function locate({ args, format, name, resource, instance }: CallAbout): CommandOutput {
   const top = topOf(resource, false);
   // An agent that asks about itself by its instance name means all instances.
   const isWholeClone =
@@ -52,7 +52,8 @@ export function locate({ args, name, resource, instance }: CallAbout): CommandOu
   );
   const nodes = places.map((place) => textElement('node', place.node, place.isPromoted ? { state: 'promoted' } : {}));
   return {
-    ...success(...(lines.length === 0 && !isQuiet ? [`resource ${name} is NOT running`] : lines)),
+    ...success(...lines),
+    errors: lines.length === 0 && !isQuiet && format === 'text' ? [`resource ${name} is NOT running`] : [],
     xml: [element('nodes', { resource: name }, nodes)],
   };
 }

@@ -125,7 +125,7 @@ function write(
   if (matches.length > 1) return multipleMatches(name, matches, '--nvpair');
   const old = matches[0]?.pair;
   if (old === undefined && value === undefined) return success();
-  const expanded = value === undefined || old?.value === undefined ? value : expandIncrement('value', value, old.value);
+  const expanded = value && expandIncrement('value', value, old?.value);
   const sets = withPair(setsOf(item, field), address, expanded, `${id}-${setNames[field]}`);
   draft.update(withSets(item, field, sets));
   const [now] = findPairs(sets, address);
