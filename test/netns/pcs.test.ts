@@ -79,7 +79,8 @@ test.skipIf(reason !== undefined)(
     expect(await shell('crm_shadow --force --commit next; crm configure show xml')).toMatch(/<cib [^]*id="extra"/u);
 
     // A restart on one node leaves the promoted instance on the other node alone.
-    const promoted = /on: (\w+) Promoted/u.exec(await shell('crm_resource --wait; crm_resource --locate -r st-clone'))?.[1] ?? '';
+    const promoted =
+      /on: (\w+) Promoted/u.exec(await shell('crm_resource --wait; crm_resource --locate -r st-clone'))?.[1] ?? '';
     const other = promoted === 'n1' ? 'n2' : 'n1';
     const history = (node: string): Promise<string> => shell(`crm_resource --list-all-operations -r st -N ${node}`);
     const [untouched, restarted] = [await history(promoted), await history(other)];

@@ -10,7 +10,9 @@ function children(depth: number): fc.Arbitrary<readonly XmlOutput[]> {
   const inner = depth === 0 ? fc.array(reference, { maxLength: 2 }) : children(depth - 1);
   return fc
     .uniqueArray(fc.tuple(fc.constantFrom('a', 'b', 'c', 'd', 'e'), value, inner), { selector: ([id]) => id })
-    .map((rows) => rows.map(([id, score, content]) => ({ name: 'item', attributes: { id, score }, children: content })));
+    .map((rows) =>
+      rows.map(([id, score, content]) => ({ name: 'item', attributes: { id, score }, children: content })),
+    );
 }
 
 function parsed(root: XmlOutput): Element {

@@ -1,9 +1,18 @@
 import { expect, test } from 'vitest';
 import { checkXPath, selectNodes, type XmlOutput } from '../src/index.ts';
 
-const element = (name: string, id: string, ...children: readonly XmlOutput[]): XmlOutput => ({ name, attributes: { id }, children });
+const element = (name: string, id: string, ...children: readonly XmlOutput[]): XmlOutput => ({
+  name,
+  attributes: { id },
+  children,
+});
 
-const root = element('cib', 'root', element('group', 'g', element('primitive', 'a'), element('primitive', 'b')), element('primitive', 'c'));
+const root = element(
+  'cib',
+  'root',
+  element('group', 'g', element('primitive', 'a'), element('primitive', 'b')),
+  element('primitive', 'c'),
+);
 
 test.for([
   ['//primitive', 'a b c'],
@@ -23,5 +32,8 @@ test.for(['//primitive[', 'count(//primitive)'])('%s is refused', (expression) =
 
 test('an expression that would take polynomial time is aborted', () => {
   const large = element('cib', 'root', ...Array.from({ length: 300 }, (_, index) => element('node', String(index))));
-  expect(selectNodes(large, '//*[//*[//*[//*]]]')).toEqual({ ok: false, error: expect.stringContaining('too expensive') as unknown });
+  expect(selectNodes(large, '//*[//*[//*[//*]]]')).toEqual({
+    ok: false,
+    error: expect.stringContaining('too expensive') as unknown,
+  });
 });

@@ -77,7 +77,8 @@ function run({ args }: Call<keyof typeof options>, live: CommandContext): Comman
     const isHeld = before !== undefined && isTicketHeld(before, Math.floor(context.wall / 1000));
     const grant = query === 'cleanup' ? undefined : edits.value.findLast(({ name }) => name === 'granted');
     if (parseBoolean(grant?.value ?? '') === true) return failure(exitCodes.denied, ...grantNeedsForce(id));
-    if (grant !== undefined || (query === 'cleanup' && isHeld)) return failure(exitCodes.denied, ...revokeNeedsForce(id));
+    if (grant !== undefined || (query === 'cleanup' && isHeld))
+      return failure(exitCodes.denied, ...revokeNeedsForce(id));
   }
   if (query === 'cleanup') return forget(context, id, args.has('force'));
   return change(context, id, edits.value);

@@ -341,7 +341,11 @@ describe('crm_resource', () => {
     const context = new VirtualContext();
     expect((await run(context, 'crm_resource -W -r nothing')).code).toBe(105);
     expect(await out(context, 'crm_resource -W -r db')).toEqual(['resource db is running on: beta Promoted']);
-    expect(await run(context, 'crm_resource --locate --resource web')).toMatchObject({ code: 0, out: [], errors: ['resource web is NOT running'] });
+    expect(await run(context, 'crm_resource --locate --resource web')).toMatchObject({
+      code: 0,
+      out: [],
+      errors: ['resource web is NOT running'],
+    });
   });
 });
 

@@ -119,7 +119,11 @@ describe('a helper script', () => {
   });
 
   test('moves a resource in a file, and saves the simulated result', async () => {
-    const [file, after, graph] = [join(directory, 'moved.xml'), join(directory, 'after.xml'), join(directory, 'graph.xml')];
+    const [file, after, graph] = [
+      join(directory, 'moved.xml'),
+      join(directory, 'after.xml'),
+      join(directory, 'graph.xml'),
+    ];
     const { cib } = context;
     writeFileSync(file, (await call('cibadmin', ['-Q'])).stdout);
     await call('crm_attribute', ['-n', 'stonith-enabled', '-v', 'false'], { CIB_file: file });

@@ -52,14 +52,18 @@ describe('--restart', () => {
     expect(context.cib.configuration.constraints).toEqual(configuration.constraints);
   });
 
-  test.for(['-r ip -N beta', '-r dbs -N gamma', '-r idle', '-r ip -N nosuch'])('%s is refused and changes nothing', async (options) => {
-    expect(await run(`crm_resource --restart ${options}`)).toMatchObject({ code: 105 });
-    expect(context.requests).toEqual([]);
-  });
+  test.for(['-r ip -N beta', '-r dbs -N gamma', '-r idle', '-r ip -N nosuch'])(
+    '%s is refused and changes nothing',
+    async (options) => {
+      expect(await run(`crm_resource --restart ${options}`)).toMatchObject({ code: 105 });
+      expect(context.requests).toEqual([]);
+    },
+  );
 });
 
 describe('--cleanup', () => {
-  const cleaned = (): readonly unknown[] => context.requests.map((request) => 'resource' in request && request.resource);
+  const cleaned = (): readonly unknown[] =>
+    context.requests.map((request) => 'resource' in request && request.resource);
 
   test.for([
     ['-r grp', ['fs', 'app']],

@@ -55,7 +55,12 @@ export function editCib(cib: Cib, edit: XmlEdit, warn?: Warn): Result<Cib, XmlEd
   if (input?.ok === false) return fail({ code: 'invalid', message: input.error.message });
   const apply = (root: Element): XmlEditProblem | undefined => {
     const xml = input?.value;
-    const problem = edit.xpath === undefined ? (xml === undefined ? needsInput : editSection(root, edit, xml)) : editSelected(root, edit.xpath, edit, xml);
+    const problem =
+      edit.xpath === undefined
+        ? xml === undefined
+          ? needsInput
+          : editSection(root, edit, xml)
+        : editSelected(root, edit.xpath, edit, xml);
     // In elements that were added, an increment starts from 0.
     for (const { attributes } of xml === undefined ? [] : [xml, ...descendants(xml)]) {
       for (const [name, value] of Object.entries(attributes)) attributes[name] = expandIncrement(name, value);
@@ -107,7 +112,10 @@ function structureProblem(root: Element): string | undefined {
   const missing = required.find((name) => findSection(root, name) === undefined);
   if (missing !== undefined) return `the CIB must have a <${missing}> section`;
   const ambiguous = descendants(findSection(root, 'resources') ?? root).find(
-    ({ name, attributes }) => name === 'primitive' && 'template' in attributes && ['class', 'provider', 'type'].some((key) => key in attributes),
+    ({ name, attributes }) =>
+      name === 'primitive' &&
+      'template' in attributes &&
+      ['class', 'provider', 'type'].some((key) => key in attributes),
   );
   if (ambiguous !== undefined) return `${describe(ambiguous)} cannot have both a template and an agent`;
   const names = [...root.children, ...(findSection(root, 'configuration')?.children ?? [])].map(({ name }) => name);

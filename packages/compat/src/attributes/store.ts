@@ -97,7 +97,9 @@ export async function writeAt(
     const matches = findAt(cib, place, address);
     if (matches.length > 1) return multipleMatches(name, matches, '--id');
     const expanded = value && expandIncrement('value', value, matches[0]?.pair.value);
-    const after = withSets(cib, place, (sets, defaultSetId) => withPair(sets, withTable(place, address), expanded, defaultSetId));
+    const after = withSets(cib, place, (sets, defaultSetId) =>
+      withPair(sets, withTable(place, address), expanded, defaultSetId),
+    );
     const hasNewId = matches.length === 0 && (address.setId ?? address.pairId) !== undefined;
     const duplicate = hasNewId && !('code' in after) ? newDuplicateId(() => treeOf(cib), treeOf(after)) : undefined;
     return duplicate === undefined ? after : failure(exitCodes.invalidConfiguration, duplicate);
@@ -150,9 +152,7 @@ export async function writeTransient(
 ): Promise<CommandOutput> {
   const current = transientAttributes(nodeState(context.cib, node));
   const changes = names
-    .map(
-      (name) => [name, value === undefined ? null : expandIncrement('value', value, current.get(name))] as const,
-    )
+    .map((name) => [name, value === undefined ? null : expandIncrement('value', value, current.get(name))] as const)
     // Agents write the same promotion score at every monitor, which needs no replication.
     .filter(([name, next]) => !context.isCurrent || (current.get(name) ?? null) !== next);
   if (changes.length === 0) return success();

@@ -18,7 +18,9 @@ import {
 export function withCibFile(live: CommandContext, text: string | true | undefined): Result<CommandContext, string> {
   if (typeof text !== 'string') return ok(live);
   if (live.refusesFiles === true)
-    return fail('the daemon does not process CIB files for this caller; set CIB_file, or upgrade the tools on this node');
+    return fail(
+      'the daemon does not process CIB files for this caller; set CIB_file, or upgrade the tools on this node',
+    );
   const imported = importCib(text);
   if (!imported.ok) return fail(`cannot parse the CIB file: ${imported.error.message}`);
   const { cib } = imported.value;
@@ -88,7 +90,8 @@ export async function editCibFile(
     const after = applied.ok ? applied.value : edited;
     // A value that is only suspicious, such as an unknown node, may become valid by a later edit of the file.
     const { errors } = admitChange(cib, after, { now: live.wall, override });
-    if (errors.length > 0) return failure(exitCodes.invalidConfiguration, ...errors.map(({ text, advice }) => `${text}\n  → ${advice}`));
+    if (errors.length > 0)
+      return failure(exitCodes.invalidConfiguration, ...errors.map(({ text, advice }) => `${text}\n  → ${advice}`));
     const isSame = after === cib && edited.header === cib.header && edited.version === cib.version;
     if (!isSame)
       cib = {

@@ -167,7 +167,8 @@ function query(call: CibCall, context: CommandContext): CommandOutput {
   const isShallow = args.has('noChildren');
   const shown = (one: XmlOutput): XmlOutput => (isShallow ? element(one.name, one.attributes) : one);
   if (xpath === undefined) {
-    if (sectionPath(section) === undefined) return { ...printed(shown(root)), errors: [`warning: ${unknownSection(section)}`] };
+    if (sectionPath(section) === undefined)
+      return { ...printed(shown(root)), errors: [`warning: ${unknownSection(section)}`] };
     const found = findSection(root, section);
     return found === undefined ? failure(exitCodes.noSuch, `the CIB has no section ${section}`) : printed(shown(found));
   }

@@ -91,7 +91,8 @@ export const deleteResource = (call: CallAbout): Output => editElement(call, 'de
 function editElement(call: CallAbout, action: 'modify' | 'delete', attributes: XmlOutput['attributes']): Output {
   const { args, context, resource } = call;
   const type = args.value('type');
-  if (call.name !== resource.configId) return failure(exitCodes.noSuch, `${call.name} is an instance; specify ${resource.configId}`);
+  if (call.name !== resource.configId)
+    return failure(exitCodes.noSuch, `${call.name} is an instance; specify ${resource.configId}`);
   if (type !== resource.kind)
     return failure(
       exitCodes.noSuch,

@@ -4,17 +4,24 @@ const pairs = (tag: string, id: string, values: Readonly<Record<string, string>>
     .map(([name, value]) => `<nvpair id="${id}-${name.replace('#', '.')}" name="${name}" value="${value}"/>`)
     .join('')}</${tag}>`;
 
-const meta = (owner: string, values: Readonly<Record<string, string>>): string => pairs('meta_attributes', `${owner}-meta_attributes`, values);
+const meta = (owner: string, values: Readonly<Record<string, string>>): string =>
+  pairs('meta_attributes', `${owner}-meta_attributes`, values);
 
 const agent = (id: string): string => `class="ocf" provider="pacemaker" type="${id === 'db' ? 'Stateful' : 'Dummy'}"`;
 
 const primitive = (id: string, content = ''): string => `<primitive id="${id}" ${agent(id)}>${content}</primitive>`;
 
-const onBeta = '<rule id="web-beta-rule" score="0"><expression id="web-beta-expr" attribute="#uname" operation="eq" value="beta"/></rule>';
+const onBeta =
+  '<rule id="web-beta-rule" score="0"><expression id="web-beta-expr" attribute="#uname" operation="eq" value="beta"/></rule>';
 
 const exitCodes = { start: 0, promote: 0, stop: 0, monitor: 7 };
 
-function nodeState(id: string, name: string, history: Readonly<Record<string, keyof typeof exitCodes>>, attributes: Readonly<Record<string, string>>): string {
+function nodeState(
+  id: string,
+  name: string,
+  history: Readonly<Record<string, keyof typeof exitCodes>>,
+  attributes: Readonly<Record<string, string>>,
+): string {
   const resources = Object.entries(history).map(([resource, operation], index) => {
     const code = exitCodes[operation];
     const key = `${index}:1:${code}:00000000-0000-0000-0000-000000000000`;

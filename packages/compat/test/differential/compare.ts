@@ -23,28 +23,47 @@ export function runPacemaker(directory: string, program: string, argv: readonly 
   // The tools that are shell scripts would ask a running cluster for the local node's name.
   writeFileSync(join(directory, 'crm_node'), '#!/bin/sh\nuname -n\n', { mode: 0o755 });
   const env = { CIB_file: file, PATH: `${directory}:${installed}:/usr/bin:/bin`, TZ: 'UTC' };
-  const { status, stdout, stderr } = spawnSync(join(installed, program), argv, { env, encoding: 'utf8', input: '', cwd: directory });
+  const { status, stdout, stderr } = spawnSync(join(installed, program), argv, {
+    env,
+    encoding: 'utf8',
+    input: '',
+    cwd: directory,
+  });
   return { code: status ?? -1, stdout, stderr, cib: readFileSync(file, 'utf8') };
 }
 
 export async function runSystole(program: string, argv: readonly string[], cib: string): Promise<Outcome> {
   const context = offlineContext({ self: hostname(), timeZone: 'UTC', wall: Date.now() });
-  const { code, out, errors, files } = await runAgentCommand({ program, instance: '', argv: ['--edit-cib-text', cib, ...argv] }, context);
+  const { code, out, errors, files } = await runAgentCommand(
+    { program, instance: '', argv: ['--edit-cib-text', cib, ...argv] },
+    context,
+  );
   return { code, stdout: out.join('\n'), stderr: errors.join('\n'), cib: files?.cib ?? cib };
 }
 
 /** Attributes that record when and by which program a document was written. */
-const incidental = /^(?:request|api-version|cib-last-written|update-\w+|num_updates|last-granted|crm-debug-origin|end)$/;
+const incidental =
+  /^(?:request|api-version|cib-last-written|update-\w+|num_updates|last-granted|crm-debug-origin|end)$/;
 
 /** The schema allows these anywhere among the children of a resource or node. */
-const rankOf = ({ name }: Element): number => ['meta_attributes', 'instance_attributes', 'utilization', 'operations'].indexOf(name);
+const rankOf = ({ name }: Element): number =>
+  ['meta_attributes', 'instance_attributes', 'utilization', 'operations'].indexOf(name);
 
 /** One line for each element, with sorted attributes. */
 function outline({ name, attributes, children, text }: Element, depth = 0): readonly string[] {
   const pairs = Object.entries(attributes).filter(([key]) => !incidental.test(key));
-  const own = `${' '.repeat(depth)}${name} ${pairs.map(([key, value]) => `${key}=${value}`).toSorted().join(' ')} ${text}`.trimEnd();
+  const own = `${' '.repeat(depth)}${name} ${pairs
+    .map(([key, value]) => `${key}=${value}`)
+    .toSorted()
+    .join(' ')} ${text}`.trimEnd();
   // Error messages are for people.
-  return [own, ...children.filter((child) => child.name !== 'errors').toSorted((a, b) => rankOf(a) - rankOf(b)).flatMap((child) => outline(child, depth + 1))];
+  return [
+    own,
+    ...children
+      .filter((child) => child.name !== 'errors')
+      .toSorted((a, b) => rankOf(a) - rankOf(b))
+      .flatMap((child) => outline(child, depth + 1)),
+  ];
 }
 
 /** Both sides go through our importer and exporter, which remove differences of notation such as `Master` and `Promoted`. */
@@ -64,11 +83,18 @@ export function outputLines(tool: Tool, argv: readonly string[], { stdout }: Out
 const isEqual = (a: readonly string[], b: readonly string[]): boolean => a.join('\n') === b.join('\n');
 
 /** Undefined if they agree. The output of a failed command is not compared. */
-export function differenceOf(tool: Tool, argv: readonly string[], pacemaker: Outcome, systole: Outcome): Comparison['aspect'] | undefined {
+export function differenceOf(
+  tool: Tool,
+  argv: readonly string[],
+  pacemaker: Outcome,
+  systole: Outcome,
+): Comparison['aspect'] | undefined {
   if (pacemaker.code !== systole.code) return 'status';
   if (pacemaker.cib !== systole.cib && !isEqual(cibLines(pacemaker.cib), cibLines(systole.cib))) return 'cib';
   const isCompared = pacemaker.code === 0 || tool.name === 'crm_diff';
-  return isCompared && !isEqual(outputLines(tool, argv, pacemaker), outputLines(tool, argv, systole)) ? 'output' : undefined;
+  return isCompared && !isEqual(outputLines(tool, argv, pacemaker), outputLines(tool, argv, systole))
+    ? 'output'
+    : undefined;
 }
 
 export function describeDifference(tool: Tool, { argv, aspect, pacemaker, systole }: Comparison): string {
@@ -78,8 +104,14 @@ export function describeDifference(tool: Tool, { argv, aspect, pacemaker, systol
   };
   const [theirs, ours] = [linesOf(pacemaker), linesOf(systole)];
   const only = (mark: string, lines: readonly string[], others: readonly string[]): readonly string[] =>
-    lines.filter((line) => !others.includes(line)).slice(0, 4).map((line) => `  ${mark}: ${line.trim()}`);
+    lines
+      .filter((line) => !others.includes(line))
+      .slice(0, 4)
+      .map((line) => `  ${mark}: ${line.trim()}`);
   const details = [...only('Pacemaker', theirs, ours), ...only('Systole', ours, theirs)];
   const command = [tool.name, ...argv.map((word) => (word.length > 300 ? '…' : word))].join(' ');
-  return [`${command}: different ${aspect}`, ...(details.length === 0 ? ['  in the order or number of lines'] : details)].join('\n');
+  return [
+    `${command}: different ${aspect}`,
+    ...(details.length === 0 ? ['  in the order or number of lines'] : details),
+  ].join('\n');
 }

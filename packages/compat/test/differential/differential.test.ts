@@ -56,10 +56,14 @@ const note = isInstalled ? '' : ` (needs Pacemaker ${likeVersion}: apt install p
 if (!isInstalled) console.warn(`skipped:${note}`);
 
 describe.skipIf(!isInstalled)(`Pacemaker and Systole agree${note}`, () => {
-  test.for(tools.map((tool) => [tool.name, tool] as const))('%s', { timeout: 30_000 + count * 1000 }, async ([, tool]) => {
-    const directory = mkdtempSync(join(tmpdir(), 'systole-differential-'));
-    onTestFinished(() => rmSync(directory, { recursive: true }));
-    const differences = await unexplainedDifferences(tool, directory);
-    expect(differences.length, `seed ${seed}:\n${differences.join('\n')}\n`).toBe(0);
-  });
+  test.for(tools.map((tool) => [tool.name, tool] as const))(
+    '%s',
+    { timeout: 30_000 + count * 1000 },
+    async ([, tool]) => {
+      const directory = mkdtempSync(join(tmpdir(), 'systole-differential-'));
+      onTestFinished(() => rmSync(directory, { recursive: true }));
+      const differences = await unexplainedDifferences(tool, directory);
+      expect(differences.length, `seed ${seed}:\n${differences.join('\n')}\n`).toBe(0);
+    },
+  );
 });

@@ -16,8 +16,10 @@ function differsOnlyInSets({ aspect, pacemaker, systole }: Comparison): boolean 
   return aspect === 'cib' && flattened(pacemaker.cib) === flattened(systole.cib);
 }
 
-const refuses = (pattern: RegExp) => ({ systole, before }: Comparison): boolean =>
-  systole.code !== 0 && systole.cib === before && pattern.test(systole.stderr + systole.stdout);
+const refuses =
+  (pattern: RegExp) =>
+  ({ systole, before }: Comparison): boolean =>
+    systole.code !== 0 && systole.cib === before && pattern.test(systole.stderr + systole.stdout);
 
 /** Pacemaker exits with 1 or 70, or aborts, for some mistakes on the command line. */
 const isUsageError = ({ pacemaker, systole }: Comparison): boolean => systole.code === 64 && pacemaker.code !== 0;
@@ -34,11 +36,23 @@ function resourceCommand(choices: Choices): readonly string[] {
   const field = oneOf([], [], ['--meta'], ['--meta'], ['--meta'], ['--utilization']);
   const [name, value] =
     field[0] === '--meta'
-      ? oneOf(['target-role', oneOf('Stopped', 'Started')], ['is-managed', oneOf('true', 'false')], ['priority', oneOf('1', 'value++')], ['interleave', 'false'], ['resource-stickiness', '5'])
+      ? oneOf(
+          ['target-role', oneOf('Stopped', 'Started')],
+          ['is-managed', oneOf('true', 'false')],
+          ['priority', oneOf('1', 'value++')],
+          ['interleave', 'false'],
+          ['resource-stickiness', '5'],
+        )
       : [oneOf('fake', 'state', 'passwd', 'cpu'), oneOf('1', '2', '')];
-  const address = [...sometimes(0.1, '--set-name', oneOf('web-beta', 'own-set')), ...sometimes(0.07, '--nvpair', oneOf('web-other-fake', 'own-pair'))];
+  const address = [
+    ...sometimes(0.1, '--set-name', oneOf('web-beta', 'own-set')),
+    ...sometimes(0.07, '--nvpair', oneOf('web-other-fake', 'own-pair')),
+  ];
   const where = (probability: number): readonly string[] => sometimes(probability, '--node', node(choices));
-  const placement = [...sometimes(0.25, '--promoted'), ...sometimes(0.25, '--lifetime', oneOf('PT1H', 'P1M', 'P2W', 'soon'))];
+  const placement = [
+    ...sometimes(0.25, '--promoted'),
+    ...sometimes(0.25, '--lifetime', oneOf('PT1H', 'P1M', 'P2W', 'soon')),
+  ];
   return oneOf(
     ['-g', name, ...field],
     ['-p', name, ...sometimes(0.95, '-v', value), ...field, ...address, ...sometimes(0.15, '--recursive')],
@@ -49,37 +63,95 @@ function resourceCommand(choices: Choices): readonly string[] {
     ['--clear', ...where(0.4), ...sometimes(0.15, '--expired')],
     ['--locate', ...sometimes(0.3, '--quiet')],
     [oneOf('--constraints', '--stack')],
-    oneOf(['--why', ...where(0.5), '--output-as=xml'], ['--digests', ...where(0.9), ...sometimes(0.3, 'fake=9')], [oneOf('-O', '-o'), ...where(0.5)], ['-l']),
-    oneOf(['--delete', ...sometimes(0.9, '-t', oneOf('primitive', 'primitive', 'group'))], ['-G', oneOf('class', 'type')], ['-S', 'description', '-v', 'x', '-t', 'primitive']),
+    oneOf(
+      ['--why', ...where(0.5), '--output-as=xml'],
+      ['--digests', ...where(0.9), ...sometimes(0.3, 'fake=9')],
+      [oneOf('-O', '-o'), ...where(0.5)],
+      ['-l'],
+    ),
+    oneOf(
+      ['--delete', ...sometimes(0.9, '-t', oneOf('primitive', 'primitive', 'group'))],
+      ['-G', oneOf('class', 'type')],
+      ['-S', 'description', '-v', 'x', '-t', 'primitive'],
+    ),
   );
 }
 
-const resources = ['ip', 'web', 'idle', 'copy', 'grp', 'fs', 'app', 'pings', 'ping', 'dbs', 'db', 'db:0', 'pairs', 'pair', 'left', 'nosuch'];
+const resources = [
+  'ip',
+  'web',
+  'idle',
+  'copy',
+  'grp',
+  'fs',
+  'app',
+  'pings',
+  'ping',
+  'dbs',
+  'db',
+  'db:0',
+  'pairs',
+  'pair',
+  'left',
+  'nosuch',
+];
 
 const crmResource: Tool = {
   name: 'crm_resource',
-  generate: (choices) => [...choices.sometimes(0.96, '-r', choices.oneOf(...resources)), ...resourceCommand(choices), ...choices.sometimes(0.15, '--force'), ...asXml(choices)],
+  generate: (choices) => [
+    ...choices.sometimes(0.96, '-r', choices.oneOf(...resources)),
+    ...resourceCommand(choices),
+    ...choices.sometimes(0.15, '--force'),
+    ...asXml(choices),
+  ],
   isParsed: (argv) => hasAny(argv, '-g', '-G', '--locate', '-l', '-O', '-o', '--constraints', '--stack', '--digests'),
-  deliberate: { ...valueRules, '--delete with the wrong type or an instance is an error': refuses(/confirm that with --resource-type|is an instance/),
-    '--digests finds the history of an anonymous clone': ({ argv, aspect }) => aspect === 'output' && hasAny(argv, '--digests') && hasAny(argv, 'db', 'db:0', 'ping', 'left') },
+  deliberate: {
+    ...valueRules,
+    '--delete with the wrong type or an instance is an error': refuses(
+      /confirm that with --resource-type|is an instance/,
+    ),
+    '--digests finds the history of an anonymous clone': ({ argv, aspect }) =>
+      aspect === 'output' && hasAny(argv, '--digests') && hasAny(argv, 'db', 'db:0', 'ping', 'left'),
+  },
 };
 
-const action = ({ oneOf }: Choices, ...values: readonly string[]): readonly string[] => oneOf(['-G'], [], ['-D'], ['-v', oneOf(...values)], ['-v', oneOf(...values)]);
+const action = ({ oneOf }: Choices, ...values: readonly string[]): readonly string[] =>
+  oneOf(['-G'], [], ['-D'], ['-v', oneOf(...values)], ['-v', oneOf(...values)]);
 const isQuery = (argv: readonly string[]): boolean => !hasAny(argv, '-v', '-D');
 
 const crmAttribute: Tool = {
   name: 'crm_attribute',
   generate(choices) {
     const { oneOf, sometimes } = choices;
-    const ofCluster = [...sometimes(0.3, '-t', 'crm_config'), ...sometimes(0.95, '-n', oneOf('batch-limit', 'migration-limit', 'note'))];
-    const ofNode = [
-      ...['-N', node(choices)],
-      ...oneOf([], ['-l', 'reboot'], ['-l', 'reboot'], ['-l', 'forever'], ['-t', 'status'], ['-t', 'nodes'], ['-z']),
-      ...oneOf(['-n', oneOf('site', 'weight', 'cpu', '#health-disk')], ['-n', 'weight'], ['-P', oneOf('^wei', 'count', 'master-.*')], ['-p', 'db'], []),
+    const ofCluster = [
+      ...sometimes(0.3, '-t', 'crm_config'),
+      ...sometimes(0.95, '-n', oneOf('batch-limit', 'migration-limit', 'note')),
     ];
-    const address = [...sometimes(0.12, '-s', oneOf('extra-options', 'nodes-1', 'own-set')), ...sometimes(0.08, '-i', oneOf('extra-options-migration-limit', 'own-pair'))];
+    const ofNode = [
+      '-N',
+      node(choices),
+      ...oneOf([], ['-l', 'reboot'], ['-l', 'reboot'], ['-l', 'forever'], ['-t', 'status'], ['-t', 'nodes'], ['-z']),
+      ...oneOf(
+        ['-n', oneOf('site', 'weight', 'cpu', '#health-disk')],
+        ['-n', 'weight'],
+        ['-P', oneOf('^wei', 'count', 'master-.*')],
+        ['-p', 'db'],
+        [],
+      ),
+    ];
+    const address = [
+      ...sometimes(0.12, '-s', oneOf('extra-options', 'nodes-1', 'own-set')),
+      ...sometimes(0.08, '-i', oneOf('extra-options-migration-limit', 'own-pair')),
+    ];
     return [
-      ...oneOf(ofCluster, ofNode, ofNode, ['-N', 'alpha', '-t', oneOf('rsc_defaults', 'op_defaults'), '-n', oneOf('resource-stickiness', 'timeout')]),
+      ...oneOf(ofCluster, ofNode, ofNode, [
+        '-N',
+        'alpha',
+        '-t',
+        oneOf('rsc_defaults', 'op_defaults'),
+        '-n',
+        oneOf('resource-stickiness', 'timeout'),
+      ]),
       ...action(choices, '1', '20', 'value++', 'value+=5'),
       ...address,
       ...sometimes(0.3, '-q'),
@@ -92,7 +164,8 @@ const crmAttribute: Tool = {
     ...valueRules,
     // Pacemaker skips the match if the node has one attribute, and searches for a set name in the wrong element.
     '--pattern and --set-name apply to transient attributes as to others': ({ argv, pacemaker, systole }) =>
-      (hasAny(argv, '-P') && isQuery(argv) && pacemaker.code === 0 && systole.code === 105) || (hasAny(argv, '-s') && hasAny(argv, 'reboot', 'status', '-p')),
+      (hasAny(argv, '-P') && isQuery(argv) && pacemaker.code === 0 && systole.code === 105) ||
+      (hasAny(argv, '-s') && hasAny(argv, 'reboot', 'status', '-p')),
   },
 };
 
@@ -100,14 +173,27 @@ const lifetime = ({ oneOf, sometimes }: Choices): readonly string[] => sometimes
 
 const crmStandby: Tool = {
   name: 'crm_standby',
-  generate: (choices) => ['-N', node(choices), ...action(choices, 'on', 'off'), ...lifetime(choices), ...choices.sometimes(0.3, '-q')],
+  generate: (choices) => [
+    '-N',
+    node(choices),
+    ...action(choices, 'on', 'off'),
+    ...lifetime(choices),
+    ...choices.sometimes(0.3, '-q'),
+  ],
   isParsed: isQuery,
   deliberate: valueRules,
 };
 
 const crmMaster: Tool = {
   name: 'crm_master',
-  generate: (choices) => ['-N', node(choices), ...choices.sometimes(0.9, '-r', 'db'), ...action(choices, '1', '-INFINITY'), ...lifetime(choices), ...choices.sometimes(0.3, '-q')],
+  generate: (choices) => [
+    '-N',
+    node(choices),
+    ...choices.sometimes(0.9, '-r', 'db'),
+    ...action(choices, '1', '-INFINITY'),
+    ...lifetime(choices),
+    ...choices.sometimes(0.3, '-q'),
+  ],
   isParsed: isQuery,
   deliberate: valueRules,
 };
@@ -115,7 +201,8 @@ const crmMaster: Tool = {
 const crmFailcount: Tool = {
   name: 'crm_failcount',
   generate: (choices) => [
-    ...['-N', choices.oneOf('alpha', 'alpha', 'beta', 'nosuch')],
+    '-N',
+    choices.oneOf('alpha', 'alpha', 'beta', 'nosuch'),
     ...choices.sometimes(0.9, '-G'),
     ...choices.sometimes(0.9, '-r', choices.oneOf('ip', 'ip', 'web')),
     ...choices.sometimes(0.5, '-n', choices.oneOf('monitor', 'start')),
@@ -130,7 +217,17 @@ const crmTicket: Tool = {
   name: 'crm_ticket',
   generate: ({ oneOf, sometimes }) => [
     ...sometimes(0.9, '-t', oneOf('gold', 'silver', 'bronze')),
-    ...oneOf(['-g'], ['-r'], ['-s'], ['-a'], ['-C'], ['-w'], ['-G', oneOf('granted', 'standby', 'owner'), ...sometimes(0.3, '-d', 'none')], ['-S', 'owner', '-v', '1'], ['-D', oneOf('owner', 'granted', 'standby')]),
+    ...oneOf(
+      ['-g'],
+      ['-r'],
+      ['-s'],
+      ['-a'],
+      ['-C'],
+      ['-w'],
+      ['-G', oneOf('granted', 'standby', 'owner'), ...sometimes(0.3, '-d', 'none')],
+      ['-S', 'owner', '-v', '1'],
+      ['-D', oneOf('owner', 'granted', 'standby')],
+    ),
     ...sometimes(0.5, '--force'),
   ],
   isParsed: (argv) => hasAny(argv, '-G'),
@@ -140,25 +237,62 @@ const crmTicket: Tool = {
 function fragment({ oneOf }: Choices): readonly [section: string, xml: string] {
   const id = oneOf('ip-on-alpha', 'new-location');
   return oneOf<readonly [string, string]>(
-    ['constraints', `<rsc_location id="${id}" rsc="${oneOf('ip', 'web', 'nosuch')}" node="beta" score="${oneOf('5', 'INFINITY', 'many')}"/>`],
+    [
+      'constraints',
+      `<rsc_location id="${id}" rsc="${oneOf('ip', 'web', 'nosuch')}" node="beta" score="${oneOf('5', 'INFINITY', 'many')}"/>`,
+    ],
     ['constraints', `<rsc_location id="${id}" ${oneOf('', 'score="score++"', 'node="alpha"', 'colour="red"')}/>`],
-    ['constraints', `<rsc_order id="${oneOf('ip-then-web', 'new-order')}" first="grp" first-action="${oneOf('start', 'promte')}" then="web"/>`],
-    ['constraints', oneOf('<constraints/>', `<constraints><rsc_location id="${id}" rsc="web" node="gamma" score="1"/></constraints>`)],
-    ['resources', `<primitive id="${oneOf('ip', 'app', 'copy', 'new')}"${oneOf('', ' class="ocf" provider="pacemaker" type="Dummy"', ' description="text"')}/>`],
-    ['resources', `<primitive id="ip"><meta_attributes id="ip-meta"><nvpair id="ip-meta-priority" name="priority" value="${oneOf('1', 'value+=2')}"/></meta_attributes></primitive>`],
-    ['resources', `<op id="ip-monitor" name="monitor" interval="${oneOf('10s', '20s')}" on-fail="${oneOf('block', 'blok')}"/>`],
-    ['crm_config', `<nvpair id="cib-bootstrap-options-batch-limit"${oneOf('', ' name="batch-limit" value="9"', ' value="value++"')}/>`],
+    [
+      'constraints',
+      `<rsc_order id="${oneOf('ip-then-web', 'new-order')}" first="grp" first-action="${oneOf('start', 'promte')}" then="web"/>`,
+    ],
+    [
+      'constraints',
+      oneOf('<constraints/>', `<constraints><rsc_location id="${id}" rsc="web" node="gamma" score="1"/></constraints>`),
+    ],
+    [
+      'resources',
+      `<primitive id="${oneOf('ip', 'app', 'copy', 'new')}"${oneOf('', ' class="ocf" provider="pacemaker" type="Dummy"', ' description="text"')}/>`,
+    ],
+    [
+      'resources',
+      `<primitive id="ip"><meta_attributes id="ip-meta"><nvpair id="ip-meta-priority" name="priority" value="${oneOf('1', 'value+=2')}"/></meta_attributes></primitive>`,
+    ],
+    [
+      'resources',
+      `<op id="ip-monitor" name="monitor" interval="${oneOf('10s', '20s')}" on-fail="${oneOf('block', 'blok')}"/>`,
+    ],
+    [
+      'crm_config',
+      `<nvpair id="cib-bootstrap-options-batch-limit"${oneOf('', ' name="batch-limit" value="9"', ' value="value++"')}/>`,
+    ],
     ['nodes', oneOf('<node id="4" uname="delta"/>', '<node id="3" uname="gamma" description="spare"/>')],
-    ['status', oneOf('<transient_attributes id="2"/>', '<node_state id="3" crmd="offline"/>', '<lrm_resource id="copy"/>')],
-    ['rsc_defaults', '<rsc_defaults><meta_attributes id="more-defaults"><nvpair id="more-priority" name="priority" value="1"/></meta_attributes></rsc_defaults>'],
+    [
+      'status',
+      oneOf('<transient_attributes id="2"/>', '<node_state id="3" crmd="offline"/>', '<lrm_resource id="copy"/>'),
+    ],
+    [
+      'rsc_defaults',
+      '<rsc_defaults><meta_attributes id="more-defaults"><nvpair id="more-priority" name="priority" value="1"/></meta_attributes></rsc_defaults>',
+    ],
     ['resources', '<primitive id="half"'],
   );
 }
 
 const xpaths = [
-  '//primitive', "//primitive[@id='app']", '//rsc_location', '//constraints', "//nvpair[@name='fake']", '//group/primitive[last()]',
-  '//clone[not(group)]/@id', "//primitive[meta_attributes[nvpair[@name='target-role']]]", '//node[2]', "//op[starts-with(@id,'ip')]/..",
-  '//rsc_order|//rsc_ticket', '//nvpair[@value>4]', '//nosuch',
+  '//primitive',
+  "//primitive[@id='app']",
+  '//rsc_location',
+  '//constraints',
+  "//nvpair[@name='fake']",
+  '//group/primitive[last()]',
+  '//clone[not(group)]/@id',
+  "//primitive[meta_attributes[nvpair[@name='target-role']]]",
+  '//node[2]',
+  "//op[starts-with(@id,'ip')]/..",
+  '//rsc_order|//rsc_ticket',
+  '//nvpair[@value>4]',
+  '//nosuch',
 ];
 
 const cibadmin: Tool = {
@@ -167,20 +301,30 @@ const cibadmin: Tool = {
     const { oneOf, sometimes } = choices;
     const [section, xml] = fragment(choices);
     const edit = [oneOf('-C', '-M', '-R', '-D'), '-X', xml];
-    const target = oneOf(['-o', oneOf('crm_config', 'nodes', 'resources', 'constraints', 'rsc_defaults', 'tags', 'primitive')], ['-A', oneOf(...xpaths)], ['-A', oneOf(...xpaths)]);
+    const target = oneOf(
+      ['-o', oneOf('crm_config', 'nodes', 'resources', 'constraints', 'rsc_defaults', 'tags', 'primitive')],
+      ['-A', oneOf(...xpaths)],
+      ['-A', oneOf(...xpaths)],
+    );
     return oneOf(
       ['-Q', ...target, ...oneOf([], [], ['--no-children'], target[0] === '-A' ? ['--node-path'] : [])],
       [...edit, '-o', section, ...sometimes(0.3, '--allow-create')],
       [...edit, '-o', section],
       [...edit, ...sometimes(0.4, '-A', oneOf(...xpaths))],
-      oneOf([oneOf('-D', '-d'), '-A', oneOf(...xpaths), ...sometimes(0.8, '--force')], [oneOf('-5', '-6'), '-X', xml], [oneOf('-B', '-E', '-C')]),
+      oneOf(
+        [oneOf('-D', '-d'), '-A', oneOf(...xpaths), ...sometimes(0.8, '--force')],
+        [oneOf('-5', '-6'), '-X', xml],
+        [oneOf('-B', '-E', '-C')],
+      ),
     );
   },
   isParsed: (argv) => hasAny(argv, '-Q', '-5', '-6'),
   deliberate: {
     'a usage error exits with 64': isUsageError,
     'XML that is not well-formed is refused': refuses(/not well-formed/),
-    'the status section is validated too': refuses(/is not allowed inside <(?:status|node_state|instance_attributes|lrm\w*)>/),
+    'the status section is validated too': refuses(
+      /is not allowed inside <(?:status|node_state|instance_attributes|lrm\w*)>/,
+    ),
     '--create finds the section of a resource, constraint or node by itself': ({ argv, pacemaker }) =>
       hasAny(argv, '-C') && !hasAny(argv, '-o', '-A') && pacemaker.code === 105,
   },
@@ -197,10 +341,21 @@ const crmDiff: Tool = {
       [/<\/nodes>/, '<node id="9" uname="omega"/></nodes>'],
       [/^$/, ''],
     ];
-    const edited = [oneOf(...edits), oneOf(...edits)].filter((edit, index, all) => all.indexOf(edit) === index).reduce((xml, [from, to]) => xml.replace(from, to), cib);
+    const edited = [oneOf(...edits), oneOf(...edits)]
+      .filter((edit, index, all) => all.indexOf(edit) === index)
+      .reduce((xml, [from, to]) => xml.replace(from, to), cib);
     return ['-O', cib, '-N', edited, ...sometimes(0.5, '--no-version'), ...sometimes(0.3, '--cib')];
   },
   normalize: (line) => line.replace(/^diff change=\S+/, 'diff'),
 };
 
-export const editingTools: readonly Tool[] = [crmResource, crmAttribute, cibadmin, crmStandby, crmMaster, crmFailcount, crmTicket, crmDiff];
+export const editingTools: readonly Tool[] = [
+  crmResource,
+  crmAttribute,
+  cibadmin,
+  crmStandby,
+  crmMaster,
+  crmFailcount,
+  crmTicket,
+  crmDiff,
+];

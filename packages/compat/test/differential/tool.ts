@@ -36,4 +36,5 @@ export interface Tool {
   readonly deliberate?: Readonly<Record<string, (comparison: Comparison) => boolean>>;
 }
 
-export const hasAny = (argv: readonly string[], ...options: readonly string[]): boolean => options.some((option) => argv.includes(option));
+export const hasAny = (argv: readonly string[], ...options: readonly string[]): boolean =>
+  options.some((option) => argv.includes(option));
